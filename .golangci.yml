@@ -100,9 +100,9 @@ linters:
       # Member and cluster ids are SHA-1 because etcd's are. They are not used for security.
       - {linters: [gosec], path: ^cluster/internal/membership/member\.go, text: "G(401|505)"}
       # Deduplication nonces and the order in which members are tried need no secure randomness.
-      - {linters: [gosec], path: ^(cluster/(internal/membership/(auth|learner|manager)|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
+      - {linters: [gosec], path: ^(cluster/internal/(membership/(auth|learner|manager)|startup/startup)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
       # Strings over bytes that do not change while they are in use, which saves a copy on every read or write.
-      - {linters: [gosec], path: ^(store/internal/mvcc/(diskget|nodecache|view|write)|cluster/internal/keyspace/codec|httpapi/httpserver/params)\.go, text: G103}
+      - {linters: [gosec], path: ^(store/internal/mvcc/(diskget|nodecache|view|write)|cluster/internal/v2groups/codec|httpapi/httpserver/params)\.go, text: G103}
       # The data that is decompressed here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
       # This code reads responses from raw connections, and must inspect unfinished bodies too.

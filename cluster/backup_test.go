@@ -54,8 +54,8 @@ func (w *writeLog) write(ctx context.Context, n *cluster.Node, writer int) error
 			cmd = store.Command{Op: store.OpCreateInOrder, Value: fmt.Sprint(i)}
 		}
 		a, err := n.Do(context.Background(), cmd, 0)
-		var refused *store.Error
-		if errors.As(err, &refused) {
+		var rejected *store.Error
+		if errors.As(err, &rejected) {
 			continue // there was nothing to remove
 		}
 		if err != nil {
@@ -180,8 +180,8 @@ func checkIndexes(t *testing.T, n *cluster.Node, backup uint64) {
 	for _, key := range []string{"/", "/after"} {
 		for _, from := range []uint64{1, backup, first} {
 			_, err := watchOne(t, n, store.ParseKey(key), from)
-			var refused *store.Error
-			if !errors.As(err, &refused) || refused.Code != store.CodeEventIndexCleared {
+			var rejected *store.Error
+			if !errors.As(err, &rejected) || rejected.Code != store.CodeEventIndexCleared {
 				t.Errorf("watching %s from %d: %v", key, from, err)
 			}
 		}

@@ -10,18 +10,20 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
-	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/startup"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Limits of a Config.
 const (
-	MaxGroups          = keyspace.MaxGroups
+	MaxGroups          = v2groups.MaxGroups
 	MaxRequestBytes    = 32 << 20 // a frame between members holds 64 MiB of entries, and one more
 	maxElectionTimeout = 50 * time.Second
 )
@@ -34,12 +36,12 @@ type JoinMode string
 
 // The join modes.
 const (
-	JoinNew      JoinMode = "new"      // found the cluster of InitialCluster with the others
+	JoinNew      JoinMode = "new"      // bootstrap the cluster of InitialCluster with the others
 	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
-	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or found one when all of them are empty
+	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or bootstrap one when all of them are empty
 )
 
-// Retention says how much history the flat key space keeps. A revision is compacted when it is older
+// Retention says how much history the v3 key space keeps. A revision is compacted when it is older
 // than Age and also followed by more than Revisions others. The zero value means an hour and 100,000.
 type Retention struct {
 	Age       time.Duration
@@ -60,10 +62,10 @@ type Config struct {
 	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
 
-	// StrictReconfig refuses membership changes after which the started
+	// StrictReconfig rejects membership changes after which the started
 	// members would not be a quorum.
 	StrictReconfig bool
-	// MaxLearners is the number of learners above which this member refuses to add one. nil means
+	// MaxLearners is the number of learners above which this member rejects another one. nil means
 	// no limit.
 	MaxLearners *int
 
@@ -84,9 +86,9 @@ type Config struct {
 	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
 
-	// The flat key space. Each zero value selects the default.
+	// The v3 key space. Each zero value selects the default.
 	Retention       Retention
-	QuotaBytes      int64 // size above which writes that add to it are refused; by default only the disk limits it
+	QuotaBytes      int64 // size above which writes that add to it are rejected; by default only the disk limits it
 	MaxTxnOps       int   // operations in each list of a transaction
 	MaxRequestBytes int   // the longest request that the caller will pass; 10 MiB always fit
 
@@ -167,12 +169,6 @@ func (c *Config) validate() error {
 	return errors.Join(faults...)
 }
 
-// requestTimeout is how long a request may take: by default 5 s plus two election timeouts, as in etcd
-// (docs/internals/v2-contract.md §1.13).
-func (c *Config) requestTimeout() time.Duration {
-	return cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout)
-}
-
 // reportWaiting calls c.Waiting if it is set.
 func (c *Config) reportWaiting(what string) {
 	if c.Waiting != nil {
@@ -180,20 +176,35 @@ func (c *Config) reportWaiting(what string) {
 	}
 }
 
-// replicaConfig returns the settings that all replicas of a member share.
-func (c *Config) replicaConfig(self uint64, life *lifecycle.State) replica.Config {
-	return replica.Config{
-		Self: self, Timeout: c.requestTimeout(), ElectionTimeout: c.ElectionTimeout, Tick: c.timing().Tick, Stopped: life.Stopped(),
-	}
-}
-
-func (c *Config) timing() raftlog.Timing { return raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout) }
-
 // Offline returns the settings with which package offline works on this member's data directory.
 func (c *Config) Offline() offline.Config {
 	return offline.Config{
 		DataDir: c.DataDir, EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, Logger: c.Logger,
 		Name: c.Name, Token: c.Token, Groups: c.Groups, InitialCluster: c.InitialCluster, PeerURLs: c.AdvertisePeerURLs,
 		MaxClusterVersion: c.MaxClusterVersion, Now: c.WallClock,
+	}
+}
+
+// startup sorts the settings by the parts that read them.
+func (c *Config) startup() *startup.Config {
+	return &startup.Config{
+		Config: bootstrap.Config{
+			Name: c.Name, PeerURLs: c.AdvertisePeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups,
+			DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ElectionTimeout: c.ElectionTimeout,
+			Dialer: peer.Dialer{TLS: c.PeerTLS, Network: c.PeerNetwork}, Listen: c.listenOnPeerPorts,
+			Waiting: c.reportWaiting, Log: c.Logger.With().Str("component", "cluster").Logger(),
+		},
+		Offline: c.Offline(),
+		GroupSet: groupset.Config{
+			EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, MaxRequestBytes: c.MaxRequestBytes, SnapshotCount: c.SnapshotCount,
+			Timing: raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout), Now: c.Now, SyncDelay: c.SyncDelay, Logger: c.Logger,
+			V3Config: v3group.Config{Retention: v3group.Retention(c.Retention), QuotaBytes: c.QuotaBytes, MaxTxnOps: c.MaxTxnOps, WallClock: c.WallClock},
+		},
+		Join: startup.JoinMode(c.Join), TokenGiven: c.Token != DefaultConfig().Token && c.Token != "",
+		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners,
+		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
+
+		OfferedVersion: min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.Cluster),
+		RequestTimeout: cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout), // as in etcd (docs/internals/v2-contract.md §1.13)
 	}
 }

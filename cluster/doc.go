@@ -6,6 +6,6 @@
 // callers need not know which group has a key. Other methods change the membership (docs/internals/design.md §7) and
 // the users. [Node.Close] stops the member.
 //
-// This package connects the parts below internal/, and starts and stops them in order. DESIGN.md
+// This package only connects the parts below internal/, which package startup starts and stops. DESIGN.md
 // lists the parts and gives the reasons for their design.
 package cluster

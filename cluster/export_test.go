@@ -2,7 +2,7 @@ package cluster
 
 // ProposeRaw proposes arbitrary bytes to a key group, or to the meta group if group is -1.
 func (n *Node) ProposeRaw(group int, entry []byte) error {
-	g := n.metaGroup
+	g := n.groups.Meta
 	if group >= 0 {
 		g = n.keys.Groups[group].Replica
 	}
@@ -15,16 +15,13 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 	return nil
 }
 
-// RootReadWait is how long a plain read of the root waits for the other groups.
-const RootReadWait = rootReadWait
-
 // LeadAll asks for the leadership of all groups with a store, and reports whether this member has them.
 func (n *Node) LeadAll() bool {
 	all := true
-	for _, g := range n.groups.all() {
+	for _, g := range n.groups.All() {
 		if !g.IsLeader() {
 			all = false
-			_ = n.nh.RequestLeaderTransfer(g.Shard, n.id.MemberID) // the caller tries again
+			_ = n.groups.Host.RequestLeaderTransfer(g.Shard, n.members.Identity.MemberID) // the caller tries again
 		}
 	}
 	return all
@@ -32,15 +29,23 @@ func (n *Node) LeadAll() bool {
 
 // LeadMeta is like LeadAll for the meta group.
 func (n *Node) LeadMeta() bool {
-	if leader, _, _ := n.metaGroup.Leader(); leader == n.id.MemberID {
+	if leader, _, _ := n.groups.Meta.Leader(); leader == n.members.Identity.MemberID {
 		return true
 	}
-	_ = n.nh.RequestLeaderTransfer(n.metaGroup.Shard, n.id.MemberID) // the caller tries again
+	_ = n.groups.Host.RequestLeaderTransfer(n.groups.Meta.Shard, n.members.Identity.MemberID) // the caller tries again
 	return false
 }
 
 // StopLastGroup stops this member's replica of the newest group.
 func (n *Node) StopLastGroup() error {
-	groups := n.groups.all()
-	return n.nh.StopShard(groups[len(groups)-1].Shard)
+	groups := n.groups.All()
+	return n.groups.Host.StopShard(groups[len(groups)-1].Shard)
+}
+
+// V3Keys counts the keys in this member's v3 store. It is -1 without that store.
+func (n *Node) V3Keys() int64 {
+	if g := n.groups.V3(); g != nil {
+		return g.Store.Stats().Keys
+	}
+	return -1
 }

@@ -147,7 +147,7 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 			mustPut(t, c.Nodes[0], key, "v")
 		}
 		revision := fillSpace(t, nodetest.Space(t, c.Nodes[0]))
-		flatKeys := spaceKeys(t, nodetest.Space(t, c.Nodes[0]), 0)
+		v3Keys := spaceKeys(t, nodetest.Space(t, c.Nodes[0]), 0)
 		c.Stop(1)
 		c.Stop(0)
 		dir := c.Config(0).DataDir
@@ -205,15 +205,15 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 				for _, key := range []string{"/a", "/b", "/c", "/d"} {
 					mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(key), Quorum: true})
 				}
-				checkContinues(t, c.Nodes[0], flatKeys, revision)
+				checkContinues(t, c.Nodes[0], v3Keys, revision)
 				c.Stop(0)
 			}
 		}
 	})
 }
 
-// The flag is refused for a directory with which data would be lost silently.
-func TestForceNewClusterRefuses(t *testing.T) {
+// The flag is rejected for a directory with which data would be lost silently.
+func TestForceNewClusterRejects(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(t *testing.T, dir string)

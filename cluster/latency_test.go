@@ -42,7 +42,7 @@ func TestReadOverSlowNetwork(t *testing.T) {
 	})
 }
 
-// A member that answers within the election timeout is not taken for absent. If it were, the new
+// A member that responds within the election timeout is not taken for absent. If it were, the new
 // member would found a cluster of its own, or would never become a voter.
 func TestJoinOverSlowNetwork(t *testing.T) {
 	t.Parallel()
@@ -76,7 +76,7 @@ func TestJoinBesideStaleMember(t *testing.T) {
 		if _, err := c.Nodes[0].AddMember(t.Context(), cfg.AdvertisePeerURLs); err != nil {
 			t.Fatal(err)
 		}
-		// Replay the member's earlier answer, since a real delay would be a matter of timing.
+		// Replay the member's earlier response, since a real delay would be a matter of timing.
 		c.Stop(2)
 		l, err := c.Host(2).Listen(t.Context(), strings.TrimPrefix(stale.URLs[0], "http://"))
 		if err != nil {

@@ -20,7 +20,7 @@ func TestNoLeadershipForStoppedMember(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
-		logs := []*nodetest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
+		logs := []*simtest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
 		c.Restart(0, 1)
 		c.Restart(2)
 		attempts := func(i int) int { return len(logs[i].With("leadership given away", `"to":"m2"`)) }

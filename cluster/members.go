@@ -3,10 +3,9 @@ package cluster
 import (
 	"context"
 	"slices"
-	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // Member is one server of the cluster, as /v2/members shows it.
@@ -37,14 +36,14 @@ var (
 // ErrExpelled is returned by Open for a member that was removed from its cluster.
 var ErrExpelled = membership.ErrExpelled
 
-// UnsafeChangeError refuses a membership change that would cost the cluster its quorum.
+// UnsafeChangeError rejects a membership change that would cost the cluster its quorum.
 type UnsafeChangeError = membership.UnsafeChangeError
 
 // UnfinishedError means that a membership change is committed, but some groups had not applied it
 // when the request timed out. The change continues in the background.
 type UnfinishedError = membership.UnfinishedError
 
-// MemberID computes the id of a founder from its peer URLs and the cluster token, as etcd does
+// MemberID computes the id of an initial member from its peer URLs and the cluster token, as etcd does
 // (docs/internals/v2-contract.md §4.1).
 func MemberID(peerURLs []string, token string) uint64 {
 	return membership.MemberID(slices.Sorted(slices.Values(peerURLs)), token)
@@ -53,34 +52,16 @@ func MemberID(peerURLs []string, token string) uint64 {
 // Members lists the members by ascending id, from the local table. One that is being removed is listed until
 // no group needs it.
 func (n *Node) Members() []Member {
-	members := n.meta.AllMembers()
-	if n.removed() { // its own table never shows the last step
-		return slices.DeleteFunc(members, func(m Member) bool { return m.ID == n.id.MemberID })
+	members := n.members.State.AllMembers()
+	if n.parts.Life.IsRemoved() { // its own table never shows the last step
+		return slices.DeleteFunc(members, func(m Member) bool { return m.ID == n.members.Identity.MemberID })
 	}
 	return members
 }
 
-func (n *Node) removed() bool {
-	select {
-	case <-n.life.Removed():
-		return true
-	default:
-		return false
-	}
-}
-
-// checkStaying declines a write once this member's removal has begun. A group may drop the member at any moment,
-// and it would never learn the outcome.
-func (n *Node) checkStaying() error {
-	if self, _ := n.meta.Record(n.id.MemberID); self.Leaving || n.removed() {
-		return flatapi.Declined("the member is leaving the cluster and has done nothing; send the request to another one", time.Second)
-	}
-	return nil
-}
-
 // CurrentMembers is Members with every change that was committed before the call. It needs a quorum.
 func (n *Node) CurrentMembers(ctx context.Context) ([]Member, error) {
-	if err := n.metaGroup.ReadIndex(ctx); err != nil {
+	if err := n.groups.Meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	return n.Members(), nil
@@ -90,7 +71,7 @@ func (n *Node) CurrentMembers(ctx context.Context) ([]Member, error) {
 // key space unless there are several.
 func (n *Node) Leader() (Member, bool) {
 	leader, _, _ := n.keys.Groups[0].Leader()
-	r, ok := n.meta.Record(leader)
+	r, ok := n.members.State.Record(leader)
 	return r.Member, ok
 }
 
@@ -116,4 +97,19 @@ func (n *Node) RemoveMember(ctx context.Context, id uint64) error { return n.mem
 // UpdateMember replaces the peer URLs of a member, which may then be restarted at the new ones.
 func (n *Node) UpdateMember(ctx context.Context, id uint64, urls PeerURLs) error {
 	return n.members.Update(ctx, id, urls)
+}
+
+// Reasons for which MoveLeader rejects.
+var (
+	// ErrNotLeader means that another member leads.
+	ErrNotLeader = leadership.ErrNotLeader
+	// ErrBadTransferee means that the target is no member, is a learner, or does not run.
+	ErrBadTransferee = leadership.ErrBadTransferee
+)
+
+// MoveLeader makes target the leader of the v3 group, or of the first key group while there is none.
+// This member must lead that group. Operators call it before they stop a member, so the other groups
+// that this member leads go to target too. It returns when all have moved.
+func (n *Node) MoveLeader(ctx context.Context, target uint64) error {
+	return n.parts.Mover.Move(ctx, target)
 }

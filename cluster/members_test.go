@@ -102,7 +102,7 @@ func TestJoinMistakes(t *testing.T) {
 			cfg := *c.Config(0)
 			cfg.Name, cfg.DataDir, cfg.Join, cfg.InitialCluster = "new", filepath.Join(t.TempDir(), "data"), cluster.JoinExisting, tc.initial
 			cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, me.URLs
-			if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), tc.want) {
+			if err := rejectedStart(t, &cfg); !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("%s: %v, want %q", tc.name, err, tc.want)
 			}
 			if has, err := cluster.HasData(cfg.DataDir); has || err != nil {
@@ -112,7 +112,7 @@ func TestJoinMistakes(t *testing.T) {
 	})
 }
 
-// A founder is refused if its initial cluster lists a member of another running cluster.
+// An initial member is rejected if its initial cluster lists a member of another running cluster.
 func TestFoundBesideAnotherCluster(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -121,14 +121,14 @@ func TestFoundBesideAnotherCluster(t *testing.T) {
 		cfg.Name, cfg.DataDir, cfg.Token = "new", filepath.Join(t.TempDir(), "data"), "another"
 		cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, []string{"http://127.0.0.1:1"}
 		cfg.InitialCluster = []cluster.Peer{cfg.InitialCluster[0], {Name: "new", URLs: cfg.AdvertisePeerURLs}}
-		if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), "is a member of a running cluster (m0=") {
+		if err := rejectedStart(t, &cfg); !strings.Contains(err.Error(), "is a member of a running cluster (m0=") {
 			t.Error(err)
 		}
 	})
 }
 
-// lateFounder opens member 2 while the others are down, and restarts them once it waits for them.
-func lateFounder(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
+// lateInitialMember opens member 2 while the others are down, and restarts them once it waits for them.
+func lateInitialMember(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
 	t.Helper()
 	c.Stop(0)
 	c.Stop(1)
@@ -159,8 +159,8 @@ func lateFounder(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
 	return o.n, o.err
 }
 
-// refusedStart returns why a member does not start, or stops soon after.
-func refusedStart(t *testing.T, cfg *cluster.Config) error {
+// rejectedStart returns why a member does not start, or stops soon after.
+func rejectedStart(t *testing.T, cfg *cluster.Config) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -212,7 +212,7 @@ func TestMoveMember(t *testing.T) {
 }
 
 // While one of three members is down, only that member may be removed.
-func TestUnsafeRemovalIsRefused(t *testing.T) {
+func TestUnsafeRemovalIsRejected(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
@@ -229,8 +229,8 @@ func TestUnsafeRemovalIsRefused(t *testing.T) {
 	})
 }
 
-// A member whose data directory was wiped or rolled back is refused.
-func TestLostAndOldDataIsRefused(t *testing.T) {
+// A member whose data directory was wiped or rolled back is rejected.
+func TestLostAndOldDataIsRejected(t *testing.T) {
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
@@ -253,16 +253,16 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		} {
 			c.PutData(2, tc.data)
 			c.Config(2).Join = tc.join
-			err := refusedStart(t, c.Config(2))
+			err := rejectedStart(t, c.Config(2))
 			if !regexp.MustCompile(tc.want).MatchString(err.Error()) || !strings.Contains(err.Error(), "etcdctl member add") {
 				t.Errorf("%s: %v, want %q and what to do", tc.join, err, tc.want)
 			}
 			mustPut(t, c.Nodes[0], "/goes", "on")
 		}
-		// A member that reaches no other at first is refused when they are back.
+		// A member that reaches no other at first is rejected when they are back.
 		c.PutData(2, "")
 		c.Config(2).Join = cluster.JoinNew
-		if n, err := lateFounder(t, c); err == nil {
+		if n, err := lateInitialMember(t, c); err == nil {
 			n.Close()
 			t.Error("a founder that comes too late is taken in")
 		} else if !strings.Contains(err.Error(), "refused where member") {
@@ -270,29 +270,29 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		}
 		// With ReplaceLostSelf it drops the directory of that attempt, and rejoins without an operator.
 		c.Config(2).Join, c.Config(2).ReplaceLostSelf = cluster.JoinAuto, true
-		n, err := lateFounder(t, c)
+		n, err := lateInitialMember(t, c)
 		if err != nil {
 			t.Fatalf("a founder that comes too late and may replace itself: %v", err)
 		}
 		c.Nodes[2] = n
 		mustPut(t, c.Nodes[2], "/back", "yes")
 		c.Stop(2)
-		// The same again, now that its founder id has been removed.
+		// The same again, now that its initial member id has been removed.
 		c.PutData(2, "")
-		if n, err = lateFounder(t, c); err != nil {
+		if n, err = lateInitialMember(t, c); err != nil {
 			t.Fatalf("a founder that is removed and may replace itself: %v", err)
 		}
 		c.Nodes[2] = n
 		c.Stop(2)
 		c.PutData(2, "")
-		c.Config(2).Join = cluster.JoinNew // its id is not a founder's any more
-		if err := refusedStart(t, c.Config(2)); !strings.Contains(err.Error(), "already been bootstrapped") {
+		c.Config(2).Join = cluster.JoinNew // its id is not an initial member's any more
+		if err := rejectedStart(t, c.Config(2)); !strings.Contains(err.Error(), "already been bootstrapped") {
 			t.Errorf("an added member without its data: %v", err)
 		}
 		// The same with another token, and so another cluster id.
 		c.PutData(2, "")
 		c.Config(2).Join, c.Config(2).Token = cluster.JoinNew, "another"
-		if n, err := lateFounder(t, c); err == nil {
+		if n, err := lateInitialMember(t, c); err == nil {
 			n.Close()
 			t.Error("a founder of another cluster is taken in")
 		} else if !strings.Contains(err.Error(), "another cluster") {
@@ -301,7 +301,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		c.PutData(2, "")
 		c.Config(2).Join = cluster.JoinAuto
 		c.Config(2).ReplaceLostSelf = true
-		if n, err = lateFounder(t, c); err != nil {
+		if n, err = lateInitialMember(t, c); err != nil {
 			t.Fatalf("a founder of another cluster that may replace itself: %v", err)
 		}
 		c.Nodes[2] = n
@@ -344,7 +344,7 @@ func TestLeaderMovedMeanwhile(t *testing.T) {
 }
 
 // Anybody can send a join request. Its URLs are validated, and it cannot replace a running member.
-func TestJoinRefusals(t *testing.T) {
+func TestJoinRejections(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 2})

@@ -2,113 +2,71 @@ package cluster
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/cluster/internal/authlease"
-	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/flatspace"
-	"github.com/witan-kv/witan/cluster/internal/healthlog"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/metrics"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
-	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/cluster/internal/upgrade"
-	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/cluster/internal/startup"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
 )
 
 // Node is one member of a cluster. Its methods may be called concurrently.
 type Node struct {
-	cfg          Config
-	log          zerolog.Logger
-	life         *lifecycle.State
-	started      time.Time
-	processNonce uint64 // random; tells this process from others with the same boot count
-
-	// The data directory.
-	id        *datadir.Identity
-	idMu      sync.Mutex // held to change and save id, once the background work has begun
-	lock      *datadir.Lock
-	space     *datadir.Space
-	raftUsage datadir.Usage
-	diskSize  uint64 // at the start
-
-	noRoom          chan struct{} // see makeRoom
-	replaceOutdated bool          // the last attempt to open ended with errNoSnapshotRoom
-
-	// Raft.
-	nh        *raftlog.Host
-	metaGroup *replica.Replica
-	groups    *groupList // all others
-	keys      *keyspace.Keyspace
-	flat      atomic.Pointer[flatspace.Space] // nil until its replica runs
-	latency   metrics.Latencies
-	movedAway atomic.Pointer[time.Time] // when MoveLeader last began; nil if it has failed
-
-	// Members and users.
-	meta      *membership.State
-	peers     *membership.Directory
-	members   *membership.Manager
-	authLease *authlease.Lease
-	upgrader  *upgrade.Upgrader
-
-	// The peer port.
-	transport   *peer.Transport
-	server      *peer.Server
-	peerHandler *peerHandler
-	failedDials healthlog.FailedDials
-	refusals    *bootstrap.RefusalHandler
-	reporter    atomic.Pointer[func(context.Context) []byte] // see ServeReports
-
-	stop      context.CancelFunc // ends the background goroutines
-	wg        sync.WaitGroup     // counts them
+	cfg       Config
+	parts     *startup.Parts
 	closeOnce func() error
+
+	// The parts that most methods need.
+	groups  *groupset.Set
+	keys    *v2groups.Keyspace
+	members *membership.Manager
 }
 
-// newNode returns a Node that has opened nothing yet. Close works on it at any stage of the start.
-func newNode(cfg Config) *Node {
-	n := &Node{
-		cfg:          cfg,
-		log:          cfg.Logger.With().Str("component", "cluster").Logger(),
-		life:         lifecycle.New(),
-		started:      time.Now(),
-		processNonce: rand.Uint64(),
-		groups:       newGroupList(),
-		keys:         new(keyspace.Keyspace),
-		latency:      metrics.NewLatencies(),
-		failedDials:  healthlog.NewFailedDials(),
-		noRoom:       make(chan struct{}),
-		stop:         func() {},
+// Open starts a member. With an empty data directory it bootstraps or joins a cluster, as cfg.Join
+// says. Otherwise it restarts from the directory, and ignores Join and InitialCluster.
+//
+// Open returns when the member has caught up with a quorum and has published its name and client
+// URLs. Only ctx limits that wait; it has no effect afterwards. If the cluster can now gain the v3 key
+// space, Open waits a moment for that too. The caller must close the Node.
+func Open(ctx context.Context, cfg Config) (*Node, error) {
+	if err := cfg.validate(); err != nil {
+		return nil, err
 	}
-	n.closeOnce = sync.OnceValue(n.close)
-	return n
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.WallClock == nil {
+		cfg.WallClock = time.Now
+	}
+	p, err := startup.Run(ctx, cfg.startup())
+	if err != nil {
+		return nil, err
+	}
+	return &Node{cfg: cfg, parts: p, closeOnce: sync.OnceValue(p.Close), groups: p.Groups, keys: p.Groups.Keys, members: p.Members}, nil
 }
+
+// Close stops the member. It hands over its leaderships, fails waiting requests with ErrStopped,
+// stops raft, and then flushes and closes the stores. After a disk error, before or during the
+// call, it skips what is left of that and returns the error.
+// The caller should stop serving clients first. Further calls return the result of the first.
+func (n *Node) Close() error { return n.closeOnce() }
 
 // Failed delivers the first fatal error of the member. The caller should log it, close the node and
 // exit.
-func (n *Node) Failed() <-chan error { return n.life.Failed() }
-
-// ClusterID returns the id of the cluster.
-func (n *Node) ClusterID() uint64 { return n.id.ClusterID }
-
-// updateIdentity changes the identity and saves it.
-func (n *Node) updateIdentity(change func(*datadir.Identity)) error {
-	n.idMu.Lock()
-	defer n.idMu.Unlock()
-	if err := n.lock.Check(); err != nil {
-		return err
-	}
-	change(n.id)
-	return n.id.Save(n.cfg.DataDir)
-}
+func (n *Node) Failed() <-chan error { return n.parts.Life.Failed() }
 
 // Removed is closed when the member learns that it was removed from the cluster. The caller should
 // close the node and exit.
-func (n *Node) Removed() <-chan struct{} { return n.life.Removed() }
+func (n *Node) Removed() <-chan struct{} { return n.parts.Life.Removed() }
+
+// ClusterID returns the id of the cluster.
+func (n *Node) ClusterID() uint64 { return n.members.Identity.ClusterID }
+
+// CertificatesDir is the folder of the data directory that holds self-signed certificates. It is
+// kept when the data is discarded.
+const CertificatesDir = datadir.CertificatesDir
+
+// HasData reports whether a data directory belongs to a member.
+func HasData(dir string) (bool, error) { return datadir.HasIdentity(dir) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -146,7 +147,7 @@ func TestRootOverGroups(t *testing.T) {
 			// A plain read shows the member's own write, unless its wait for the closed index timed
 			// out.
 			shown := slices.ContainsFunc(got.Event.Node.Nodes, func(n *store.Node) bool { return n.Key == a.Event.Node.Key })
-			if shown != (got.Index >= a.Index) || !shown && time.Since(begun) < cluster.RootReadWait {
+			if shown != (got.Index >= a.Index) || !shown && time.Since(begun) < v2groups.RootReadWait {
 				t.Fatalf("after write %d at %d the root shows %d nodes at %d", i, a.Index, len(got.Event.Node.Nodes), got.Index)
 			}
 			last = max(last, a.Index)
@@ -224,7 +225,7 @@ func TestRootWatchOverGroups(t *testing.T) {
 }
 
 // A write gets a higher index than the client has seen through another member. An index that no
-// member has reached is refused.
+// member has reached is rejected.
 func TestSeenRaisesTheFloor(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -306,7 +307,7 @@ func TestTTLExpires(t *testing.T) {
 }
 
 // A member that lost its data is not let in again under its old id.
-func TestWipedMemberIsRefused(t *testing.T) {
+func TestWipedMemberIsRejected(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})

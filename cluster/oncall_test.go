@@ -73,9 +73,9 @@ func TestMembersInLog(t *testing.T) {
 	})
 }
 
-// TestFounderWithOtherSettings starts one of three founders with a different member list or token.
+// TestInitialMemberWithOtherSettings starts one of three initial members with a different member list or token.
 // It reports the mismatch and exits; the others continue without it.
-func TestFounderWithOtherSettings(t *testing.T) {
+func TestInitialMemberWithOtherSettings(t *testing.T) {
 	t.Parallel()
 	for name, set := range map[string]func(*cluster.Config){
 		"token": func(c *cluster.Config) { c.Token = "another" },
@@ -86,7 +86,7 @@ func TestFounderWithOtherSettings(t *testing.T) {
 				t.Parallel()
 				simtest.Run(t, func(t *testing.T) {
 					c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-					logs := []*nodetest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
+					logs := []*simtest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
 					wrong := *c.Config(2)
 					wrong.InitialCluster = append([]cluster.Peer(nil), wrong.InitialCluster...)
 					set(&wrong)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
@@ -51,7 +51,7 @@ func TestJoinAfterDataDirMoved(t *testing.T) {
 			c.Stop(0)
 			c.Restart(0)
 		}
-		awaitSnapshot(t, c, catalog.MetaShard)
+		awaitSnapshot(t, c, groupid.MetaShard)
 		c.Stop(0)
 		c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
 		c.MoveData(0)
@@ -60,7 +60,7 @@ func TestJoinAfterDataDirMoved(t *testing.T) {
 	})
 }
 
-// A damaged data directory is refused, with the reason.
+// A damaged data directory is rejected, with the reason.
 func TestDamagedDataDirectories(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -130,7 +130,7 @@ func TestDataDirectoryInUse(t *testing.T) {
 	})
 }
 
-// A copy of a running member's directory is refused at any address, and the original keeps running.
+// A copy of a running member's directory is rejected at any address, and the original keeps running.
 func TestCopiedDataDirectory(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {

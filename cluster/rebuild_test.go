@@ -15,7 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/memnet"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -87,7 +87,7 @@ func TestDamagedStoreIsRebuilt(t *testing.T) {
 	})
 }
 
-// A single member rebuilds its store from a complete log, and otherwise refuses to start.
+// A single member rebuilds its store from a complete log, and otherwise does not start.
 func TestDamagedStoreOfSingleMember(t *testing.T) {
 	t.Parallel()
 	for name, compacted := range map[string]bool{"the log is complete": false, "the log was cut off": true} {
@@ -103,7 +103,7 @@ func TestDamagedStoreOfSingleMember(t *testing.T) {
 					mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 				}
 				if compacted {
-					awaitSnapshot(t, c, int(catalog.Key(0).Shard))
+					awaitSnapshot(t, c, int(groupid.Key(0).Shard))
 				}
 				c.Stop(0)
 				corruptTables(t, c, 0, 0)
@@ -228,12 +228,12 @@ func TestDamagedRaftFiles(t *testing.T) {
 			c.Stop(0)
 			c.Restart(0)
 		}
-		awaitSnapshot(t, c, catalog.MetaShard)
+		awaitSnapshot(t, c, groupid.MetaShard)
 		stopped = *c.Config(0)
 	})
 	for _, tc := range []struct {
-		name, pattern, refused string
-		damage                 func(b []byte) []byte
+		name, pattern, rejected string
+		damage                  func(b []byte) []byte
 	}{
 		{"the newest log", "logdb-0/*.log", "is damaged", func(b []byte) []byte { clear(b[:min(4096, len(b))]); return b }},
 		{"the manifest", "logdb-0/MANIFEST-*", "is damaged", func(b []byte) []byte { clear(b[:64]); return b }},
@@ -257,7 +257,7 @@ func TestDamagedRaftFiles(t *testing.T) {
 				}
 				mustWrite(t, path, string(tc.damage(b)))
 			}
-			if tc.refused == "" {
+			if tc.rejected == "" {
 				simtest.Run(t, func(t *testing.T) {
 					c := clustertest.Prepare(t, clustertest.Options{})
 					c.Config(0).DataDir = cfg.DataDir
@@ -268,7 +268,7 @@ func TestDamagedRaftFiles(t *testing.T) {
 			// A Pebble that fails to open leaves goroutines behind, which simulated time does not allow. The
 			// start fails before it waits for anything.
 			cfg.PeerNetwork, cfg.SyncDelay = unplugged{}, nil
-			if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), tc.refused) || !strings.Contains(err.Error(), "member remove") {
+			if err := rejectedStart(t, &cfg); !strings.Contains(err.Error(), tc.rejected) || !strings.Contains(err.Error(), "member remove") {
 				t.Errorf("error %v", err)
 			}
 		})

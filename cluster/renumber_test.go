@@ -12,9 +12,9 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/flatapi"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -28,8 +28,8 @@ type numbers struct {
 // raiseNumbers changes both key spaces and the users.
 func raiseNumbers(t *testing.T, n *cluster.Node, name string) numbers {
 	t.Helper()
-	revision := nodetest.FlatPut(t, nodetest.Space(t, n), name, "", 0)
-	users, err := n.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: name}, nil)
+	revision := nodetest.V3Put(t, nodetest.Space(t, n), name, "", 0)
+	users, err := n.ChangeFlatAuth(t.Context(), &v3auth.Command{Op: v3auth.OpAddRole, Role: name}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,12 +45,12 @@ func checkAbove(t *testing.T, c *clustertest.Cluster, old numbers) {
 		}
 		for _, key := range []string{"/", "/a", "/b"} {
 			_, _, err := n.Watch(t.Context(), watch.Request{Key: store.ParseKey(key), Recursive: true, From: old.index + 1})
-			if refused, ok := errors.AsType[*store.Error](err); !ok || refused.Code != store.CodeEventIndexCleared {
+			if rejected, ok := errors.AsType[*store.Error](err); !ok || rejected.Code != store.CodeEventIndexCleared {
 				t.Errorf("member %d: a watch of %s after %d: %v", i, key, old.index, err)
 			}
 		}
 		_, err := nodetest.Space(t, n).Watch(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: old.revision + 1})
-		if _, ok := errors.AsType[*flatapi.CompactedError](err); !ok {
+		if _, ok := errors.AsType[*v3kv.CompactedError](err); !ok {
 			t.Errorf("member %d: a watch after revision %d: %v", i, old.revision, err)
 		}
 		if users, err := n.FlatAuth(t.Context()); err != nil || users.Since <= old.users+1 {
@@ -95,8 +95,8 @@ func TestNumbersNeverGoBack(t *testing.T) {
 	})
 }
 
-// A founder whose clock is wrong does not choose the number, and one that starts late does not change it.
-func TestFoundersAgreeOnTheFirstNumber(t *testing.T) {
+// An initial member whose clock is wrong does not choose the number, and one that starts late does not change it.
+func TestInitialMembersAgreeOnTheFirstNumber(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])

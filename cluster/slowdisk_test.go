@@ -15,11 +15,11 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/flatapi"
-	"github.com/witan-kv/witan/internal/flatauth"
-	"github.com/witan-kv/witan/internal/permit"
 	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/reauth"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -48,13 +48,13 @@ func exists(t *testing.T, n *cluster.Node, key string) bool {
 // holder is a client of one member, with auth enabled, a lease and the key /held. Both last 600 s.
 type holder struct {
 	node  *cluster.Node
-	space flatapi.Space
+	space v3kv.Space
 	lease int64
 }
 
 func newHolder(t *testing.T, n *cluster.Node) holder {
 	t.Helper()
-	enableFlatAuth(t, n)
+	enableV3Auth(t, n)
 	space := nodetest.Space(t, n)
 	lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
 	if err != nil {
@@ -187,12 +187,12 @@ func TestWaitingWriteDoesNotLandLate(t *testing.T) {
 		c.Stop(2)
 		poll.Until(t, "there is no leader", func() bool { return n.Status().Groups[0].Leader == 0 })
 		ctx, leave := context.WithCancel(t.Context())
-		go put(permit.With(ctx, func() error { leave(); return nil }), "/abandoned")
+		go put(reauth.With(ctx, func() error { leave(); return nil }), "/abandoned")
 		if err := <-done; !errors.Is(err, context.Canceled) {
 			t.Errorf("the caller has left: %v", err)
 		}
 		var attempts atomic.Int64
-		go put(permit.With(t.Context(), func() error {
+		go put(reauth.With(t.Context(), func() error {
 			if attempts.Add(1) > 1 {
 				return errors.New("denied")
 			}
@@ -223,8 +223,8 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 		})()
 
 		c.Host(0).StallDisk()
-		for _, op := range []flatauth.Op{flatauth.OpAddUser, flatauth.OpDeleteUser} {
-			want, err := leader.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: op, User: "other"}, nil)
+		for _, op := range []v3auth.Op{v3auth.OpAddUser, v3auth.OpDeleteUser} {
+			want, err := leader.ChangeFlatAuth(t.Context(), &v3auth.Command{Op: op, User: "other"}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -233,7 +233,7 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 				t.Fatalf("after %s: %v, %v", op, got, err)
 			}
 			poll.Until(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
-			permitted := permit.With(t.Context(), func() error { return nil })
+			permitted := reauth.With(t.Context(), func() error { return nil })
 			if renewed, err := h.space.LeaseKeepAlive(permitted, h.lease); err != nil || renewed[0].TTL != 600 {
 				t.Fatalf("renewed %v, %v", renewed, err)
 			}

@@ -6,11 +6,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
-	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
 )
@@ -69,6 +69,13 @@ type AddedStatus struct {
 	StoreBytes int64
 }
 
+// UpgradeStatus is one member's view of the cluster's version, which says what its members may store
+// and send. It rises by itself when all members support a newer one.
+type UpgradeStatus = upgrade.Status
+
+// UpgradeWait names a member that keeps the cluster's version from rising, and the reason.
+type UpgradeWait = upgrade.Wait
+
 // Follower holds the statistics of replication to one other member.
 type Follower struct {
 	ID uint64
@@ -79,34 +86,34 @@ type Follower struct {
 func (n *Node) Status() Status {
 	leader, term, _ := n.keys.Groups[0].Leader()
 	s := Status{
-		ClusterID: n.id.ClusterID, ID: n.id.MemberID, Name: n.cfg.Name,
-		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
-		Upgrade: n.upgrader.Status(),
+		ClusterID: n.members.Identity.ClusterID, ID: n.members.Identity.MemberID, Name: n.cfg.Name,
+		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.parts.Started,
+		Upgrade: n.parts.Upgrader.Status(),
 	}
-	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
-	for _, m := range n.meta.Members() {
-		if m.ID != n.id.MemberID {
-			s.Followers = append(s.Followers, Follower{m.ID, n.transport.AppendsTo(m.ID)})
+	s.AppendsReceived, s.AppendsSent = n.members.Transport.AppendFlows()
+	for _, m := range n.members.State.Members() {
+		if m.ID != n.members.Identity.MemberID {
+			s.Followers = append(s.Followers, Follower{m.ID, n.members.Transport.AppendsTo(m.ID)})
 		}
 	}
-	voters := replica.VotersByShard(n.nh)
-	leader, term, _ = n.metaGroup.Leader()
-	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[catalog.MetaShard]}
+	voters := replica.VotersByShard(n.groups.Host)
+	leader, term, _ = n.groups.Meta.Leader()
+	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[groupid.MetaShard]}
+	groups, _ := n.groups.Running()
 	for _, g := range n.keys.Groups {
 		leader, term, _ := g.Leader()
 		raftIndex, index, hash := g.Store.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
 			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.storeBytes(g.Shard),
+			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.groups.StoreBytes(groups[g.ID]),
 		})
 		s.ClosedIndex = index
 	}
-	groups, _ := n.groups.running()
 	for _, g := range groups[len(n.keys.Groups):] {
 		leader, term, _ := g.Leader()
-		raftIndex, _, hash := g.machine.Digest()
+		raftIndex, _, hash := g.V3.Store.Digest()
 		s.Added = append(s.Added, AddedStatus{
-			Kind: g.Name(), Leader: leader, Term: term, RaftIndex: raftIndex, Hash: hash, Voters: voters[g.Shard], StoreBytes: n.storeBytes(g.Shard),
+			Kind: g.Name(), Leader: leader, Term: term, RaftIndex: raftIndex, Hash: hash, Voters: voters[g.Shard], StoreBytes: n.groups.StoreBytes(g),
 		})
 	}
 	for _, hub := range n.keys.Hubs() {
@@ -118,36 +125,37 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// Healthy returns nil if a quorum of every group answered just now.
+// Healthy returns nil if a quorum of every group responded just now.
 func (n *Node) Healthy(ctx context.Context) error {
-	return replica.ReadIndexAll(ctx, n.replicas())
+	return replica.ReadIndexAll(ctx, n.groups.Replicas())
 }
 
 // CaughtUp reports whether the member has caught up with its cluster since it started.
-func (n *Node) CaughtUp() bool { return n.life.Reached(lifecycle.Serving) }
-
-func (n *Node) storeBytes(shard uint64) int64 {
-	g := n.groups.byShard(shard)
-	return g.usage.Bytes(datadir.StoreDir(n.cfg.DataDir, g.Entry))
-}
+func (n *Node) CaughtUp() bool { return n.parts.Life.Reached(lifecycle.Serving) }
 
 // Metrics returns the collector of this member's metrics, which docs/monitoring.md lists. A scrape
 // does not wait for other members.
 func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
-		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
-		Meta: n.metaGroup, Replicas: n.replicas, Keys: n.keys, Flat: n.flat.Load, Transport: n.transport, Latencies: n.latency,
-		Members: n.meta, Position: n.peerHandler.Position, Disk: n.diskMetrics,
+		ClusterID: n.members.Identity.ClusterID, Name: n.cfg.Name,
+		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, Flat: n.groups.V3, Transport: n.members.Transport,
+		Latencies: n.groups.Latency, Members: n.members.State, Position: n.parts.Peers.Position, Disk: n.groups.DiskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }
 
-func (n *Node) diskMetrics() metrics.Disk {
-	d := metrics.Disk{RaftLog: n.raftUsage.Bytes(datadir.RaftDir(n.cfg.DataDir)), ReadOnly: n.ReadOnly()}
-	for _, g := range n.keys.Groups {
-		d.Stores = append(d.Stores, n.storeBytes(g.Shard))
-	}
-	d.Free, d.Size, d.Err = datadir.FreeSpace(n.cfg.DataDir)
-	d.Required = datadir.LowWater(n.storeCount(), d.Size)
-	return d
+// Reasons for which a member that runs gives no report. Compare with errors.Is.
+var (
+	// ErrNoReports means that the member runs a release without reports.
+	ErrNoReports = peer.ErrNoReports
+	// ErrNotServing means that the member has not called ServeReports yet.
+	ErrNotServing = peer.ErrNotServing
+)
+
+// ServeReports sets what this member tells another that calls FetchReport. report may be called concurrently.
+func (n *Node) ServeReports(report func(context.Context) []byte) { n.parts.Peers.ServeReports(report) }
+
+// FetchReport asks another member over its peer port how it is. It needs no quorum.
+func (n *Node) FetchReport(ctx context.Context, member uint64) ([]byte, error) {
+	return n.members.Transport.FetchReport(ctx, member)
 }

@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/url"
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // PeerURLs are the URLs of one member as ParsePeerURLs returns them: valid, sorted and without
@@ -46,4 +49,43 @@ func Ports(urls []string) ([]Port, error) {
 		}
 	}
 	return ports, nil
+}
+
+// listenOnPeerPorts opens all peer ports, or none.
+func (c *Config) listenOnPeerPorts() ([]net.Listener, error) {
+	ports, err := Ports(c.ListenPeerURLs)
+	if err != nil {
+		return nil, err
+	}
+	var listeners []net.Listener
+	for _, port := range ports {
+		l, err := c.listenForPeers(port)
+		if err != nil {
+			for _, opened := range listeners {
+				opened.Close()
+			}
+			return nil, fmt.Errorf("cluster: listen for peers on %s: %w", port.URL, err)
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, nil
+}
+
+// listenForPeers opens one of the peer ports.
+func (c *Config) listenForPeers(p Port) (net.Listener, error) {
+	if p.HTTPS && c.PeerTLS == nil {
+		return nil, peer.ErrNoTLS
+	}
+	l, err := c.listen(p.Address)
+	if err != nil || !p.HTTPS {
+		return l, err
+	}
+	return c.PeerTLS.Listen(l, p.HTTP), nil
+}
+
+func (c *Config) listen(address string) (net.Listener, error) {
+	if c.PeerNetwork != nil {
+		return c.PeerNetwork.Listen(context.Background(), address)
+	}
+	return net.Listen("tcp", address)
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"strings"
 
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
@@ -28,20 +29,22 @@ func VersionsOf(server string) Versions {
 // EtcdVersion returns the version for /version: Config.Version, or else the cluster's. That is 3.7 for a
 // new cluster. It is 2.3.8 for one whose members or data began without the v3 API, because programs
 // that choose their API by the version have their keys in v2 there.
-func (n *Node) EtcdVersion() string {
+func (n *Node) EtcdVersion() string { return n.cfg.etcdVersion(n.members.State) }
+
+func (c *Config) etcdVersion(table *membership.State) string {
 	switch {
-	case n.cfg.Version != "":
-		return n.cfg.Version
-	case n.meta.ClaimsV3():
+	case c.Version != "":
+		return c.Version
+	case table.ClaimsV3():
 		return etcdversion.V3
 	}
 	return etcdversion.V2
 }
 
-// peerVersions returns the Versions for the peer port, which answers before the member has read its table.
-func (n *Node) peerVersions() Versions {
-	if n.cfg.Version == "" && !n.CaughtUp() {
+// peerVersions returns the Versions for the peer port, which responds before the member has read its table.
+func (c *Config) peerVersions(caughtUp bool, table *membership.State) any {
+	if c.Version == "" && !caughtUp {
 		return Versions{Server: etcdversion.V3, Cluster: "not_decided"} // as in etcd
 	}
-	return VersionsOf(n.EtcdVersion())
+	return VersionsOf(c.etcdVersion(table))
 }

@@ -26,8 +26,8 @@ func TestVersionsOf(t *testing.T) {
 	}
 }
 
-// A cluster keeps the version that it claimed at its founding, whatever becomes of its members and data.
-// One that is founded at cluster version 1 stands for one of an earlier release.
+// A cluster keeps the version that it claimed at its bootstrap, whatever becomes of its members and data.
+// One that is bootstrapped at cluster version 1 stands for one of an earlier release.
 func TestClaimedVersionIsKept(t *testing.T) {
 	t.Parallel()
 	for want, held := range map[string]int{etcdversion.V2: 1, etcdversion.V3: 0} {

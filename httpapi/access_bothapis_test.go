@@ -15,9 +15,9 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show.
@@ -32,7 +32,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 		{"race", testEnablingRace},
 		{"lease", testUnprotectedNeedsLease},
 		{"flag", testUnprotectedFlag},
-		{"foreign page", testUnprotectedRefusesForeignPage},
+		{"foreign page", testUnprotectedRejectsForeignPage},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			t.Parallel()
@@ -43,7 +43,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 
 const v2Locked = "--unprotected-api=v2"
 
-// Enabling v2's auth second does not open to guests what was refused.
+// Enabling v2's auth second does not open to guests what was rejected.
 func testGuestsOfSecondAPI(t *testing.T, m apitest.TwoAPIs) {
 	address, root := apitest.Serve(t, m, httpapi.Config{AuthGuest: "all"}), apitest.Basic("root:v3")
 	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Everything()})
@@ -78,7 +78,7 @@ func testV2WatchesEnd(t *testing.T, m apitest.TwoAPIs) {
 type overtaken struct{ apitest.TwoAPIs }
 
 func (m overtaken) ChangeAuthIf(ctx context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
-	if _, err := m.ChangeFlatAuth(ctx, &flatauth.Command{Op: flatauth.OpEnable}, nil); err != nil {
+	if _, err := m.ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpEnable}, nil); err != nil {
 		return nil, nil, err
 	}
 	return m.Node.ChangeAuthIf(ctx, c, allow)
@@ -91,11 +91,11 @@ func testEnablingRace(t *testing.T, m apitest.TwoAPIs) {
 // cutOff is a member whose lease on the users has run out.
 type cutOff struct{ *cluster.Node }
 
-func (cutOff) AuthTables(context.Context) (*auth.Table, *flatauth.Table, error) {
+func (cutOff) AuthTables(context.Context) (*auth.Table, *v3auth.Table, error) {
 	return nil, nil, errors.New("no quorum")
 }
 
-func (m cutOff) LocalAuthTables() (*auth.Table, *flatauth.Table, bool) {
+func (m cutOff) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
 	v2, v3, _ := m.Node.LocalAuthTables()
 	return v2, v3, false
 }
@@ -125,7 +125,7 @@ func testUnprotectedFlag(t *testing.T, m apitest.TwoAPIs) {
 	m.SetAuth(false, true)
 	poll.Until(t, "the change is warned of", func() bool { return warnings.Load() == 1 })
 	apitest.Serve(t, m, config)
-	m.ChangeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "other"})
+	m.ChangeV3(v3auth.Command{Op: v3auth.OpAddRole, Role: "other"})
 	if n := warnings.Load(); n != 2 {
 		t.Errorf("%d warnings, want one of each server", n)
 	}
@@ -138,7 +138,7 @@ func testUnprotectedFlag(t *testing.T, m apitest.TwoAPIs) {
 	apitest.Expect(t, v2Open, "GET /v3/keys/a", "", 403, "--unprotected-api=v3")
 }
 
-func testUnprotectedRefusesForeignPage(t *testing.T, m apitest.TwoAPIs) {
+func testUnprotectedRejectsForeignPage(t *testing.T, m apitest.TwoAPIs) {
 	address := apitest.Serve(t, m, httpapi.Config{UnprotectedAPI: "v2"})
 	m.SetAuth(false, true)
 	apitest.Expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", foreignPage)

@@ -206,7 +206,7 @@ func (x *matrix) checkV3() {
 type sender func(ctx context.Context, c matrixClient, authorization string) string
 
 var (
-	refusedAnswer = regexp.MustCompile(`^40[13] |code = (PermissionDenied|Unauthenticated)|"code":(7|16)\b|user name is empty|authentication failed`)
+	rejectedAnswer = regexp.MustCompile(`^40[13] |code = (PermissionDenied|Unauthenticated)|"code":(7|16)\b|user name is empty|authentication failed`)
 	// An overloaded member says nothing about access. Neither does an error of the client.
 	noAnswer = regexp.MustCompile(`^failed |^50[34] |"errorCode":300|timed out|code = (Unavailable|DeadlineExceeded)|"code":(4|14)\b`)
 )
@@ -225,14 +225,14 @@ func (x *matrix) check(c class, what string, send sender) {
 			defer cancel()
 			answer = send(ctx, x.clients[name], x.authorization[caller])
 			x.enter(x.state)
-			if strings.HasSuffix(strings.ToLower(what), "revoke") && !refusedAnswer.MatchString(answer) {
+			if strings.HasSuffix(strings.ToLower(what), "revoke") && !rejectedAnswer.MatchString(answer) {
 				x.PutLeasedKey(ctx)
 			}
 			return !noAnswer.MatchString(answer)
 		})
-		refuse := limited && !slices.Contains(strings.Fields(served), caller)
-		if refusedAnswer.MatchString(answer) != refuse || strings.Contains(answer, "start the members with --unprotected-api") != (served == locked) {
-			x.T.Errorf("%s: %s as %s: %.200q; want refused=%t", x.state.name, what, caller, answer, refuse)
+		reject := limited && !slices.Contains(strings.Fields(served), caller)
+		if rejectedAnswer.MatchString(answer) != reject || strings.Contains(answer, "start the members with --unprotected-api") != (served == locked) {
+			x.T.Errorf("%s: %s as %s: %.200q; want refused=%t", x.state.name, what, caller, answer, reject)
 		}
 	}
 }

@@ -16,7 +16,7 @@ const foreignPage = "Origin: https://page.example"
 func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		member := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
 		for _, address := range []string{member, serveGateway(t, member, 0)} {
 			for _, line := range []string{
 				"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",

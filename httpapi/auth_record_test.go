@@ -73,7 +73,7 @@ func TestChangesAreRecorded(t *testing.T) {
 	})
 }
 
-func TestRefusedLoginsAreLogged(t *testing.T) {
+func TestRejectedLoginsAreLogged(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		b := clustertest.Start(t, clustertest.Options{}).Nodes[0]

@@ -40,7 +40,7 @@ type Backend interface {
 	Healthy(ctx context.Context) error
 	// CaughtUp reports whether the member has caught up with its cluster since it started.
 	CaughtUp() bool
-	// ReadOnly reports whether writes are refused because the disk is nearly full.
+	// ReadOnly reports whether writes are rejected because the disk is nearly full.
 	ReadOnly() bool
 }
 
@@ -51,7 +51,7 @@ type Users interface {
 	// LocalAuth returns this member's table without blocking, and whether it is known
 	// to be current.
 	LocalAuth() (t *auth.Table, current bool)
-	// ChangeAuth makes a change on all members. A refusal is an *auth.Error.
+	// ChangeAuth makes a change on all members. A rejection is an *auth.Error.
 	ChangeAuth(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error)
 }
 

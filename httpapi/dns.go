@@ -23,7 +23,7 @@ type DNSConfig struct {
 	Observer *observe.Observer
 }
 
-// DNS answers DNS queries for the services of a cluster (docs/dns.md). Its answer is SERVFAIL until
+// DNS responds to DNS queries for the services of a cluster (docs/dns.md). Its response is SERVFAIL until
 // it follows either a member or a gateway.
 type DNS struct {
 	server *nameserver.Server
@@ -41,12 +41,12 @@ func ListenDNS(ctx context.Context, c DNSConfig) (*DNS, error) {
 	return &DNS{server: server, config: c}, nil
 }
 
-// FollowMember answers from the member's own copy of the keys and users. s must have been started.
+// FollowMember responds from the member's own copy of the keys and users. s must have been started.
 func (d *DNS) FollowMember(s *Server) {
 	d.follow(nameserver.NewMemberSource(s.backend, s.guard, d.config.User))
 }
 
-// FollowGateway answers from long polls that it sends through a gateway's Transport, with the user's password.
+// FollowGateway responds from long polls that it sends through a gateway's Transport, with the user's password.
 func (d *DNS) FollowGateway(transport http.RoundTripper, password string) {
 	d.follow(nameserver.NewPollSource(transport, d.config.User, password))
 }

@@ -9,10 +9,10 @@
 //	v3json      those services as JSON; v3rest has /v3/keys
 //	admin       members, users, statistics, backups, probes, documentation
 //	access      who is calling; the audit log's entries
-//	failure     what clients are told of a member's errors
-//	reply       refusals in the shape of each API
+//	reply       errors in the shape of each API
 //	clientconn  the connections that net/http serves
 //
-// routes.go composes the chain of each route from its row, and v3.go connects the v3 API. Plain watches
-// wait in package longpoll, and package httpserver has the code that is shared with gateways.
+// routes.go composes the chain of each route from its row, v3.go connects the v3 API, and errors.go gives
+// the errors of a Backend their kinds. Plain watches wait in package longpoll, and package httpserver has
+// the code that is shared with gateways.
 package httpapi

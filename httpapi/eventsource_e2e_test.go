@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -31,7 +32,7 @@ source.addEventListener("create", e => report(JSON.parse(e.data).node.value));
 func TestE2EEventSourceResumes(t *testing.T) {
 	chromium := witantest.Program(t, "chromium")
 	members := witantest.StartCluster(t, 3, "--cors", "*")
-	var seen lockedBuffer
+	var seen simtest.Log
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/report" {
 			fmt.Fprint(&seen, r.URL.RawQuery, " ")

@@ -132,8 +132,8 @@ func (m *member) apply(c store.Command) (store.Result, uint64) {
 	return r, m.raftIndex
 }
 
-// refuse returns the validation error e, if any, and otherwise the injected failure.
-func (m *member) refuse(e *store.Error) error {
+// reject returns the validation error e, if any, and otherwise the injected failure.
+func (m *member) reject(e *store.Error) error {
 	if e != nil {
 		e.Index = m.st.Frontier()
 		return e
@@ -142,7 +142,7 @@ func (m *member) refuse(e *store.Error) error {
 }
 
 func (m *member) Do(_ context.Context, c store.Command, _ uint64) (cluster.Answer, error) {
-	if err := m.refuse(c.Check()); err != nil {
+	if err := m.reject(c.Check()); err != nil {
 		return cluster.Answer{}, err
 	}
 	r, raftIndex := m.apply(c)
@@ -153,16 +153,16 @@ func (m *member) Do(_ context.Context, c store.Command, _ uint64) (cluster.Answe
 }
 
 func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) {
-	if err := m.refuse(r.Key.CheckLength()); err != nil {
+	if err := m.reject(r.Key.CheckLength()); err != nil {
 		return cluster.Answer{}, err
 	}
 	if r.History != nil {
 		page, err := m.st.Revisions(r.Key, *r.History)
 		return cluster.Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: 2}, err
 	}
-	found, refused := m.st.ReadAt(r.Key, r.Recursive, cmp.Or(r.At, m.st.Frontier()))
-	if refused != nil {
-		return cluster.Answer{}, refused
+	found, rejected := m.st.ReadAt(r.Key, r.Recursive, cmp.Or(r.At, m.st.Frontier()))
+	if rejected != nil {
+		return cluster.Answer{}, rejected
 	}
 	return cluster.Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: 2}, nil
 }
@@ -175,7 +175,7 @@ func (m *member) WaitIndex(_ context.Context, _ store.Key, index uint64, _ time.
 }
 
 func (m *member) Watch(_ context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
-	if err := m.refuse(req.Key.CheckLength()); err != nil {
+	if err := m.reject(req.Key.CheckLength()); err != nil {
 		return nil, cluster.Answer{}, err
 	}
 	w, err := m.hub.Watch(req)

@@ -28,7 +28,7 @@ func TestChunkedRequests(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		for _, c := range []struct {
 			requests []string // each sent when the one before is answered
-			refused  bool     // whether the last request is refused
+			rejected bool     // whether the last request is rejected
 		}{
 			{[]string{chunked, counted, chunked, get, chunked, counted}, false},
 			{[]string{quoted, chunked, quotedInChunks, chunked + counted}, false},
@@ -37,14 +37,14 @@ func TestChunkedRequests(t *testing.T) {
 			{[]string{counted, chunked, both}, true},
 			{[]string{counted, get + both}, true}, // the last two at once
 		} {
-			t.Run(d.name, func(t *testing.T) { sendInTurn(t, d.address, c.requests, c.refused) })
+			t.Run(d.name, func(t *testing.T) { sendInTurn(t, d.address, c.requests, c.rejected) })
 		}
 	}
 }
 
 // sendInTurn sends requests over one connection and wants only the last answer to be a
-// refusal, if refused is set.
-func sendInTurn(t *testing.T, address string, requests []string, refused bool) {
+// rejection, if rejected is set.
+func sendInTurn(t *testing.T, address string, requests []string, rejected bool) {
 	conn := apitest.OpenConn(t, address)
 	for i, text := range requests {
 		if _, err := io.WriteString(conn, text); err != nil {
@@ -58,7 +58,7 @@ func sendInTurn(t *testing.T, address string, requests []string, refused bool) {
 			}
 			body, err := io.ReadAll(resp.Body)
 			last := i == len(requests)-1 && j == answers-1
-			if no := resp.StatusCode == http.StatusBadRequest; err != nil || no != (last && refused) || no != resp.Close {
+			if no := resp.StatusCode == http.StatusBadRequest; err != nil || no != (last && rejected) || no != resp.Close {
 				t.Errorf("%q, request %d: %s %s, %v", requests, i, resp.Status, body, err)
 			}
 		}

@@ -23,7 +23,7 @@ import (
 // allocates nothing. Most of what is counted is grpc-go's.
 func TestAllocationsOfACall(t *testing.T) {
 	const limit = 75
-	address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+	address := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
 	c := apitest.DialGRPC(t, address)
 	apitest.ExpectStatus(t, "put", c.PutKey(64), "OK")
 	message, _ := proto.Marshal(&pb.RangeRequest{Key: c.Key(), Serializable: true})

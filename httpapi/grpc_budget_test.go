@@ -18,7 +18,7 @@ import (
 func TestBodyAndResponseAreOneUserOfTheBudget(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		node := apitest.FlatNode(t)
+		node := apitest.V3Node(t)
 		fresh := func() string {
 			return apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 << 20}})
 		}

@@ -7,18 +7,18 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// faultyNode is a real member whose flat key space can be made to fail.
+// faultyNode is a real member whose v3 key space can be made to fail.
 type faultyNode struct {
 	*cluster.Node
 	noSpace    error
 	leaderless atomic.Bool
-	put        func(context.Context, *pb.PutRequest) error // runs before each put, and may refuse it
+	put        func(context.Context, *pb.PutRequest) error // runs before each put, and may reject it
 }
 
-func (n *faultyNode) Flat() (flatapi.Space, error) {
+func (n *faultyNode) Flat() (v3kv.Space, error) {
 	if n.noSpace != nil {
 		return nil, n.noSpace
 	}
@@ -27,7 +27,7 @@ func (n *faultyNode) Flat() (flatapi.Space, error) {
 }
 
 type faultySpace struct {
-	flatapi.Space
+	v3kv.Space
 	node *faultyNode
 }
 

@@ -98,7 +98,7 @@ func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
 }
 
 func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
-	const refused = "Unimplemented this gateway is for reading only"
+	const rejected = "Unimplemented this gateway is for reading only"
 	address := apitest.ServeGatewayWith(t, gateway.Config{ReadOnly: true}, "http://"+apitest.Serve(t, node, httpapi.Config{}))
 	c := apitest.DialGRPC(t, address)
 	nested := func(op *pb.RequestOp) error {
@@ -107,11 +107,11 @@ func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 	}
 	c.WatchKey(c.Ctx)
 	apitest.ExpectStatus(t, "get", c.GetKey(), "OK")
-	apitest.ExpectStatus(t, "put", c.PutKey(1), refused)
+	apitest.ExpectStatus(t, "put", c.PutKey(1), rejected)
 	apitest.ExpectStatus(t, "an inner range", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.Key()}}}), "OK")
-	apitest.ExpectStatus(t, "an inner put", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: c.Key()}}}), refused)
+	apitest.ExpectStatus(t, "an inner put", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: c.Key()}}}), rejected)
 	apitest.ExpectStatus(t, "alarm list", apitest.ErrOf(pb.NewMaintenanceClient(c).Alarm(c.Ctx, &pb.AlarmRequest{})), "OK")
-	apitest.ExpectStatus(t, "alarm disarm", apitest.ErrOf(pb.NewMaintenanceClient(c).Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE})), refused)
+	apitest.ExpectStatus(t, "alarm disarm", apitest.ErrOf(pb.NewMaintenanceClient(c).Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE})), rejected)
 	for line, want := range map[string]int{
 		`POST /v3/kv/range {"key":"YQ=="}`:                                                                 http.StatusOK,
 		`POST /v3beta/kv/put {"key":"YQ=="}`:                                                               http.StatusNotImplemented,

@@ -76,12 +76,12 @@ func testCallsInFlight(t *testing.T, node *cluster.Node) {
 		return r.Count == 2
 	})
 	poll.Until(t, "a put takes the slot", func() bool { // the last range may hold it a moment beyond its response
-		refused := make(chan error, 1)
-		calls.Go(func() { refused <- c.PutKey(1) })
+		rejected := make(chan error, 1)
+		calls.Go(func() { rejected <- c.PutKey(1) })
 		select {
 		case <-entered:
 			return true
-		case err := <-refused:
+		case err := <-rejected:
 			t.Logf("put: %v", err)
 			return false
 		}
@@ -149,7 +149,7 @@ func testIdlePings(t *testing.T, node *cluster.Node) {
 	}
 }
 
-// Requests that do not fit into the budget together take turns, and none is refused.
+// Requests that do not fit into the budget together take turns, and none is rejected.
 func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 	const size = 100 << 10
 	var held atomic.Int64

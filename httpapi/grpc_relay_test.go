@@ -103,7 +103,7 @@ func TestGatewayRelaysLargeResponses(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const size = 1<<20 + 7
-		member := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
+		member := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
 		c := apitest.DialGRPC(t, apitest.ServeGatewayWith(t, smallGateway, "http://"+member))
 		events := c.WatchKey(c.Ctx)
 		for range 2 {

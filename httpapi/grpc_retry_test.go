@@ -15,14 +15,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// etcd's Go client repeats a write that was refused before anything was done.
-func TestRefusedWritesAreRepeated(t *testing.T) {
+// etcd's Go client repeats a write that was rejected before anything was done.
+func TestRejectedWritesAreRepeated(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
 		"starting": func(t *testing.T, node *cluster.Node) {
 			starting := apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{}))
 			apitest.ExpectStatus(t, "the end of the hold on handshakes", apitest.DialGRPC(t, starting).GetKey(), "Unavailable the member has not started yet")
@@ -60,17 +60,17 @@ func TestRefusedWritesAreRepeated(t *testing.T) {
 func serveRemovedMember(t *testing.T) (stays *cluster.Node, removed string) {
 	t.Helper()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	apitest.AwaitFlat(t, c.Nodes[1])
+	apitest.AwaitV3(t, c.Nodes[1])
 	if err := c.Nodes[1].RemoveMember(t.Context(), c.Nodes[1].Status().ID); err != nil {
 		t.Fatal(err)
 	}
 	return c.Nodes[0], apitest.ServeMember(t, c, 1, httpapi.Config{})
 }
 
-// expectEachPutOnce writes with a client that knows a server which refuses, and one of node.
-func expectEachPutOnce(t *testing.T, refusing string, node *cluster.Node) {
+// expectEachPutOnce writes with a client that knows a server which rejects, and one of node.
+func expectEachPutOnce(t *testing.T, rejecting string, node *cluster.Node) {
 	t.Helper()
-	ctx, c := etcdClientOf(t, refusing, apitest.Serve(t, node, httpapi.Config{}))
+	ctx, c := etcdClientOf(t, rejecting, apitest.Serve(t, node, httpapi.Config{}))
 	const puts = 6
 	for range puts {
 		if _, err := c.Put(ctx, "k", "v"); err != nil {
@@ -108,14 +108,14 @@ func testTxnWithoutRoom(t *testing.T, node *cluster.Node) {
 // memberWithoutRoom has no memory for the response to a transaction.
 type memberWithoutRoom struct{ *cluster.Node }
 
-func (m memberWithoutRoom) Flat() (flatapi.Space, error) {
+func (m memberWithoutRoom) Flat() (v3kv.Space, error) {
 	space, err := m.Node.Flat()
 	return spaceWithoutRoom{space}, err
 }
 
-type spaceWithoutRoom struct{ flatapi.Space }
+type spaceWithoutRoom struct{ v3kv.Space }
 
-func (s spaceWithoutRoom) Txn(ctx context.Context, r *pb.TxnRequest, _ flatapi.Reserve) (*pb.TxnResponse, error) {
+func (s spaceWithoutRoom) Txn(ctx context.Context, r *pb.TxnRequest, _ v3kv.Reserve) (*pb.TxnResponse, error) {
 	return s.Space.Txn(ctx, r, func(int) error { return budget.ErrExhausted })
 }
 

@@ -31,8 +31,8 @@ import (
 // TestGRPC runs the tests of gRPC on the client port.
 func TestGRPC(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
-		"rows": testEveryMethodHasARow, "errors": testErrorsOfAMember, "hasleader": testHasLeader, "no space": testNoFlatSpace,
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
+		"rows": testEveryMethodHasARow, "errors": testErrorsOfAMember, "hasleader": testHasLeader, "no space": testNoV3Space,
 		"start and stop": testStartAndStop, "split": testSplit, "users": testUsersOfV3, "no JSON": testNoJSONAPI,
 
 		"size": testRequestSize, "in flight": testCallsInFlight, "time": testTimeLimits, "pings": testIdlePings,
@@ -41,10 +41,10 @@ func TestGRPC(t *testing.T) {
 		"gateway": testGatewayForwardsCalls, "gateway fails over": testGatewayFailsOver, "gateway reads": testReadOnlyGateway,
 		"gateway with JSON": testGatewayForwardsJSONStreams,
 
-		"relay": testRelay, "relay and limits": testRelayKeepsLimits, "relay and pages": testRelayRefusesPages, "relay and stop": testRelayStops,
+		"relay": testRelay, "relay and limits": testRelayKeepsLimits, "relay and pages": testRelayRejectsPages, "relay and stop": testRelayStops,
 		"relay and direct clients": testRelayTakesOnlyProxies,
 	})
-	apitest.RunPartsInRealTime(t, apitest.FlatNode, apitest.Parts{"TLS": testGRPCOverTLS})
+	apitest.RunPartsInRealTime(t, apitest.V3Node, apitest.Parts{"TLS": testGRPCOverTLS})
 }
 
 // rowChecker is a grpc.ServiceRegistrar that compares methods with their rows.
@@ -118,9 +118,9 @@ func testHasLeader(t *testing.T, node *cluster.Node) {
 	n.leaderless.Store(true)
 	apitest.ExpectStatus(t, "an open watch", apitest.ErrOf(ends.Recv()), noLeader)
 	apitest.ExpectStatus(t, "a call", apitest.ErrOf(c.Range(picky, &pb.RangeRequest{Key: c.Key(), Serializable: true})), noLeader)
-	refused, err := pb.NewWatchClient(c).Watch(picky)
+	rejected, err := pb.NewWatchClient(c).Watch(picky)
 	apitest.ExpectStatus(t, "opening a stream", err, "OK")
-	apitest.ExpectStatus(t, "a new stream", apitest.ErrOf(refused.Recv()), noLeader)
+	apitest.ExpectStatus(t, "a new stream", apitest.ErrOf(rejected.Recv()), noLeader)
 	resp, body := apitest.Request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader: true")
 	if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "etcdserver: no leader") {
 		t.Errorf("JSON: %s %s", resp.Status, body)
@@ -130,7 +130,7 @@ func testHasLeader(t *testing.T, node *cluster.Node) {
 }
 
 // expectOnlyChecks checks that c is answered the calls with which operators check a cluster, and no others.
-func expectOnlyChecks(c *apitest.GRPCClient, refusal string) {
+func expectOnlyChecks(c *apitest.GRPCClient, rejection string) {
 	t, maintenance := c.T, pb.NewMaintenanceClient(c)
 	t.Helper()
 	apitest.ExpectStatus(t, "member list", apitest.ErrOf(pb.NewClusterClient(c).MemberList(c.Ctx, &pb.MemberListRequest{})), "OK")
@@ -139,13 +139,13 @@ func expectOnlyChecks(c *apitest.GRPCClient, refusal string) {
 	if r, err := c.Range(c.Ctx, &pb.RangeRequest{Key: []byte("health")}); err != nil || len(r.Kvs) > 0 || r.Count > 0 {
 		t.Errorf("the key health: %v, %v", r, err)
 	}
-	apitest.ExpectStatus(t, "a range from health", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{Key: []byte("health"), RangeEnd: []byte{0}})), refusal)
-	apitest.ExpectStatus(t, "raising an alarm", apitest.ErrOf(maintenance.Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})), refusal)
-	apitest.ExpectStatus(t, "get", c.GetKey(), refusal)
-	apitest.ExpectStatus(t, "put", c.PutKey(1), refusal)
+	apitest.ExpectStatus(t, "a range from health", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{Key: []byte("health"), RangeEnd: []byte{0}})), rejection)
+	apitest.ExpectStatus(t, "raising an alarm", apitest.ErrOf(maintenance.Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})), rejection)
+	apitest.ExpectStatus(t, "get", c.GetKey(), rejection)
+	apitest.ExpectStatus(t, "put", c.PutKey(1), rejection)
 }
 
-func testNoFlatSpace(t *testing.T, node *cluster.Node) {
+func testNoV3Space(t *testing.T, node *cluster.Node) {
 	n := &faultyNode{Node: node, noSpace: status.Error(codes.Unavailable, "not yet")}
 	expectOnlyChecks(apitest.DialGRPC(t, apitest.Serve(t, n, httpapi.Config{})), "Unavailable not yet")
 }
@@ -154,7 +154,7 @@ func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const locked = "PermissionDenied auth is enabled only in the v2 API"
-		address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		address := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
 		c := apitest.DialGRPC(t, address)
 		v2 := func(method, target, body string) {
 			t.Helper()

@@ -20,8 +20,8 @@ func TestRequestsInFlight(t *testing.T) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(method, target, nil)
 		r.RemoteAddr = from
 		s.Handler().ServeHTTP(w, r)
-		refused := w.Code == http.StatusServiceUnavailable && w.Header().Get("Retry-After") != ""
-		if !strings.Contains(w.Body.String(), want) || refused != strings.HasPrefix(want, "--") {
+		rejected := w.Code == http.StatusServiceUnavailable && w.Header().Get("Retry-After") != ""
+		if !strings.Contains(w.Body.String(), want) || rejected != strings.HasPrefix(want, "--") {
 			t.Errorf("%s %s from %s: %d %s; want %s", method, target, from, w.Code, w.Body, want)
 		}
 	}

@@ -172,11 +172,11 @@ func TestLargeReadsNeedMemory(t *testing.T) {
 		"/v2/keys/d?limit=1", "/v2/keys/d/a?raw=true", "/v2/search?q=v", "/v2/events?since=1", "/v2/keys/d/a?wait=true&waitIndex=1&timeout=1m",
 	} {
 		release := s.HoldMemory()
-		refused, _ := apitest.Request(t, address, "GET", target, "")
+		rejected, _ := apitest.Request(t, address, "GET", target, "")
 		release()
 		served, _ := apitest.Request(t, address, "GET", target, "")
-		if refused.StatusCode != http.StatusServiceUnavailable || served.StatusCode != http.StatusOK {
-			t.Errorf("%s: %s without memory, %s with", target, refused.Status, served.Status)
+		if rejected.StatusCode != http.StatusServiceUnavailable || served.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s without memory, %s with", target, rejected.Status, served.Status)
 		}
 		poll.Until(t, "the memory is returned", func() bool { return s.MemoryUsed() == 0 })
 	}

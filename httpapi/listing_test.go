@@ -22,9 +22,9 @@ import (
 // wantListing returns the expected response to a GET of k, from the reference encoder.
 func wantListing(t *testing.T, m *member, k store.Key, recursive bool) string {
 	t.Helper()
-	found, refused := m.st.Read(k, recursive)
-	if refused != nil {
-		t.Fatal(refused)
+	found, rejected := m.st.Read(k, recursive)
+	if rejected != nil {
+		t.Fatal(rejected)
 	}
 	if found.Tree != nil {
 		defer found.Tree.Close()
@@ -150,7 +150,7 @@ func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response)
 	return in, resp
 }
 
-// While the memory budget is exhausted, large responses are refused and small ones are served.
+// While the memory budget is exhausted, large responses are rejected and small ones are served.
 func TestMemoryExhausted(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -164,9 +164,9 @@ func TestMemoryExhausted(t *testing.T) {
 		}
 		release := s.HoldMemory()
 		for _, target := range []string{"/v2/keys/big", "/v2/keys/", "/v2/keys/?recursive=true", "/v2/keys/long", "/v2/keys/long?quorum=true"} {
-			refused, body := apitest.Request(t, address, "GET", target, "")
-			if refused.StatusCode != http.StatusServiceUnavailable || refused.Header.Get("Retry-After") == "" || !strings.Contains(body, `"errorCode":300`) {
-				t.Errorf("GET %s: %s, %s", target, refused.Status, body)
+			rejected, body := apitest.Request(t, address, "GET", target, "")
+			if rejected.StatusCode != http.StatusServiceUnavailable || rejected.Header.Get("Retry-After") == "" || !strings.Contains(body, `"errorCode":300`) {
+				t.Errorf("GET %s: %s, %s", target, rejected.Status, body)
 			}
 		}
 		for _, r := range [][3]string{

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -48,7 +49,7 @@ func TestE2EDocsPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, script := apitest.Request(t, member.Host, "GET", "/docs/start.js", "")
-	var report lockedBuffer
+	var report simtest.Log
 	mux := http.NewServeMux()
 	mux.Handle("/witan/", http.StripPrefix("/witan", httputil.NewSingleHostReverseProxy(member)))
 	mux.HandleFunc("/witan/docs/start.js", func(w http.ResponseWriter, _ *http.Request) {

@@ -80,7 +80,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		target := strings.NewReplacer("{key}", "a", "{id}", "1").Replace(path)
 		for _, method := range []string{"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"} {
 			if path == route.V3Keys && method == "PUT" || route.Named(path).Call != "" && (method == "GET" || method == "HEAD") {
-				continue // the handler refuses these, with a better reason than 405 or as etcd does
+				continue // the handler rejects these, with a better reason than 405 or as etcd does
 			}
 			w := httptest.NewRecorder()
 			handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, target, nil))

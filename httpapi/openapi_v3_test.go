@@ -33,7 +33,7 @@ func etcdName(d protoreflect.Descriptor) string {
 	return strings.TrimPrefix(string(d.FullName()), "witan.")
 }
 
-// isUnimplemented reports whether the document leaves a path to /v3/{call}, because it is always refused.
+// isUnimplemented reports whether the document leaves a path to /v3/{call}, because it is always rejected.
 func isUnimplemented(rt *route.Route) bool {
 	return rt.Pattern == "/v3/maintenance/downgrade"
 }

@@ -158,7 +158,7 @@ var unfinished = map[string]string{
 }
 
 // TestTruncatedBody sends truncated bodies with every route, method and media type. Each request
-// must be refused without effect.
+// must be rejected without effect.
 func TestTruncatedBody(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
@@ -172,7 +172,7 @@ func TestTruncatedBody(t *testing.T) {
 					}
 					for _, contentType := range []string{"", "Content-Type: application/json\r\n", "Content-Type: application/x-www-form-urlencoded\r\n"} {
 						answer := sendRaw(t, d.address, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+contentType+rest)
-						expectRefusal(t, answer, 400, "the body of the request did not arrive", d.name, method, path, name, contentType)
+						expectRejection(t, answer, 400, "the body of the request did not arrive", d.name, method, path, name, contentType)
 					}
 				}
 			}
@@ -198,15 +198,15 @@ func TestSlowBody(t *testing.T) {
 					if err != nil {
 						t.Errorf("%s: %s %s: %v", d.name, method, path, err)
 					}
-					expectRefusal(t, string(answer), 408, "the body of the request took too long", d.name, method, path)
+					expectRejection(t, string(answer), 408, "the body of the request took too long", d.name, method, path)
 				}
 			}
 		}
 	})
 }
 
-// expectRefusal expects an error of v2 or, below /v3, of v3, with "Connection: close".
-func expectRefusal(t *testing.T, answer string, status int, cause string, what ...string) {
+// expectRejection expects an error of v2 or, below /v3, of v3, with "Connection: close".
+func expectRejection(t *testing.T, answer string, status int, cause string, what ...string) {
 	t.Helper()
 	head, body, _ := strings.Cut(answer, "\r\n\r\n")
 	var e struct {

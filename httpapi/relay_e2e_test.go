@@ -55,7 +55,7 @@ func TestE2EHAProxy(t *testing.T) {
 	launch.KeepInShort(t)
 	haproxy := witantest.Program(t, "haproxy")
 	ca := tlstest.NewCA(t)
-	member := apitest.RunOn(t, httpapi.NewServer(apitest.FlatNode(t), httpapi.Config{}), apitest.ListenTLS(t, ca))
+	member := apitest.RunOn(t, httpapi.NewServer(apitest.V3Node(t), httpapi.Config{}), apitest.ListenTLS(t, ca))
 	front := apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+member)
 	cert, both := ca.Issue("proxy"), filepath.Join(t.TempDir(), "proxy.pem")
 	public, _ := os.ReadFile(cert.File)

@@ -51,7 +51,7 @@ func (rr *router) chainOf(r *http.Request) http.Handler {
 	return rr.chains[route.Of(r).Index][i]
 }
 
-// ownHandlers returns the handlers that need no cluster. v2 answers the questions of package
+// ownHandlers returns the handlers that need no cluster. v2 serves the questions of package
 // v3compat, whose calls have passed their own chain by then.
 func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 	handlers := route.Handlers{
@@ -112,7 +112,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
 		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	}
-	h = s.pauses.RefuseAbandoned(h)
+	h = s.pauses.RejectAbandoned(h)
 	if rt.Streams {
 		h = clientconn.FullDuplex(h, s.bodies.Receive(h))
 	} else {
@@ -135,7 +135,7 @@ func (s *Server) local(guard *access.Guard) http.Handler {
 	})
 }
 
-// allowOrigins puts the CORS headers on every response, refusals included.
+// allowOrigins puts the CORS headers on every response, rejections included.
 func (s *Server) allowOrigins(next http.Handler) http.Handler {
 	if len(s.config.CORS) == 0 {
 		return next

@@ -35,8 +35,8 @@ func (c *countedWatches) Watch(ctx context.Context, req watch.Request) (*watch.W
 	return c.member.Watch(ctx, req)
 }
 
-// A watch that is refused reaches the member, the metrics and the audit log once, wherever it is served.
-func TestRefusedWatchIsServedOnce(t *testing.T) {
+// A watch that is rejected reaches the member, the metrics and the audit log once, wherever it is served.
+func TestRejectedWatchIsServedOnce(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit.log")
 	trail, err := audit.Open(file, zerolog.Nop())
@@ -91,7 +91,7 @@ func expectCall(t *testing.T, address, method, want string) {
 	}
 }
 
-// A Backend without a flat key space answers as package v3compat does, also behind a gateway.
+// A Backend without a v3 key space answers as package v3compat does, also behind a gateway.
 func TestCallsAreCounted(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
@@ -103,8 +103,8 @@ func TestCallsAreCounted(t *testing.T) {
 	}
 }
 
-// Such a Backend's calls are refused in gRPC's shape, and count once against a limit.
-func TestCallsAreRefused(t *testing.T) {
+// Such a Backend's calls are rejected in gRPC's shape, and count once against a limit.
+func TestCallsAreRejected(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 2}})

@@ -21,18 +21,17 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/services"
-	"github.com/witan-kv/witan/httpapi/internal/survey"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/etcdversion"
-	"github.com/witan-kv/witan/internal/refusal"
 )
 
 const (
@@ -50,7 +49,7 @@ type Config struct {
 	// Observer counts, logs and traces requests. Nil means a new one for Logger.
 	Observer *observe.Observer
 
-	// MaxValueBytes is the longest value of a key. A longer one is refused
+	// MaxValueBytes is the longest value of a key. A longer one is rejected
 	// with 413. 0 means 1 MiB.
 	MaxValueBytes int
 
@@ -80,7 +79,7 @@ type Config struct {
 	AuthGuest string
 
 	// UnprotectedAPI is "v2" or "v3" if the keys of that API are meant to stay open to everybody while only
-	// the other has auth enabled. Empty means that they are refused.
+	// the other has auth enabled. Empty means that they are rejected.
 	UnprotectedAPI string
 
 	// BcryptCost is the cost of new password hashes. 0 means 10.
@@ -147,7 +146,7 @@ type Server struct {
 
 	grpc      *grpcserver.Server
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
-	withoutV3 atomic.Bool                        // the Backend has no flat key space
+	withoutV3 atomic.Bool                        // the Backend has no v3 key space
 
 	// Set by Start, for DNS.
 	backend Backend
@@ -227,12 +226,12 @@ func newServer(c Config) *Server {
 func (s *Server) Start(b Backend) {
 	c := &s.config
 	clusterID := []string{strconv.FormatUint(b.Status().ClusterID, 16)}
-	failures, passwords := failure.NewReporter(s.log), password.NewChecker(c.BcryptCost)
-	flatUsers, _ := b.(access.FlatUsers)
+	failures, passwords := reply.NewReporter(s.log, classify), password.NewChecker(c.BcryptCost)
+	v3Users, _ := b.(access.V3Users)
 	guard := access.New(access.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID,
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
-		FlatUsers: flatUsers, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI,
+		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI,
 	})
 	s.backend, s.guard = b, guard
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
@@ -249,7 +248,7 @@ func (s *Server) Start(b Backend) {
 		Backups:      s.limiter,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	reports := survey.New(b, survey.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
+	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
 	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 }
@@ -262,11 +261,11 @@ func (c *Config) versionOf(b Backend) func() string {
 	return func() string { return c.Version }
 }
 
-// serveHTTP passes a request to the chain of its route, unless the drainer refuses it.
+// serveHTTP passes a request to the chain of its route, unless the drainer rejects it.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic(w, r)
 	if s.drainer.Draining() {
-		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refused request does not reach allowOrigins
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a rejected request does not reach allowOrigins
 	}
 	if s.drainer.Admit(w, r) {
 		s.router.Load().chainOf(r).ServeHTTP(w, r)
@@ -288,7 +287,7 @@ func (s *Server) recoverPanic(w http.ResponseWriter, r *http.Request) {
 	if w.Header()[reply.HeaderContentType] != nil { // the last header that a handler sets
 		panic(http.ErrAbortHandler)
 	}
-	reply.Refuse(w, r, refusal.New(refusal.Internal, "an error of the server; its log says more"))
+	reply.Reject(w, r, apierror.New(apierror.Internal, "an error of the server; its log says more"))
 }
 
 // Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.

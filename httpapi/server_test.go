@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -128,7 +129,7 @@ func TestCloseCutsOff(t *testing.T) {
 
 // A panic fails only its own request.
 func TestPanic(t *testing.T) {
-	var out lockedBuffer
+	var out simtest.Log
 	m := newMember(t)
 	address := apitest.Serve(t, m, httpapi.Config{Logger: zerolog.New(&out)})
 	m.setPanics(true)
@@ -145,27 +146,10 @@ func TestPanic(t *testing.T) {
 	}
 }
 
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lockedBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lockedBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
 // The access log exists at debug level only and shows no parameters.
 func TestAccessLog(t *testing.T) {
 	for level, want := range map[zerolog.Level]bool{zerolog.DebugLevel: true, zerolog.InfoLevel: false} {
-		var out lockedBuffer
+		var out simtest.Log
 		address := apitest.Serve(t, newMember(t), httpapi.Config{Logger: zerolog.New(&out).Level(level)})
 		apitest.Request(t, address, "PUT", "/v2/keys/a%0ab?prevExist=true", "value=secret")
 		if want {

@@ -11,7 +11,7 @@ import (
 )
 
 // startHold is how long a member that is starting lets gRPC clients wait for its handshake. It covers an ordinary
-// restart. Later they are answered, since a member that cannot start has to tell health checks and operators so.
+// restart. Later they get a response, since a member that cannot start has to tell health checks and operators so.
 const startHold = 2 * time.Second
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
@@ -21,8 +21,8 @@ func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.grpc.HoldHandshakes(startHold)
 	s.Waiting("the member is about to start")
-	refuse := http.HandlerFunc(s.refuseStarting)
-	s.router.Store(newRouter(s.ownHandlers(refuse), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
+	reject := http.HandlerFunc(s.rejectStarting)
+	s.router.Store(newRouter(s.ownHandlers(reject), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
 		switch {
 		case rt.Console && h == nil:
 			return http.NotFoundHandler()
@@ -31,7 +31,7 @@ func NewStartingServer(c Config) *Server {
 		case rt.Starting == route.Served:
 			return h
 		}
-		return refuse
+		return reject
 	}))
 	return s
 }
@@ -39,8 +39,8 @@ func NewStartingServer(c Config) *Server {
 // Waiting sets the reason that is reported to clients until Start.
 func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
-// refuseStarting tells a client why the member has not started, in the form that its route asks for.
-func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
+// rejectStarting tells a client why the member has not started, in the form that its route asks for.
+func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
 	if rt := route.Of(r); rt.Pattern == "/" && rt.Allows(r.Method) && !s.config.NoConsole && httpserver.Accepts(r, "text/html") {
 		console.Welcome(w, true) // the page shows the reason
 		return
@@ -49,14 +49,14 @@ func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {
 	case rt.Protocol == route.GRPC:
-		reply.Refuse(w, r, e)
+		reply.Reject(w, r, e)
 	case rt.Starting == route.NotReady:
 		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: e.Cause})
 	case (rt.Waits == route.Parked || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		httpserver.RetryEventStream(w, e.Cause)
 	case rt.V3:
-		reply.Refuse(w, r, e)
+		reply.Reject(w, r, e)
 	default: // without X-Etcd-Index: the member has none yet
 		shown := reply.V2(e)
 		body := shown.Append(nil)

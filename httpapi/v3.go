@@ -11,22 +11,22 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3json"
 	"github.com/witan-kv/witan/httpapi/internal/v3rest"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/httpapi/v3compat"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file connects etcd's v3 API to the client port.
 
-// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1. If b has no flat key
+// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1. If b has no v3 key
 // space at all, HTTP/2 is left to net/http and package v3compat from now on.
-func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Reporter, passwords *password.Checker) route.Handlers {
+func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker) route.Handlers {
 	member, ok := b.(v3api.Member)
 	if !ok {
 		s.withoutV3.Store(true)
@@ -75,7 +75,7 @@ func (s *Server) divertGRPC(nc net.Conn, read []byte) (all []byte, taken bool) {
 	return all, taken
 }
 
-// startPause is how long a call waits for the member to start before it is refused. It spreads the 100
+// startPause is how long a call waits for the member to start before it is rejected. It spreads the 100
 // attempts of etcd's Go client over half a minute, and delays a client with other endpoints only a little.
 const startPause = 250 * time.Millisecond
 
@@ -94,9 +94,9 @@ func (s *Server) serveCall(c *grpcserver.Call) error {
 	return s.notStarted().Retry(time.Second)
 }
 
-// notStarted returns the refusal of a member that has not started.
-func (s *Server) notStarted() *refusal.Error {
-	return refusal.New(refusal.Unavailable, "the member has not started yet: "+*s.waiting.Load())
+// notStarted returns the rejection of a member that has not started.
+func (s *Server) notStarted() *apierror.Error {
+	return apierror.New(apierror.Unavailable, "the member has not started yet: "+*s.waiting.Load())
 }
 
 // audited returns a handler that records the calls to next, unless they are public.

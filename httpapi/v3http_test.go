@@ -34,7 +34,7 @@ func TestV3Scripts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				runScript(t, "testdata/v3/"+name+".txt", &session{tb: t, address: apitest.Serve(t, apitest.FlatNode(t), config), mask: mask})
+				runScript(t, "testdata/v3/"+name+".txt", &session{tb: t, address: apitest.Serve(t, apitest.V3Node(t), config), mask: mask})
 			})
 		})
 	}
@@ -43,7 +43,7 @@ func TestV3Scripts(t *testing.T) {
 // TestV3OverHTTP runs its parts each on a member of its own: some count all leases or revisions.
 func TestV3OverHTTP(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
 		"every path reaches its method":      testEveryJSONPath,
 		"a stream is full duplex":            testDuplexStream,
 		"streams are watches":                testStreamsAreWatches,
@@ -56,7 +56,7 @@ func TestV3OverHTTP(t *testing.T) {
 	})
 }
 
-// An empty request gets a response that the document describes, or is refused by the method itself.
+// An empty request gets a response that the document describes, or is rejected by the method itself.
 func testEveryJSONPath(t *testing.T, node *cluster.Node) {
 	address := apitest.Serve(t, node, httpapi.Config{})
 	for _, rt := range route.Table {
@@ -98,11 +98,11 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 	apitest.Expect(t, address, "GET /v3/keys/large", "", 503, "holds as much")
 }
 
-// While v2's auth is enabled, v3's keys are refused, even to root.
+// While v2's auth is enabled, v3's keys are rejected, even to root.
 func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		address := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
 		apitest.Expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
 		apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "")
 		for _, line := range []string{

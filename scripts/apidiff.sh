@@ -15,6 +15,33 @@ bases=("$@")
 [ $# -gt 0 ] || read -ra bases <<<"$(awk '!/^#/ && / api( |$)/ { printf "%s ", $1 }' scripts/releases.txt)"
 [ ${#bases[@]} -gt 0 ] || fail "scripts/releases.txt marks no release with api"
 
+# Internal packages whose types appear in released signatures, and where those types are now. A program cannot
+# name such a type, so its path may change. It can use the type's fields and methods, so those must stay.
+moved=(internal/flatapi:internal/v3kv internal/flatauth:internal/v3auth internal/refusal:internal/apierror)
+
+# Copies apidiff's findings, except for signatures that differ only in the path of a moved package.
+without_moves() {
+  local line was pair
+  while IFS= read -r line; do
+    if [[ $line =~ :\ changed\ from\ (.*)\ to\ (.*) ]]; then
+      was=${BASH_REMATCH[1]}
+      for pair in "${moved[@]}"; do was=${was//"$module/${pair%:*}."/"$module/${pair#*:}."}; done
+      [ "$was" != "${BASH_REMATCH[2]}" ] || continue
+    fi
+    echo "$line"
+  done
+}
+
+# Prints the fields and methods of the moved packages that have changed since the release in the directory $1.
+moved_members() {
+  local pair
+  for pair in "${moved[@]}"; do
+    [ -d "$1/${pair%:*}" ] || continue
+    (cd "$1" && "$tools/apidiff" -w "$dir/moved.api" "$module/${pair%:*}")
+    "$tools/apidiff" -allow-internal -incompatible "$dir/moved.api" "$module/${pair#*:}" | sed -n "s,^- \([^ :]*\.[^ :]*:\),- ./${pair#*:}.\1,p"
+  done
+}
+
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 "$tools/apidiff" -m -w "$dir/new.api" "$module"
@@ -26,7 +53,8 @@ for base in "${bases[@]}"; do
 
   (cd "$old" && "$tools/apidiff" -m -w "$dir/old.api" "$module")
   grep -aq "$module/openapi/client" "$dir/old.api" || fail "found no Go packages in $base"
-  "$tools/apidiff" -m -incompatible "$dir/old.api" "$dir/new.api" 2>"$dir/notes" >"$dir/breaks" || fail "$(cat "$dir/notes")"
+  "$tools/apidiff" -m -incompatible "$dir/old.api" "$dir/new.api" 2>"$dir/notes" | without_moves >"$dir/breaks" || fail "$(cat "$dir/notes")"
+  moved_members "$old" >>"$dir/breaks"
   [ ! -s "$dir/breaks" ] || fail "Go programs written against $base would break:"$'\n'"$(cat "$dir/breaks")"
   echo "apidiff: compatible with $base"
 done

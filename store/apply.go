@@ -8,13 +8,13 @@ import (
 
 // Result is the outcome of one command.
 type Result struct {
-	Event   *Event   // the change made by a client's command; nil if it was refused
-	Batch   []*Event // the changes of an OpBatch; empty if it only checked, nil if it was refused
+	Event   *Event   // the change made by a client's command; nil if it was rejected
+	Batch   []*Event // the changes of an OpBatch; empty if it only checked, nil if it was rejected
 	Expired []*Event // the expirations caused by an OpAdvance, in index order
-	Err     *Error   // why the command was refused, or nil
+	Err     *Error   // why the command was rejected, or nil
 	Index   uint64   // the group's frontier afterwards
 	// Repeat means that the command is a duplicate and was not applied again. Event or Batch is the
-	// original result, or nil if the original was refused or is no longer known. These events must
+	// original result, or nil if the original was rejected or is no longer known. These events must
 	// not be sent to watchers.
 	Repeat bool
 

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Backup is the tree of all groups at one index, and the flat key space if it was included, ready to
+// Backup is the tree of all groups at one index, and the v3 key space if it was included, ready to
 // be written as a backup file. It does not block Apply or reads. Its versions stay on disk until it is
 // closed. A Backup is not safe for concurrent use.
 type Backup struct {
@@ -20,7 +20,7 @@ type Backup struct {
 	flat   FlatSource // may be nil
 }
 
-// FlatSource is the flat key space with its leases, pinned at one revision.
+// FlatSource is the v3 key space with its leases, pinned at one revision.
 type FlatSource interface {
 	Revision() int64
 	// Empty reports whether it has neither keys nor leases.
@@ -54,7 +54,7 @@ func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	return b, nil
 }
 
-// Include adds the flat key space, and closes it when the Backup is closed. It may be called once.
+// Include adds the v3 key space, and closes it when the Backup is closed. It may be called once.
 func (b *Backup) Include(flat FlatSource) {
 	b.flat, b.info.Revision, b.info.HasFlat = flat, flat.Revision(), !flat.Empty()
 }

@@ -52,13 +52,13 @@ func nodesAt(t tester, stores []*replica, index uint64) map[string]store.Node {
 	t.Helper()
 	nodes := map[string]store.Node{}
 	for _, k := range everyKey() {
-		e, refused := stores[route(k, len(stores))].GetAt(k, false, index)
-		if refused == nil {
+		e, rejected := stores[route(k, len(stores))].GetAt(k, false, index)
+		if rejected == nil {
 			n := *e.Node
 			n.Nodes = nil
 			nodes[k.String()] = n
-		} else if refused.Code == store.CodeRaftInternal || refused.Code == store.CodeEventIndexCleared {
-			t.Fatalf("%s at %d: %v", k, index, refused)
+		} else if rejected.Code == store.CodeRaftInternal || rejected.Code == store.CodeEventIndexCleared {
+			t.Fatalf("%s at %d: %v", k, index, rejected)
 		}
 	}
 	return nodes
@@ -271,8 +271,8 @@ func checkRestored(t tester, restored []*replica, first uint64) {
 }
 
 func isCleared(err error) bool {
-	var refused *store.Error
-	return errors.As(err, &refused) && refused.Code == store.CodeEventIndexCleared
+	var rejected *store.Error
+	return errors.As(err, &rejected) && rejected.Code == store.CodeEventIndexCleared
 }
 
 // smallBackup returns a backup that uses every field of a node.
@@ -354,9 +354,9 @@ func TestBackupChunks(t *testing.T) {
 		t.Fatalf("%d nodes: %v", len(nodes), err)
 	}
 	for i := range nodes {
-		e, _, refused := r.Get(store.ParseKey(nodes[i].Key), false)
-		if refused != nil || e.Node.Value != nodes[i].Value {
-			t.Fatalf("%s: %v", nodes[i].Key, refused)
+		e, _, rejected := r.Get(store.ParseKey(nodes[i].Key), false)
+		if rejected != nil || e.Node.Value != nodes[i].Value {
+			t.Fatalf("%s: %v", nodes[i].Key, rejected)
 		}
 	}
 	blocks := chunkOffsets(file.Bytes())
@@ -414,7 +414,7 @@ func TestBackupEnds(t *testing.T) {
 	}
 }
 
-func TestBulkLoaderRefuses(t *testing.T) {
+func TestBulkLoaderRejects(t *testing.T) {
 	o := oneGroup(never)
 	if _, err := store.NewBulkLoader(o); err == nil {
 		t.Error("no directory")

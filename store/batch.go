@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
-// Limits of a batch. They decide what Apply answers, so they are part of the log
+// Limits of a batch. They decide what Apply returns, so they are part of the log
 // format. The size of a request does not bound its work: a short operation can
 // replace a long value, make a hundred directories or remove a thousand nodes.
 const (
@@ -77,7 +77,7 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 		}
 	}
 	if tx.batch.overLimit() {
-		r.Err = tx.refuse(CodeInvalidField, fmt.Sprintf("the batch touches more than %d records or %d bytes, "+
+		r.Err = tx.reject(CodeInvalidField, fmt.Sprintf("the batch touches more than %d records or %d bytes, "+
 			"with the values it replaces and the directories it makes or removes; split it", maxBatchRecords, maxBatchBytes))
 	}
 	return r

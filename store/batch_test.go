@@ -29,7 +29,7 @@ func (m *model) clone() *model {
 }
 
 // batch is an action of TestRandomCommands. A batch must have the effect of its operations applied
-// one by one, or no effect if one is refused. It is proposed twice.
+// one by one, or no effect if one is rejected. It is proposed twice.
 func (p *pair) batch(t *rapid.T) {
 	p.seq++
 	c := store.Command{Op: store.OpBatch, Origin: 42, Boot: 1, Seq: p.seq, Settled: p.seq - 1, Time: 1 << 40, User: "ann"}

@@ -110,8 +110,8 @@ func BenchmarkGet(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				if _, _, refused := s.Get(keys[i*7919%n], false); refused != nil {
-					b.Fatal(refused)
+				if _, _, rejected := s.Get(keys[i*7919%n], false); rejected != nil {
+					b.Fatal(rejected)
 				}
 			}
 		})
@@ -130,8 +130,8 @@ func BenchmarkList(b *testing.B) {
 	dir := store.ParseKey("/dir")
 	b.ReportAllocs()
 	for b.Loop() {
-		if e, _, refused := s.Get(dir, false); refused != nil || len(e.Node.Nodes) != 10 {
-			b.Fatal(refused)
+		if e, _, rejected := s.Get(dir, false); rejected != nil || len(e.Node.Nodes) != 10 {
+			b.Fatal(rejected)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
-// TestOtherLayout checks that an unknown layout is refused, and is not reported as damage.
+// TestOtherLayout checks that an unknown layout is rejected, and is not reported as damage.
 func TestOtherLayout(t *testing.T) {
 	o := filled(t)
 	s := openFor(t, o)

@@ -56,7 +56,7 @@ func TestBitRot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused := 0
+		rejected := 0
 		for i, f := range files {
 			for j, rot := range bitRots() {
 				if testing.Short() && (i+j)%4 != 0 {
@@ -70,7 +70,7 @@ func TestBitRot(t *testing.T) {
 					}
 					s, err := Open(o)
 					if errors.Is(err, ErrDamaged) {
-						refused++
+						rejected++
 						return
 					}
 					if err != nil {
@@ -84,7 +84,7 @@ func TestBitRot(t *testing.T) {
 				o.Dir = restored(t, o.Dir)
 			}
 		}
-		if refused == 0 {
+		if rejected == 0 {
 			t.Error("nothing was ever refused")
 		}
 	}
@@ -321,7 +321,7 @@ func TestLoggedFailureStopsTheStore(t *testing.T) {
 	}
 }
 
-// A store that has lost a table for good stops, answers no reads, and cannot be opened again.
+// A store that has lost a table for good stops, serves no reads, and cannot be opened again.
 func TestLostTableStopsTheStore(t *testing.T) {
 	o := filled(t)
 	o.CacheBytes = 1

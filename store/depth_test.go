@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestDepth checks that every operation refuses a key that is too deep, except in the old command
+// TestDepth checks that every operation rejects a key that is too deep, except in the old command
 // format.
 func TestDepth(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
@@ -29,8 +29,8 @@ func TestDepth(t *testing.T) {
 		t.Errorf("from an old log: %v", res.Err)
 	}
 	r.reopen()
-	if e, _, refused := r.Get(store.ParseKey(deep), false); refused != nil || e.Node.Value != "v" {
-		t.Errorf("after a replay: %v", refused)
+	if e, _, rejected := r.Get(store.ParseKey(deep), false); rejected != nil || e.Node.Value != "v" {
+		t.Errorf("after a replay: %v", rejected)
 	}
 	if res := r.apply(store.Command{Op: store.OpDelete, Key: store.ParseKey("/d"), Recursive: true}); res.Err != nil {
 		t.Errorf("what an old log has left cannot be removed: %v", res.Err)
@@ -45,13 +45,13 @@ func TestMissingDeep(t *testing.T) {
 	r.apply(set("/a/f", "v"))
 	deep := store.ParseKey(strings.Repeat("/a", 1<<18))
 	for range 5 {
-		if _, _, refused := r.Get(deep, false); refused == nil || refused.Code != store.CodeKeyNotFound || refused.Cause != "/a/a" {
-			t.Fatalf("%.100v", refused)
+		if _, _, rejected := r.Get(deep, false); rejected == nil || rejected.Code != store.CodeKeyNotFound || rejected.Cause != "/a/a" {
+			t.Fatalf("%.100v", rejected)
 		}
 	}
 	deep = store.ParseKey("/a/f" + strings.Repeat("/a", 1<<18))
-	if _, refused := r.GetAt(deep, false, r.Frontier()); refused == nil || refused.Code != store.CodeNotDir || refused.Cause != "/a/f" {
-		t.Fatalf("%.100v", refused)
+	if _, rejected := r.GetAt(deep, false, r.Frontier()); rejected == nil || rejected.Code != store.CodeNotDir || rejected.Cause != "/a/f" {
+		t.Fatalf("%.100v", rejected)
 	}
 	old := store.Command{Old: true, Op: store.OpUpdate, Key: store.ParseKey(strings.Repeat("/a", 16_000))}
 	if res := r.apply(old); res.Err == nil || res.Err.Cause != "/a/a" {

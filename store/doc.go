@@ -1,7 +1,7 @@
 // Package store keeps etcd v2's key tree as a deterministic state machine on disk.
 //
 // A [Store] is one replica of one group's tree. [Store.ApplyEntry] takes each [Command] of the raft
-// log in order, and returns an [Event] or the [Error] that refuses it. The same log gives the same
+// log in order, and returns an [Event] or the [Error] that rejects it. The same log gives the same
 // tree, events and running hash on every replica. Time is an input too: keys expire only when an
 // [OpAdvance] moves the group clock.
 //

@@ -5,7 +5,7 @@ import "sync/atomic"
 // Action is the kind of an event.
 type Action uint8
 
-// The actions of etcd v2. ActionGet only appears in answers to reads.
+// The actions of etcd v2. ActionGet only appears in responses to reads.
 const (
 	ActionGet Action = iota + 1
 	ActionCreate
@@ -50,7 +50,7 @@ type Node struct {
 	Nodes         []*Node // children, in order of their keys; only Tree.ReadAll fills them in
 }
 
-// Event is one change of the tree, or the answer to a read (ActionGet).
+// Event is one change of the tree, or the response to a read (ActionGet).
 // It is immutable; all replicas make the same one for the same log entry.
 type Event struct {
 	Action  Action
@@ -96,7 +96,7 @@ func (e *Event) size() int {
 }
 
 // Encoded returns the event's wire form, made by encode at the first call and
-// shared from then on by the answer, the watchers and the history (docs/internals/design.md §2).
+// shared from then on by the response, the watchers and the history (docs/internals/design.md §2).
 // Concurrent first calls may both encode; the bytes are equal.
 func (e *Event) Encoded(encode func(*Event) []byte) []byte {
 	if p := e.encoded.Load(); p != nil {

@@ -25,7 +25,7 @@ func openTemporary() (s *store.Store, cleanup func()) {
 	}
 }
 
-// Commands go in, in log order, and events come out. A refused command uses no index.
+// Commands go in, in log order, and events come out. A rejected command uses no index.
 func Example() {
 	s, cleanup := openTemporary()
 	defer cleanup()
@@ -40,14 +40,14 @@ func Example() {
 		case r.Failure != nil:
 			panic(r.Failure)
 		case r.Err != nil:
-			fmt.Println("refused:", r.Err)
+			fmt.Println("rejected:", r.Err)
 		default:
 			fmt.Println(r.Event.Index, r.Event.Action, r.Event.Node.Value)
 		}
 	}
 	// Output:
 	// 1 create alice
-	// refused: Key already exists (/locks/db)
+	// rejected: Key already exists (/locks/db)
 	// 2 compareAndSwap bob
 }
 
@@ -75,9 +75,9 @@ func ExampleStore_Read() {
 	dir := store.ParseKey("/db")
 	s.Apply(1, &store.Command{Op: store.OpSet, Key: dir.Child("port"), Value: "5432"})
 	s.Apply(2, &store.Command{Op: store.OpSet, Key: dir.Child("host"), Value: "db1"})
-	reading, refused := s.Read(dir, false)
-	if refused != nil {
-		panic(refused)
+	reading, rejected := s.Read(dir, false)
+	if rejected != nil {
+		panic(rejected)
 	}
 	defer reading.Tree.Close()
 	s.Apply(3, &store.Command{Op: store.OpDelete, Key: dir, Recursive: true})

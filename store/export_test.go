@@ -39,12 +39,12 @@ func (s *Store) SetFilterSize(events int) {
 
 // Get is Read with everything in memory.
 func (s *Store) Get(k Key, recursive bool) (*Event, Position, *Error) {
-	r, refused := s.Read(k, recursive)
-	if refused == nil && r.Tree != nil {
-		refused = gather(r.Event.Node, r.Tree)
+	r, rejected := s.Read(k, recursive)
+	if rejected == nil && r.Tree != nil {
+		rejected = gather(r.Event.Node, r.Tree)
 	}
-	if refused != nil {
-		return nil, r.Position, refused
+	if rejected != nil {
+		return nil, r.Position, rejected
 	}
 	return r.Event, r.Position, nil
 }
@@ -57,14 +57,14 @@ func (s *Store) GetAt(k Key, recursive bool, index uint64) (*Event, *Error) {
 		return nil, s.unreadable(err)
 	}
 	at := min(index, v.head.Frontier)
-	n, refused := s.find(&v, k, at)
-	if refused == nil && n.Dir {
-		refused = gather(n, newTree([]source{{s, v}}, k, recursive, at))
+	n, rejected := s.find(&v, k, at)
+	if rejected == nil && n.Dir {
+		rejected = gather(n, newTree([]source{{s, v}}, k, recursive, at))
 	} else {
 		v.Release()
 	}
-	if refused != nil {
-		return nil, refused
+	if rejected != nil {
+		return nil, rejected
 	}
 	return &Event{Action: ActionGet, Node: n, Index: at}, nil
 }
@@ -75,9 +75,9 @@ func gather(dir *Node, t *Tree) *Error {
 	t.page = 1 + int(t.at*37%400) // so that pages end anywhere
 	nodes, err := t.ReadAll()
 	if err != nil {
-		var refused *Error
-		errors.As(err, &refused)
-		return refused
+		var rejected *Error
+		errors.As(err, &rejected)
+		return rejected
 	}
 	dir.Nodes = nodes
 	return nil

@@ -43,9 +43,9 @@ func TestTornFlush(t *testing.T) {
 	if s.Applied() != 1 || s.Frontier() != 4 {
 		t.Fatalf("applied %d, frontier %d", s.Applied(), s.Frontier())
 	}
-	e, _, refused := s.Get(Key{}, true)
-	if refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Nodes[0].Value != "1" {
-		t.Fatalf("torn versions are visible: %v %v", e, refused)
+	e, _, rejected := s.Get(Key{}, true)
+	if rejected != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Nodes[0].Value != "1" {
+		t.Fatalf("torn versions are visible: %v %v", e, rejected)
 	}
 	if events, err := s.Events(0, math.MaxUint64, 10); err != nil || len(events) != 1 {
 		t.Fatalf("torn events in the history: %v %v", events, err)
@@ -76,8 +76,8 @@ func TestFlushFails(t *testing.T) {
 	if r := s.Apply(9, &Command{Op: OpTick}); r.Failure == nil || !errors.Is(r.Failure, s.Err()) {
 		t.Errorf("apply: %v", r.Failure)
 	}
-	if e, _, refused := s.Get(ParseKey("/a"), false); refused != nil || e.Node.Value != "v" {
-		t.Errorf("an unflushed key is unreadable: %v", refused)
+	if e, _, rejected := s.Get(ParseKey("/a"), false); rejected != nil || e.Node.Value != "v" {
+		t.Errorf("an unflushed key is unreadable: %v", rejected)
 	}
 	if s.Applied() != 0 {
 		t.Errorf("applied %d", s.Applied())
@@ -132,9 +132,9 @@ func TestHistoryLeavesTheDisk(t *testing.T) {
 		t.Error(diff)
 	}
 	for i, e := range kept {
-		was, refused := s.GetAt(e.Node.Key, false, oldest+uint64(i)-1)
-		if e.Prev == nil && refused == nil || e.Prev != nil && (refused != nil || was.Node.Value != e.Prev.Value) {
-			t.Errorf("before event %d: %v %v", e.Index, was, refused)
+		was, rejected := s.GetAt(e.Node.Key, false, oldest+uint64(i)-1)
+		if e.Prev == nil && rejected == nil || e.Prev != nil && (rejected != nil || was.Node.Value != e.Prev.Value) {
+			t.Errorf("before event %d: %v %v", e.Index, was, rejected)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func TestFullDisk(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	o := Options{Dir: filepath.Join(dir, "store")}
+	o := Options{Dir: filepath.Join(dir, "store"), Groups: 1, FirstIndex: 3}
 	s := openFor(t, o)
 	value := strings.Repeat("v", 64<<10)
 	write := func(n int) { mustApply(t, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprintf("/%d", n)), Value: value}) }
@@ -33,9 +33,12 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	filler := filepath.Join(dir, "others")
-	if err := os.WriteFile(filler, make([]byte, 64<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
-		t.Fatalf("the disk is not full: %v", err)
+	fill := func() {
+		if err := os.WriteFile(filler, make([]byte, 64<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
+			t.Fatalf("the disk is not full: %v", err)
+		}
 	}
+	fill()
 	written := 0
 	for s.Err() == nil {
 		if written++; written > 1000 {
@@ -51,6 +54,13 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = s.Close() // returns the same failure
+	fill()
+	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), unix.ENOSPC.Error()) {
+		t.Fatalf("opening on a full disk: %v", err)
+	}
+	if err := os.Remove(filler); err != nil {
+		t.Fatal(err)
+	}
 	s = openFor(t, o)
 	defer s.Close()
 	for n := int(s.Applied()); n <= written; n++ { // replay the raft log

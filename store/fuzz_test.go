@@ -49,8 +49,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestDecodeRefuses lists inputs that Decode must reject.
-func TestDecodeRefuses(t *testing.T) {
+// TestDecodeRejects lists inputs that Decode must reject.
+func TestDecodeRejects(t *testing.T) {
 	good := store.Command{Op: store.OpSet, Key: store.ParseKey("/a/b"), Value: "v"}
 	bad := map[string][]byte{
 		"nothing":         {},

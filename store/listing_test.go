@@ -28,9 +28,9 @@ func TestSelectReportsProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := func(after store.Key) store.Entry {
-		read, refused := s.Read(queue, false)
-		if refused != nil {
-			t.Fatal(refused)
+		read, rejected := s.Read(queue, false)
+		if rejected != nil {
+			t.Fatal(rejected)
 		}
 		defer read.Tree.Close()
 		if _, err := read.Tree.Select(store.Selection{After: after, Progress: true}); err != nil {

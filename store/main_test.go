@@ -13,7 +13,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	goleak.VerifyTestMain(m,
-		// Badger leaves these two behind when it refuses to open a damaged
+		// Badger leaves these two behind when it fails to open a damaged
 		// database; an open database that we forgot would show many others.
 		goleak.IgnoreTopFunction("github.com/dgraph-io/badger/v4.(*DB).monitorCache"),
 		goleak.IgnoreTopFunction("github.com/dgraph-io/ristretto/v2/z.(*AllocatorPool).freeupAllocators"))

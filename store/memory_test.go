@@ -2,7 +2,9 @@ package store
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -65,4 +67,26 @@ func TestLongestKeyWithLittleMemory(t *testing.T) {
 			t.Errorf("a value of %d bytes: %v", size, err)
 		}
 	}
+}
+
+// BenchmarkFlushWithLittleMemory reports the live heap of a busy store, with the share that a member limited to
+// 128 MiB gives it.
+func BenchmarkFlushWithLittleMemory(b *testing.B) {
+	s := openFor(b, Options{Dir: b.TempDir(), MemoryBytes: 64 << 20})
+	defer s.Close()
+	random := rand.NewChaCha8([32]byte{})
+	var heap runtime.MemStats
+	var total uint64
+	for b.Loop() {
+		for range 1000 {
+			mustApply(b, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprint("/", random.Uint64())), Value: randomValue(random, 1000)})
+		}
+		if err := s.Flush(); err != nil {
+			b.Fatal(err)
+		}
+		runtime.GC()
+		runtime.ReadMemStats(&heap)
+		total += heap.HeapAlloc
+	}
+	b.ReportMetric(float64(total)/float64(b.N), "heap-B")
 }

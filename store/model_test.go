@@ -68,7 +68,7 @@ func (m *model) next() uint64 {
 	return n
 }
 
-func (m *model) refuse(code store.Code, cause string) store.Result {
+func (m *model) reject(code store.Code, cause string) store.Result {
 	return store.Result{Err: &store.Error{Code: code, Cause: cause, Index: m.frontier}}
 }
 
@@ -124,33 +124,33 @@ func (m *model) dispatch(c store.Command) store.Result {
 	}
 	if path == "/" {
 		if c.Op == store.OpCompareAndDelete {
-			return m.refuse(store.CodeNotFile, "")
+			return m.reject(store.CodeNotFile, "")
 		}
-		return m.refuse(store.CodeRootReadOnly, "/")
+		return m.reject(store.CodeRootReadOnly, "/")
 	}
 	old, code, cause := walk(m.nodes, path)
 	if code == store.CodeNotDir {
-		return m.refuse(code, cause)
+		return m.reject(code, cause)
 	}
 	found := code == 0
 	switch c.Op {
 	case store.OpSet:
 		if !found && c.Refresh {
-			return m.refuse(code, cause)
+			return m.reject(code, cause)
 		}
 		if found && old.dir {
-			return m.refuse(store.CodeNotFile, path)
+			return m.reject(store.CodeNotFile, path)
 		}
 		return m.write(store.ActionSet, c, path, nil)
 	case store.OpCreate, store.OpCreateInOrder:
 		if found {
-			return m.refuse(store.CodeNodeExist, path)
+			return m.reject(store.CodeNodeExist, path)
 		}
 		c.Refresh = false
 		return m.write(store.ActionCreate, c, path, nil)
 	}
 	if !found {
-		return m.refuse(code, cause)
+		return m.reject(code, cause)
 	}
 	return m.changeExisting(c, path, old)
 }
@@ -159,22 +159,22 @@ func (m *model) changeExisting(c store.Command, path string, old modelNode) stor
 	switch c.Op {
 	case store.OpUpdate:
 		if old.dir && c.Value != "" {
-			return m.refuse(store.CodeNotFile, path)
+			return m.reject(store.CodeNotFile, path)
 		}
 		return m.write(store.ActionUpdate, c, path, &old)
 	case store.OpDelete:
 		if old.dir && !c.Recursive {
 			if !c.Dir {
-				return m.refuse(store.CodeNotFile, path)
+				return m.reject(store.CodeNotFile, path)
 			}
 			if len(m.below(path)) > 0 {
-				return m.refuse(store.CodeDirNotEmpty, path)
+				return m.reject(store.CodeDirNotEmpty, path)
 			}
 		}
 		return store.Result{Event: m.remove(store.ActionDelete, path, old)}
 	}
 	if old.dir {
-		return m.refuse(store.CodeNotFile, path)
+		return m.reject(store.CodeNotFile, path)
 	}
 	var causes []string
 	if c.PrevValue != "" && c.PrevValue != old.value {
@@ -184,7 +184,7 @@ func (m *model) changeExisting(c store.Command, path string, old modelNode) stor
 		causes = append(causes, fmt.Sprintf("[%v != %v]", c.PrevIndex, old.modified))
 	}
 	if len(causes) > 0 {
-		return m.refuse(store.CodeCompareFailed, strings.Join(causes, " "))
+		return m.reject(store.CodeCompareFailed, strings.Join(causes, " "))
 	}
 	if c.Op == store.OpCompareAndDelete {
 		return store.Result{Event: m.remove(store.ActionCompareAndDelete, path, old)}

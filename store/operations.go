@@ -3,7 +3,7 @@ package store
 import "fmt"
 
 // This file has the rules of the v2 API: one method per operation. Each checks its conditions,
-// stages its changes in the transaction, and returns an event or the reason for a refusal.
+// stages its changes in the transaction, and returns an event or the reason for a rejection.
 
 // set writes a file or creates a directory, replacing any existing file (docs/internals/v2-contract.md §1.8, §1.14).
 func (tx *txn) set(c *Command) (*Event, *Error) {
@@ -19,7 +19,7 @@ func (tx *txn) set(c *Command) (*Event, *Error) {
 		value = old.value
 	}
 	if found && old.dir {
-		return nil, tx.refuse(CodeNotFile, c.Key.String())
+		return nil, tx.reject(CodeNotFile, c.Key.String())
 	}
 	if !found {
 		if e := tx.makeParents(c.Key); e != nil {
@@ -35,7 +35,7 @@ func (tx *txn) create(c *Command, k Key) (*Event, *Error) {
 		return nil, e
 	}
 	if _, found := tx.get(k); found {
-		return nil, tx.refuse(CodeNodeExist, k.String())
+		return nil, tx.reject(CodeNodeExist, k.String())
 	}
 	if e := tx.makeParents(k); e != nil {
 		return nil, e
@@ -67,7 +67,7 @@ func (tx *txn) update(c *Command) (*Event, *Error) {
 		return nil, tx.missing(c.Key)
 	}
 	if old.dir && c.Value != "" {
-		return nil, tx.refuse(CodeNotFile, c.Key.String())
+		return nil, tx.reject(CodeNotFile, c.Key.String())
 	}
 	r := old
 	if !old.dir {
@@ -109,10 +109,10 @@ func (tx *txn) delete(c *Command) (*Event, *Error) {
 	}
 	if old.dir && !c.Recursive {
 		if !c.Dir {
-			return nil, tx.refuse(CodeNotFile, c.Key.String())
+			return nil, tx.reject(CodeNotFile, c.Key.String())
 		}
 		if tx.hasChildren(c.Key) {
-			return nil, tx.refuse(CodeDirNotEmpty, c.Key.String())
+			return nil, tx.reject(CodeDirNotEmpty, c.Key.String())
 		}
 	}
 	return tx.remove(ActionDelete, c.Key, old), nil
@@ -121,7 +121,7 @@ func (tx *txn) delete(c *Command) (*Event, *Error) {
 // compareAndDelete removes a file if the command's conditions hold (docs/internals/v2-contract.md §1.11).
 func (tx *txn) compareAndDelete(c *Command) (*Event, *Error) {
 	if c.Key.IsRoot() {
-		return nil, tx.refuse(CodeNotFile, "")
+		return nil, tx.reject(CodeNotFile, "")
 	}
 	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
@@ -144,13 +144,13 @@ func (tx *txn) check(c *Command) *Error {
 	}
 	switch {
 	case c.Absent && found:
-		return tx.refuse(CodeNodeExist, c.Key.String())
+		return tx.reject(CodeNodeExist, c.Key.String())
 	case c.Absent:
 		return nil
 	case !found:
 		return tx.missing(c.Key)
 	case r.dir && c.comparesValue():
-		return tx.refuse(CodeNotFile, c.Key.String())
+		return tx.reject(CodeNotFile, c.Key.String())
 	}
 	return tx.mismatch(c, &r)
 }
@@ -162,7 +162,7 @@ func (tx *txn) compare(c *Command) (record, *Error) {
 		return old, tx.missing(c.Key)
 	}
 	if old.dir {
-		return old, tx.refuse(CodeNotFile, c.Key.String())
+		return old, tx.reject(CodeNotFile, c.Key.String())
 	}
 	return old, tx.mismatch(c, &old)
 }
@@ -180,7 +180,7 @@ func (tx *txn) mismatch(c *Command, old *record) *Error {
 		cause += fmt.Sprintf("[%d != %d]", c.PrevIndex, old.modified)
 	}
 	if cause != "" {
-		return tx.refuse(CodeCompareFailed, cause)
+		return tx.reject(CodeCompareFailed, cause)
 	}
 	return nil
 }

@@ -220,8 +220,8 @@ func (p *pair) kept() (oldest uint64, dropped bool) {
 
 func (p *pair) get(t *rapid.T) {
 	k, recursive := keyGen.Draw(t, "key"), rapid.Bool().Draw(t, "recursive")
-	e, position, refused := p.r.Get(k, recursive)
-	p.compareGet(k, recursive, p.m.frontier, e, refused)
+	e, position, rejected := p.r.Get(k, recursive)
+	p.compareGet(k, recursive, p.m.frontier, e, rejected)
 	if position != (store.Position{Index: p.m.frontier, RaftIndex: uint64(len(p.r.log))}) {
 		t.Fatalf("position %+v", position)
 	}
@@ -231,18 +231,18 @@ func (p *pair) get(t *rapid.T) {
 		first = oldest - 1
 	}
 	at := rapid.Uint64Range(first, p.m.frontier).Draw(t, "at")
-	e, refused = p.r.GetAt(k, recursive, at)
-	p.compareGet(k, recursive, at, e, refused)
+	e, rejected = p.r.GetAt(k, recursive, at)
+	p.compareGet(k, recursive, at, e, rejected)
 	if dropped && first > 0 {
-		if _, refused := p.r.GetAt(k, recursive, first-1); refused == nil || refused.Code != store.CodeEventIndexCleared {
-			t.Fatalf("reading at %d, before %d: %v", first-1, first, refused)
+		if _, rejected := p.r.GetAt(k, recursive, first-1); rejected == nil || rejected.Code != store.CodeEventIndexCleared {
+			t.Fatalf("reading at %d, before %d: %v", first-1, first, rejected)
 		}
 	}
 }
 
-func (p *pair) compareGet(k store.Key, recursive bool, at uint64, e *store.Event, refused *store.Error) {
+func (p *pair) compareGet(k store.Key, recursive bool, at uint64, e *store.Event, rejected *store.Error) {
 	node, wantErr := p.m.get(k.String(), recursive, at)
-	p.same("get error", refused, wantErr)
+	p.same("get error", rejected, wantErr)
 	if wantErr == nil {
 		p.same("get", e, &store.Event{Action: store.ActionGet, Node: node, Index: at})
 	}
@@ -313,11 +313,11 @@ func (p *pair) past(t *rapid.T) {
 		first = oldest - 1
 	}
 	for at := first; at <= p.m.frontier; at++ {
-		e, refused := p.r.GetAt(store.Key{}, true, at)
-		p.compareGet(store.Key{}, true, at, e, refused)
+		e, rejected := p.r.GetAt(store.Key{}, true, at)
+		p.compareGet(store.Key{}, true, at, e, rejected)
 		k := keyGen.Draw(t, "key")
-		e, refused = p.r.GetAt(k, false, at)
-		p.compareGet(k, false, at, e, refused)
+		e, rejected = p.r.GetAt(k, false, at)
+		p.compareGet(k, false, at, e, rejected)
 	}
 	got, err := p.r.Events(oldest, p.m.frontier, 1<<30)
 	p.r.must(err)
@@ -361,9 +361,9 @@ func (p *pair) check(t *rapid.T) {
 	if p.r.Applied() > uint64(len(p.r.log)) {
 		t.Fatalf("applied %d of %d", p.r.Applied(), len(p.r.log))
 	}
-	root, _, refused := p.r.Get(store.Key{}, true)
-	if refused != nil {
-		t.Fatalf("%v", refused)
+	root, _, rejected := p.r.Get(store.Key{}, true)
+	if rejected != nil {
+		t.Fatalf("%v", rejected)
 	}
 	want, _ := p.m.get("/", true, p.m.frontier)
 	if diff := cmp.Diff(want, root.Node, cmp.AllowUnexported(store.Key{})); diff != "" {

@@ -45,11 +45,11 @@ func (s *Store) ReadAt(k Key, recursive bool, index uint64) (Reading, *Error) {
 // read releases v, or hands it to the Tree that it returns.
 func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error) {
 	r := Reading{Position: Position{Index: at, RaftIndex: v.head.RaftIndex}}
-	n, refused := s.find(v, k, at)
-	s.counts.read(refused)
-	if refused != nil {
+	n, rejected := s.find(v, k, at)
+	s.counts.read(rejected)
+	if rejected != nil {
 		v.Release()
-		return r, refused
+		return r, rejected
 	}
 	r.Event = &Event{Action: ActionGet, Node: n, Index: at}
 	if n.Dir {

@@ -73,7 +73,7 @@ func (p *pair) keptPast(t *rapid.T) {
 	}
 	first := max(start, p.r.opt.FirstIndex+1) - 1
 	for _, at := range []uint64{first, rapid.Uint64Range(first, p.m.frontier).Draw(t, "at"), p.m.frontier} {
-		e, refused := p.r.GetAt(store.Key{}, true, at)
-		p.compareGet(store.Key{}, true, at, e, refused)
+		e, rejected := p.r.GetAt(store.Key{}, true, at)
+		p.compareGet(store.Key{}, true, at, e, rejected)
 	}
 }

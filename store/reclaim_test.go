@@ -8,12 +8,11 @@ import (
 	"math"
 	"math/rand/v2"
 	"path/filepath"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/store/internal/stall"
 )
 
 // dataBytes returns the size of the tables and the value logs of a closed store.
@@ -92,8 +91,8 @@ func TestReclaimFreesSpace(t *testing.T) {
 			if _, _, now := s.Digest(); now != hash || !bytes.Equal(dumpOf(t, s), tree) {
 				t.Error("the tree or its hash has changed")
 			}
-			var refused *Error
-			if _, err := s.Events(5, s.Frontier(), 1); !errors.As(err, &refused) || refused.Code != CodeEventIndexCleared {
+			var rejected *Error
+			if _, err := s.Events(5, s.Frontier(), 1); !errors.As(err, &rejected) || rejected.Code != CodeEventIndexCleared {
 				t.Errorf("a dropped event: %v", err)
 			}
 			if _, err := s.Events(s.Frontier()+1, math.MaxUint64, 1); err != nil {
@@ -107,19 +106,8 @@ func TestReclaimFreesSpace(t *testing.T) {
 func TestReclaimBesideSlowCompactor(t *testing.T) {
 	t.Parallel()
 	o := Options{Dir: t.TempDir(), MemoryBytes: 1}
-	// The compactor asks first, and stands still until Reclaim, which has then decided what to keep, asks too.
-	var calls atomic.Int64
-	stalled, resumed := make(chan struct{}), make(chan struct{})
-	resume := sync.OnceFunc(func() { close(resumed) })
-	defer resume()
-	o.Headroom = func() int64 {
-		if calls.Add(1) == 1 {
-			close(stalled)
-			<-resumed
-		}
-		resume()
-		return math.MaxInt64
-	}
+	headroom, stalled := stall.Compactor(t.Context())
+	o.Headroom = headroom
 	s := openFor(t, o)
 	t.Cleanup(func() { mustClose(t, s) })
 	<-stalled

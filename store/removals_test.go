@@ -68,9 +68,9 @@ func TestBigRemoval(t *testing.T) {
 	r.apply(set("/d/1/k1/", "newer"))
 	check := func(when string) {
 		t.Helper()
-		e, _, refused := r.Get(store.Key{}, true)
-		if refused != nil {
-			t.Fatal(refused)
+		e, _, rejected := r.Get(store.Key{}, true)
+		if rejected != nil {
+			t.Fatal(rejected)
 		}
 		var b strings.Builder
 		writeTree(&b, e.Node)
@@ -80,15 +80,15 @@ func TestBigRemoval(t *testing.T) {
 		if n := savedNodes(t, r.Store); n != 4 {
 			t.Fatalf("%s a backup has %d nodes", when, n)
 		}
-		if _, _, refused := r.Get(store.ParseKey("/d/2/k2"), false); refused == nil || refused.Cause != "/d/2" {
-			t.Fatalf("%s: %v", when, refused)
+		if _, _, rejected := r.Get(store.ParseKey("/d/2/k2"), false); rejected == nil || rejected.Cause != "/d/2" {
+			t.Fatalf("%s: %v", when, rejected)
 		}
-		e, refused = r.GetAt(store.ParseKey("/d"), true, before)
-		if refused != nil || len(e.Node.Nodes) != 13 {
-			t.Fatalf("%s the tree of before is %v", when, refused)
+		e, rejected = r.GetAt(store.ParseKey("/d"), true, before)
+		if rejected != nil || len(e.Node.Nodes) != 13 {
+			t.Fatalf("%s the tree of before is %v", when, rejected)
 		}
-		if e, refused = r.GetAt(store.ParseKey("/d/1"), true, before+2); refused != nil || len(e.Node.Nodes) != 1 {
-			t.Fatalf("%s the tree in between is %v", when, refused)
+		if e, rejected = r.GetAt(store.ParseKey("/d/1"), true, before+2); rejected != nil || len(e.Node.Nodes) != 1 {
+			t.Fatalf("%s the tree in between is %v", when, rejected)
 		}
 	}
 	check("at once")

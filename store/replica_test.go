@@ -180,9 +180,9 @@ func (r *replica) apply(c store.Command) store.Result {
 func (r *replica) dump() string {
 	r.t.Helper()
 	var b strings.Builder
-	e, _, refused := r.Get(store.Key{}, true)
-	if refused != nil {
-		r.t.Fatalf("dump: %v", refused)
+	e, _, rejected := r.Get(store.Key{}, true)
+	if rejected != nil {
+		r.t.Fatalf("dump: %v", rejected)
 	}
 	writeTree(&b, e.Node)
 	events, err := r.Events(r.oldest(), r.Frontier(), 1<<30)

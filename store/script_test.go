@@ -234,7 +234,7 @@ func (s *script) result(r store.Result) {
 	}
 	switch {
 	case r.Err != nil:
-		s.refused(r.Err)
+		s.rejected(r.Err)
 	case r.Event != nil:
 		writeEvent(s.b, r.Event)
 	}
@@ -243,7 +243,7 @@ func (s *script) result(r store.Result) {
 	}
 }
 
-func (s *script) refused(e *store.Error) {
+func (s *script) rejected(e *store.Error) {
 	s.printf("error %d %s", e.Code, e.Message())
 	if e.Cause != "" {
 		s.printf(": %s", e.Cause)
@@ -260,14 +260,14 @@ func (s *script) get(args []string) {
 		recursive = recursive || arg == "recursive"
 	}
 	var e *store.Event
-	var refused *store.Error
+	var rejected *store.Error
 	if at > 0 {
-		e, refused = s.r.GetAt(store.ParseKey(args[0]), recursive, at)
+		e, rejected = s.r.GetAt(store.ParseKey(args[0]), recursive, at)
 	} else {
-		e, _, refused = s.r.Get(store.ParseKey(args[0]), recursive)
+		e, _, rejected = s.r.Get(store.ParseKey(args[0]), recursive)
 	}
-	if refused != nil {
-		s.refused(refused)
+	if rejected != nil {
+		s.rejected(rejected)
 		return
 	}
 	writeNode(s.b, e.Node)
@@ -288,9 +288,9 @@ func (s *script) events(args []string) {
 		max = int(s.number(args[2]))
 	}
 	events, err := s.r.Events(from, to, max)
-	var refused *store.Error
-	if errors.As(err, &refused) {
-		s.refused(refused)
+	var rejected *store.Error
+	if errors.As(err, &rejected) {
+		s.rejected(rejected)
 		return
 	}
 	s.must(err)

@@ -39,7 +39,7 @@ type counts struct {
 	expired atomic.Uint64
 }
 
-func (c *counts) read(refused *Error) { c.gets.count(refused == nil) }
+func (c *counts) read(rejected *Error) { c.gets.count(rejected == nil) }
 
 func (c *counts) applied(op Op, r *Result) {
 	if int(op) < len(c.ops) {

@@ -64,9 +64,9 @@ func TestBigValues(t *testing.T) {
 	}
 	check := func(what string) {
 		t.Helper()
-		e, _, refused := r.Get(store.ParseKey("/big"), true)
-		if refused != nil {
-			t.Fatal(refused)
+		e, _, rejected := r.Get(store.ParseKey("/big"), true)
+		if rejected != nil {
+			t.Fatal(rejected)
 		}
 		for i, n := range e.Node.Nodes {
 			if n.Value != value(6+i) {
@@ -100,8 +100,8 @@ func TestLongKeys(t *testing.T) {
 		t.Fatal(res.Err)
 	}
 	r.reopen()
-	if _, _, refused := r.Get(store.ParseKey(longest), false); refused != nil {
-		t.Error(refused)
+	if _, _, rejected := r.Get(store.ParseKey(longest), false); rejected != nil {
+		t.Error(rejected)
 	}
 	for _, c := range []store.Command{
 		set(longest+"k", ""),
@@ -118,8 +118,8 @@ func TestLongKeys(t *testing.T) {
 			t.Errorf("operation %d: %s", c.Op, diff)
 		}
 	}
-	if _, _, refused := r.Get(store.ParseKey(longest+"k"), false); refused == nil || refused.Code != store.CodeKeyNotFound {
-		t.Errorf("get: %v", refused)
+	if _, _, rejected := r.Get(store.ParseKey(longest+"k"), false); rejected == nil || rejected.Code != store.CodeKeyNotFound {
+		t.Errorf("get: %v", rejected)
 	}
 }
 
@@ -201,17 +201,17 @@ func TestReadersBesideApply(t *testing.T) {
 // checkPair checks that a read is consistent: the directory exists if and only if its contents do,
 // both now and at an index.
 func checkPair(t *testing.T, s *store.Store) {
-	e, p, refused := s.Get(store.Key{}, true)
-	if refused != nil {
-		t.Error(refused)
+	e, p, rejected := s.Get(store.Key{}, true)
+	if rejected != nil {
+		t.Error(rejected)
 		return
 	}
 	// Writes have even indexes (the first is 4), removals odd ones.
 	checkTree(t, e.Node, p.Index)
-	if e, refused := s.GetAt(store.Key{}, true, p.Index); refused == nil {
+	if e, rejected := s.GetAt(store.Key{}, true, p.Index); rejected == nil {
 		checkTree(t, e.Node, p.Index)
-	} else if refused.Code != store.CodeEventIndexCleared {
-		t.Error(refused)
+	} else if rejected.Code != store.CodeEventIndexCleared {
+		t.Error(rejected)
 	}
 }
 
@@ -303,7 +303,7 @@ func TestSnapshotIsOneMoment(t *testing.T) {
 	}
 }
 
-// TestBadSnapshots checks that Restore refuses invalid snapshots.
+// TestBadSnapshots checks that Restore rejects invalid snapshots.
 func TestBadSnapshots(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	defer func() { r.close() }()
@@ -371,9 +371,9 @@ func TestRestoreBesideReaders(t *testing.T) {
 					return
 				default:
 				}
-				e, _, refused := r.Get(store.ParseKey("/a"), true)
-				if refused != nil || len(e.Node.Nodes) == 0 {
-					t.Error("the directory was gone for a moment", refused)
+				e, _, rejected := r.Get(store.ParseKey("/a"), true)
+				if rejected != nil || len(e.Node.Nodes) == 0 {
+					t.Error("the directory was gone for a moment", rejected)
 					return
 				}
 			}
@@ -445,8 +445,8 @@ func TestAfterClose(t *testing.T) {
 	if res := r.Apply(3, &store.Command{Op: store.OpTick}); !errors.Is(res.Failure, store.ErrClosed) {
 		t.Errorf("apply: %v", res.Failure)
 	}
-	if _, _, refused := r.Get(store.Key{}, true); refused == nil || refused.Code != store.CodeRaftInternal {
-		t.Errorf("get: %v", refused)
+	if _, _, rejected := r.Get(store.Key{}, true); rejected == nil || rejected.Code != store.CodeRaftInternal {
+		t.Errorf("get: %v", rejected)
 	}
 	if _, err := r.Events(0, 9, 9); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("events: %v", err)

@@ -90,8 +90,8 @@ func TestSweepKeepsRewrittenKeys(t *testing.T) {
 		s.deleteMasked(m, found)
 		s.base.Go(s.runSweeper)
 		poll.Until(t, "the removed nodes are swept", s.Swept)
-		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
-			t.Errorf("flushed %v: /d does not hold exactly the rewritten key: %v", flushed, refused)
+		if e, _, rejected := s.Get(ParseKey("/d"), true); rejected != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
+			t.Errorf("flushed %v: /d does not hold exactly the rewritten key: %v", flushed, rejected)
 		}
 		mustClose(t, s)
 	}

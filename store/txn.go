@@ -65,22 +65,22 @@ func (tx *txn) nextIndex() uint64 {
 	return n + (group+groups-n%groups)%groups
 }
 
-// refuse returns an error for the client, at the current frontier.
-func (tx *txn) refuse(code Code, cause string) *Error {
+// reject returns an error for the client, at the current frontier.
+func (tx *txn) reject(code Code, cause string) *Error {
 	return &Error{Code: code, Cause: cause, Index: tx.head.Frontier}
 }
 
-// checkKey refuses the root, and keys that exceed the limits.
+// checkKey rejects the root, and keys that exceed the limits.
 func (tx *txn) checkKey(k Key) *Error {
 	if k.IsRoot() {
-		return tx.refuse(CodeRootReadOnly, "/")
+		return tx.reject(CodeRootReadOnly, "/")
 	}
 	check := Key.Check
 	if tx.old {
 		check = Key.CheckLength
 	}
 	if e := check(k); e != nil {
-		return tx.refuse(e.Code, e.Cause)
+		return tx.reject(e.Code, e.Cause)
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (tx *txn) missing(k Key) *Error {
 	if e != nil {
 		return e
 	}
-	return tx.refuse(CodeKeyNotFound, first.String())
+	return tx.reject(CodeKeyNotFound, first.String())
 }
 
 // firstMissing returns the first missing node on the path to k, which does not exist. It returns an
@@ -126,7 +126,7 @@ func (tx *txn) firstMissing(k Key) (Key, *Error) {
 		return found
 	})
 	if !above.dir {
-		return Key{}, tx.refuse(CodeNotDir, ancestor.String())
+		return Key{}, tx.reject(CodeNotDir, ancestor.String())
 	}
 	return first, nil
 }

@@ -189,7 +189,7 @@ func TestStartLineage(t *testing.T) {
 			for range 3 {
 				mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/other"), Value: "v"})
 			}
-			if _, _, refused := s.Get(ParseKey("/a/ghost"), false); refused == nil {
+			if _, _, rejected := s.Get(ParseKey("/a/ghost"), false); rejected == nil {
 				t.Error("what was torn off has come back")
 			}
 			if events, err := s.Events(4, 100, 100); err != nil || len(events) != 7 {

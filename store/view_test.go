@@ -39,8 +39,8 @@ func TestCachedReadsAreNeverStale(t *testing.T) {
 					return
 				default:
 				}
-				e, pos, refused := s.Get(key(i), false)
-				if refused != nil {
+				e, pos, rejected := s.Get(key(i), false)
+				if rejected != nil {
 					continue
 				}
 				if e.Node.ModifiedIndex < last[i%keys] || e.Node.ModifiedIndex > pos.Index {
@@ -57,11 +57,11 @@ func TestCachedReadsAreNeverStale(t *testing.T) {
 			op = OpDelete
 		}
 		s.Apply(uint64(i+1), &Command{Op: op, Key: key(i * i), Value: strconv.Itoa(i)})
-		e, _, refused := s.Get(key(i*i), false)
-		if op == OpSet && (refused != nil || e.Node.Value != strconv.Itoa(i)) {
-			t.Fatalf("round %d: %v %v right after it was set", i, e, refused)
+		e, _, rejected := s.Get(key(i*i), false)
+		if op == OpSet && (rejected != nil || e.Node.Value != strconv.Itoa(i)) {
+			t.Fatalf("round %d: %v %v right after it was set", i, e, rejected)
 		}
-		if op == OpDelete && refused == nil {
+		if op == OpDelete && rejected == nil {
 			t.Fatalf("round %d: %v right after it was deleted", i, e.Node)
 		}
 	}
@@ -83,9 +83,9 @@ func TestOldReadsBypassTheCache(t *testing.T) {
 	first := s.Frontier() - 19
 	for round := range 2 {
 		for i := range uint64(20) {
-			e, refused := s.GetAt(ParseKey("/k"), false, first+i)
-			if refused != nil || e.Node.Value != strconv.Itoa(int(i)) {
-				t.Fatalf("round %d: at %d: %v %v, want %d", round, first+i, e, refused, i)
+			e, rejected := s.GetAt(ParseKey("/k"), false, first+i)
+			if rejected != nil || e.Node.Value != strconv.Itoa(int(i)) {
+				t.Fatalf("round %d: at %d: %v %v, want %d", round, first+i, e, rejected, i)
 			}
 		}
 	}

@@ -56,7 +56,7 @@ func TestTailIsOnlyACache(t *testing.T) {
 	}
 }
 
-// A cleared index is refused even if the tail has it, because tails differ between members.
+// A cleared index is rejected even if the tail has it, because tails differ between members.
 func TestClearedThoughStillInTheTail(t *testing.T) {
 	s := newFixture(1 << 20)
 	for i := uint64(1); i <= 10; i++ {

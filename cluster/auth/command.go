@@ -74,15 +74,15 @@ func (t *Table) change(c *Command) error {
 	case OpDeleteRole:
 		return t.deleteRole(c.Name)
 	}
-	return refuse(Invalid, "Unknown operation %q.", c.Op)
+	return reject(Invalid, "Unknown operation %q.", c.Op)
 }
 
 func (t *Table) enable(guest Permissions) error {
 	if t.Enabled {
-		return refuse(Conflict, "already enabled")
+		return reject(Conflict, "already enabled")
 	}
 	if _, ok := t.Users[Root]; !ok {
-		return refuse(Conflict, "No root user available, please create one")
+		return reject(Conflict, "No root user available, please create one")
 	}
 	if _, ok := t.Roles[Guest]; !ok {
 		t.Roles[Guest] = guest
@@ -93,7 +93,7 @@ func (t *Table) enable(guest Permissions) error {
 
 func (t *Table) disable() error {
 	if !t.Enabled {
-		return refuse(Conflict, "already disabled")
+		return reject(Conflict, "already disabled")
 	}
 	t.Enabled = false
 	return nil
@@ -101,10 +101,10 @@ func (t *Table) disable() error {
 
 func (t *Table) createUser(c *Command) error {
 	if c.Hash == "" {
-		return refuse(Invalid, "Cannot create user %s with an empty password", c.Name)
+		return reject(Invalid, "Cannot create user %s with an empty password", c.Name)
 	}
 	if _, exists := t.Users[c.Name]; exists {
-		return refuse(Conflict, "User %s already exists.", c.Name)
+		return reject(Conflict, "User %s already exists.", c.Name)
 	}
 	if err := checkName(c.Name); err != nil {
 		return err
@@ -124,20 +124,20 @@ func (t *Table) updateUser(c *Command) error {
 	}
 	roles, duplicate := with(u.Roles, c.GrantRoles)
 	if duplicate != nil {
-		return refuse(Conflict, "Granting duplicate role %s for user %s", *duplicate, c.Name)
+		return reject(Conflict, "Granting duplicate role %s for user %s", *duplicate, c.Name)
 	}
 	for _, role := range c.RevokeRoles {
 		i, granted := slices.BinarySearch(roles, role)
 		if !granted {
-			return refuse(Conflict, "Revoking ungranted role %s for user %s", role, c.Name)
+			return reject(Conflict, "Revoking ungranted role %s for user %s", role, c.Name)
 		}
 		roles = slices.Delete(roles, i, i+1)
 	}
 	if c.Name == Root && !slices.Contains(roles, Root) {
-		return refuse(Forbidden, "Cannot revoke role root from user root.")
+		return reject(Forbidden, "Cannot revoke role root from user root.")
 	}
 	if c.Hash == "" && same(u.Roles, roles) {
-		return refuse(Invalid, "User not updated. Use grant/revoke/password to update the user.")
+		return reject(Invalid, "User not updated. Use grant/revoke/password to update the user.")
 	}
 	if c.Hash != "" {
 		u.Hash = c.Hash
@@ -149,10 +149,10 @@ func (t *Table) updateUser(c *Command) error {
 
 func (t *Table) deleteUser(name string) error {
 	if t.Enabled && name == Root {
-		return refuse(Forbidden, "Cannot delete root user while auth is enabled.")
+		return reject(Forbidden, "Cannot delete root user while auth is enabled.")
 	}
 	if _, ok := t.Users[name]; !ok {
-		return refuse(NotFound, "User %s does not exist", name)
+		return reject(NotFound, "User %s does not exist", name)
 	}
 	delete(t.Users, name)
 	return nil
@@ -163,7 +163,7 @@ func (t *Table) createRole(c *Command) error {
 		return err
 	}
 	if _, exists := t.Roles[c.Name]; exists {
-		return refuse(Conflict, "Role %s already exists.", c.Name)
+		return reject(Conflict, "Role %s already exists.", c.Name)
 	}
 	t.Roles[c.Name] = c.Grant
 	return nil
@@ -179,15 +179,15 @@ func (t *Table) updateRole(c *Command) error {
 	}
 	read, duplicate := with(old.Read, c.Grant.Read)
 	if duplicate != nil {
-		return refuse(Conflict, "Granting duplicate read permission %s", *duplicate)
+		return reject(Conflict, "Granting duplicate read permission %s", *duplicate)
 	}
 	write, duplicate := with(old.Write, c.Grant.Write)
 	if duplicate != nil {
-		return refuse(Conflict, "Granting duplicate write permission %s", *duplicate)
+		return reject(Conflict, "Granting duplicate write permission %s", *duplicate)
 	}
 	p := Permissions{Read: without(read, c.Revoke.Read), Write: without(write, c.Revoke.Write)}
 	if same(old.Read, p.Read) && same(old.Write, p.Write) {
-		return refuse(Invalid, "Role not updated. Use grant/revoke to update the role.")
+		return reject(Invalid, "Role not updated. Use grant/revoke to update the role.")
 	}
 	t.Roles[c.Name] = p
 	return nil
@@ -198,7 +198,7 @@ func (t *Table) deleteRole(name string) error {
 		return err
 	}
 	if _, ok := t.Roles[name]; !ok {
-		return refuse(NotFound, "Role %s doesn't exist.", name)
+		return reject(NotFound, "Role %s doesn't exist.", name)
 	}
 	delete(t.Roles, name)
 	return nil
@@ -206,17 +206,17 @@ func (t *Table) deleteRole(name string) error {
 
 func checkRole(name string, granted Permissions) error {
 	if name == Root {
-		return refuse(Forbidden, "Cannot modify role root: is root role.")
+		return reject(Forbidden, "Cannot modify role root: is root role.")
 	}
 	if slices.Contains(granted.Read, "") || slices.Contains(granted.Write, "") {
-		return refuse(Invalid, "A key pattern cannot be empty. Use /* for all keys.")
+		return reject(Invalid, "A key pattern cannot be empty. Use /* for all keys.")
 	}
 	return checkName(name)
 }
 
 func checkName(name string) error {
 	if name == "" || len(name) > MaxNameBytes || strings.ContainsFunc(name, unicode.IsControl) {
-		return refuse(Invalid, "A name must have 1 to %d bytes and no control characters.", MaxNameBytes)
+		return reject(Invalid, "A name must have 1 to %d bytes and no control characters.", MaxNameBytes)
 	}
 	return nil
 }

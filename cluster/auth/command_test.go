@@ -66,7 +66,7 @@ func TestApply(t *testing.T) {
 	}
 }
 
-func TestApplyRefuses(t *testing.T) {
+func TestApplyRejects(t *testing.T) {
 	on, off := sample(true), sample(false)
 	on.Users["alice"] = User{"a", list("app")}
 	on.Roles["app"] = Permissions{Read: list("/a"), Write: list("/w")}

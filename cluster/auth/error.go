@@ -13,7 +13,7 @@ const (
 	Conflict                  // the command does not fit the present state
 )
 
-// Error says why a command or a look-up was refused. Its text is etcd's where
+// Error says why a command or a look-up was rejected. Its text is etcd's where
 // etcd has one, because clients match on it.
 type Error struct {
 	Kind Kind
@@ -22,6 +22,6 @@ type Error struct {
 
 func (e *Error) Error() string { return "auth: " + e.Text }
 
-func refuse(kind Kind, format string, args ...any) error {
+func reject(kind Kind, format string, args ...any) error {
 	return &Error{Kind: kind, Text: fmt.Sprintf(format, args...)}
 }

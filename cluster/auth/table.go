@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 // Names with a fixed meaning.
@@ -54,7 +54,7 @@ func (p Permissions) IsEmpty() bool { return len(p.Read) == 0 && len(p.Write) ==
 func (t *Table) User(name string) (User, error) {
 	u, ok := t.Users[name]
 	if !ok {
-		return User{}, refuse(NotFound, "User %s does not exist.", name)
+		return User{}, reject(NotFound, "User %s does not exist.", name)
 	}
 	return u, nil
 }
@@ -66,7 +66,7 @@ func (t *Table) Role(name string) (Permissions, error) {
 	}
 	p, ok := t.Roles[name]
 	if !ok {
-		return Permissions{}, refuse(NotFound, "Role %s does not exist.", name)
+		return Permissions{}, reject(NotFound, "Role %s does not exist.", name)
 	}
 	return p, nil
 }
@@ -94,7 +94,7 @@ func Decode(text string) (*Table, error) {
 		return nil, nil
 	}
 	t := new(Table)
-	if err := stored.Decode([]byte(text), t); err != nil {
+	if err := strictjson.Decode([]byte(text), t); err != nil {
 		return nil, fmt.Errorf("auth: read users and roles: %w", err)
 	}
 	return t, nil

@@ -25,7 +25,7 @@ type nameServer struct {
 
 	mu      sync.Mutex
 	asked   []string // guarded by mu
-	failing int      // how many questions are still answered with SERVFAIL, guarded by mu
+	failing int      // how many questions are still rejected with SERVFAIL, guarded by mu
 }
 
 // resolver starts the server and returns a resolver that asks it.
@@ -141,7 +141,7 @@ func TestLookUp(t *testing.T) {
 	}
 }
 
-// Missing or ambiguous records are refused with advice.
+// Missing or ambiguous records are rejected with advice.
 func TestLookUpMistakes(t *testing.T) {
 	a := cluster.Peer{Name: "x", URLs: []string{"http://a.example.com:2380"}}
 	for _, tt := range []struct {

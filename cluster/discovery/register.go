@@ -29,7 +29,7 @@ const idlePause = time.Second
 //
 // A member may register again with the same name and peer URLs, for example after a crash or a lost
 // response. etcd fails with "duplicate id" then, which makes the token useless. If the member has
-// run since and has lost its data, the other members refuse it later (docs/internals/design.md §7).
+// run since and has lost its data, the other members reject it later (docs/internals/design.md §7).
 func Join(ctx context.Context, s Service, self cluster.Peer) ([]cluster.Peer, error) {
 	c, err := newClient(s)
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *client) size(ctx context.Context) (int, error) {
 			"set %s/_config/size, or ask for a new discovery URL", c.base.Host, c.base.Redacted())
 	}
 	if resp.node == nil {
-		return 0, c.refused("reading the size", resp)
+		return 0, c.rejected("reading the size", resp)
 	}
 	size, err := strconv.Atoi(resp.node.Value)
 	if err != nil || size < 1 || size > maxSize {
@@ -118,7 +118,7 @@ func (c *client) register(ctx context.Context, id, value string) error {
 	case resp.code == codeNodeExist:
 		return c.checkExisting(ctx, id, value)
 	case resp.node == nil:
-		return c.refused("registering", resp)
+		return c.rejected("registering", resp)
 	}
 	c.log.Info().Str("id", id).Str("as", value).Msg("discovery: registered")
 	// Another server of the service may lag, so wait for our own event. A response that the event
@@ -137,7 +137,7 @@ func (c *client) checkExisting(ctx context.Context, id, value string) error {
 		return err
 	}
 	if resp.node == nil {
-		return c.refused("reading the registration", resp)
+		return c.rejected("reading the registration", resp)
 	}
 	if resp.node.Value != value {
 		return fmt.Errorf("discovery: found duplicate id: %s is registered as %.200q, this member is %q; "+
@@ -187,6 +187,6 @@ func values(nodes []node) []string {
 	return values
 }
 
-func (c *client) refused(doing string, resp response) error {
+func (c *client) rejected(doing string, resp response) error {
 	return fmt.Errorf("discovery: %s: %s says %d %s", doing, c.base.Host, resp.code, resp.text)
 }

@@ -121,7 +121,7 @@ func TestWatchesWithoutEvents(t *testing.T) {
 	}
 }
 
-// An invalid size or registration is refused with its reason.
+// An invalid size or registration is rejected with its reason.
 func TestInvalidRegistry(t *testing.T) {
 	service := startService(t, 1)
 	for _, tt := range []struct {
@@ -156,7 +156,7 @@ func TestInvalidRegistry(t *testing.T) {
 	}
 }
 
-// Two members with the same peer URLs have the same id, and the second is refused.
+// Two members with the same peer URLs have the same id, and the second is rejected.
 func TestDuplicateID(t *testing.T) {
 	service := startService(t, 1)
 	u := token(t, service, "2")

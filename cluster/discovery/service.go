@@ -136,7 +136,7 @@ type unavailableError struct{ err error }
 func (e *unavailableError) Error() string { return e.err.Error() }
 func (e *unavailableError) Unwrap() error { return e.err }
 
-// do repeats a request until the service answers it or ctx ends. All requests of this package are
+// do repeats a request until the service responds to it or ctx ends. All requests of this package are
 // safe to repeat.
 func (c *client) do(ctx context.Context, r request) (response, error) {
 	for {
@@ -212,7 +212,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	return nil, c.badEndpoint("redirects without end")
 }
 
-// parse decodes a response of the v2 API. It refuses anything else, such as the error page of a
+// parse decodes a response of the v2 API. It rejects anything else, such as the error page of a
 // proxy.
 func (c *client) parse(r request, resp *http.Response, body []byte) (response, error) {
 	var wire struct {

@@ -124,7 +124,7 @@ func wait(t *testing.T, done <-chan joined) joined {
 // recordingProxy forwards requests to a service and records them.
 type recordingProxy struct {
 	service string
-	// before may answer instead; it returns whether it has.
+	// before may respond instead; it returns whether it has.
 	before func(http.ResponseWriter, *http.Request) bool
 
 	mu   sync.Mutex
@@ -355,7 +355,7 @@ func TestProxy(t *testing.T) {
 	}
 }
 
-// Invalid URLs of the service or the proxy are refused.
+// Invalid URLs of the service or the proxy are rejected.
 func TestSettings(t *testing.T) {
 	for _, tt := range []struct{ url, proxy, want string }{
 		{"discovery.example.com/x", "", "--discovery: discovery.example.com/x is not the URL of a token"},

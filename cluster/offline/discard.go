@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// DiscardIfNeverLed removes the data of a stopped founder if it began empty and has never had a
+// DiscardIfNeverLed removes the data of a stopped initial member if it began empty and has never had a
 // leader, and reports whether it did. Such a directory holds no keys and no entry that another member
 // relies on. It is for cluster.Open.
 func DiscardIfNeverLed(c Config) (discarded bool, err error) {
@@ -26,7 +26,7 @@ func DiscardIfNeverLed(c Config) (discarded bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// A founder's log begins with one entry for each founder. The next one is the first leader's.
+	// An initial member's log begins with one entry for each initial member. The next one is the first leader's.
 	founding := uint64(len(id.Members))
 	led := m.metaLog.Last > founding || slices.ContainsFunc(m.groups, func(g *group) bool { return g.log.Last > founding })
 	filled := slices.ContainsFunc(m.stores, func(st *store.Store) bool { return st.Applied() > 0 || st.Lineage() != "" })

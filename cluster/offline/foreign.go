@@ -34,8 +34,8 @@ func (e foreignError) Error() string {
 
 func (foreignError) Is(target error) bool { return target == backup.ErrDamaged }
 
-// refuseForeign returns an error unless head may be the beginning of a backup of witan.
-func refuseForeign(head []byte) error {
+// rejectForeign returns an error unless head may be the beginning of a backup of witan.
+func rejectForeign(head []byte) error {
 	if len(head) == 0 || strings.HasPrefix(backup.Magic, string(head[:min(len(head), len(backup.Magic))])) {
 		return nil
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// checkOneFounding returns an error if directories with the same cluster id are of different
-// foundings. Their indexes then mean different changes, and cannot be compared. The error describes
+// checkOneBootstrap returns an error if directories with the same cluster id are of different
+// bootstraps. Their indexes then mean different changes, and cannot be compared. The error describes
 // each directory, so that the operator can choose.
-func checkOneFounding(all []*Survivor) error {
+func checkOneBootstrap(all []*Survivor) error {
 	for _, a := range all {
 		if i := slices.IndexFunc(all, a.contradicts); i >= 0 {
 			var list strings.Builder
@@ -27,7 +27,7 @@ func checkOneFounding(all []*Survivor) error {
 	return nil
 }
 
-// contradicts reports whether other cannot be of the founding of s. Without founding ids, that shows
+// contradicts reports whether other cannot be of the bootstrap of s. Without bootstrap ids, that shows
 // when s knows the member of other by another data directory.
 func (s *Survivor) contradicts(other *Survivor) bool {
 	if s.Founding != 0 && other.Founding != 0 {
@@ -56,8 +56,8 @@ func (s *Survivor) describe() string {
 
 // topKeys returns the first few keys right below the root, as far as they can be read.
 func topKeys(st *store.Store) (keys []string) {
-	root, refused := st.Read(store.Key{}, false)
-	if refused != nil {
+	root, rejected := st.Read(store.Key{}, false)
+	if rejected != nil {
 		return nil
 	}
 	defer root.Tree.Close()

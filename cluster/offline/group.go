@@ -8,14 +8,15 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/witan-kv/witan/cluster/internal/added"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/flat"
 )
 
 // group is the store and the log of a stopped replica of any kind.
@@ -25,7 +26,7 @@ type group struct {
 	log   *raftlog.Log
 }
 
-// machine is the part of added.Machine that works without a replica.
+// machine is a store of either kind, without a replica.
 type machine interface {
 	groupstore.Store
 	Position() (index, raftIndex uint64)
@@ -38,7 +39,7 @@ type machine interface {
 type tree struct{ *store.Store }
 
 func (t tree) Replay(raftIndex uint64, entry []byte) error {
-	commands, err := keyspace.DecodeEntry(entry)
+	commands, err := v2groups.DecodeEntry(entry)
 	if err != nil {
 		return fmt.Errorf("log entry %d: %w", raftIndex, err)
 	}
@@ -48,30 +49,28 @@ func (t tree) Replay(raftIndex uint64, entry []byte) error {
 
 // openGroup opens the store of a replica. The caller reads the log.
 func openGroup(r datadir.Replica, o store.Options) (*group, error) {
-	if r.Kind == catalog.TreeKind {
+	if r.Kind == groupid.TreeKind {
 		st, err := store.Open(o)
 		return &group{Replica: r, store: tree{st}}, err
 	}
-	kind, err := added.Find(r.Kind)
-	if err != nil {
+	if err := r.CheckKind(); err != nil {
 		return nil, err
 	}
-	m, err := kind.Open(o)
+	m, err := v3group.Open(o)
 	return &group{Replica: r, store: m}, err
 }
 
 // verifyStore verifies the closed store of a replica, and its lineage.
 func verifyStore(r datadir.Replica, o store.Options) (found store.Report, err error) {
 	verify := store.Verify
-	if r.Kind != catalog.TreeKind {
-		kind, err := added.Find(r.Kind)
-		if err != nil {
+	if r.Kind != groupid.TreeKind {
+		if err := r.CheckKind(); err != nil {
 			return found, fmt.Errorf("cluster: %w", err)
 		}
 		if _, err := os.Stat(o.Dir); !r.Started && errors.Is(err, fs.ErrNotExist) {
 			return found, nil // the member stopped while it gained the group
 		}
-		verify = kind.Verify
+		verify = flat.Verify
 	}
 	if found, err = verify(o); err == nil && found.Lineage != r.Lineage && found.RaftIndex > 0 {
 		err = fmt.Errorf("cluster: group %s: the store began as %q, the cluster as %q", r.Name(), found.Lineage, r.Lineage)

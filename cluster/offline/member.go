@@ -32,7 +32,7 @@ type member struct {
 // It applies nothing to the stores. The member must have run before.
 func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member, err error) {
 	noHalt := func(error) {} // without replicas, every error is returned to the caller
-	space := datadir.NewSpace(lock, id.Groups, noHalt, c.log())
+	space := datadir.NewDiskSpace(lock, id.Groups, noHalt, c.log())
 	if err := space.Check(); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (m *member) loadMeta() (err error) {
 	return nil
 }
 
-// founding returns the founding id of the member's cluster, or 0 if the directory does not tell.
+// bootstrap returns the bootstrap id of the member's cluster, or 0 if the directory does not tell.
 func (m *member) founding() uint64 { return cmp.Or(m.id.Founding, m.meta.Founding()) }
 
 // applyCommitted brings every store up to the commit index of its log, durably.

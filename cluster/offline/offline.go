@@ -53,7 +53,7 @@ func (c *Config) stores(id *datadir.Identity) *groupstore.Config {
 
 func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", "cluster").Logger() }
 
-// lockStopped locks the directory of a stopped member and loads its identity. It refuses a
+// lockStopped locks the directory of a stopped member and loads its identity. It rejects a
 // directory with an unfinished restore or recovery.
 func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
 	if ok, err := datadir.HasIdentity(dir); err != nil {

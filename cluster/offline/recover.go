@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/numbering"
+	"github.com/witan-kv/witan/cluster/internal/startindex"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
@@ -44,7 +44,7 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 type Recovered struct {
 	Removed    []uint64 // the ids that are banned from now on
 	FirstIndex uint64   // the first change of the tree gets a higher index
-	// The flat key space of the v3 API, with its new revision. That is 0 if the member has none.
+	// The v3 key space of the v3 API, with its new revision. That is 0 if the member has none.
 	Revision, FlatKeys, Leases int64
 }
 
@@ -143,7 +143,7 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	next.Added, next.Inherited = nil, nil
 	for _, g := range id.Added {
-		next.Added = append(next.Added, datadir.AddedGroup{Entry: g.Entry, Founders: next.FounderIDs()})
+		next.Added = append(next.Added, datadir.AddedGroup{Entry: g.Entry, Founders: next.InitialMemberIDs()})
 		next.Inherited = append(next.Inherited, g.Kind)
 	}
 	if len(id.Added) > 0 { // the stored log may lack the commit index of the rise
@@ -166,13 +166,13 @@ func (m *member) firstNumber(c *Config) uint64 {
 	if c.Now != nil {
 		now = c.Now
 	}
-	return numbering.First(now(), highest, c.log())
+	return startindex.First(now(), highest, c.log())
 }
 
 // finishRecovery does step 3 if step 2 has been done, and otherwise nothing.
 func finishRecovery(c *Config) error { return new(Recovered).finish(c) }
 
-// finish is finishRecovery, and notes the state of the flat key space.
+// finish is finishRecovery, and notes the state of the v3 key space.
 func (r *Recovered) finish(c *Config) error {
 	dir := c.DataDir
 	next, err := datadir.LoadNextIdentity(dir)
@@ -209,7 +209,7 @@ func (r *Recovered) startLineage(replica datadir.Replica, o store.Options) error
 		return err
 	}
 	err = g.store.StartLineage(replica.Lineage)
-	if st, ok := g.store.(flatStore); ok {
+	if st, ok := g.store.(v3Store); ok {
 		stats := st.Stats()
 		r.Revision, r.FlatKeys, r.Leases = stats.Revision, stats.Keys, stats.Leases
 	}

@@ -15,12 +15,12 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/cluster/internal/numbering"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/startindex"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -28,7 +28,7 @@ import (
 // DefaultIndexBump is the default gap between a backup's index and the first index of the restored
 // cluster. It matters if the clock is wrong, or the cluster is held below version 3. Otherwise the
 // cluster begins at the time in microseconds, which is above all that clients saw after the backup.
-const DefaultIndexBump = numbering.Gap
+const DefaultIndexBump = startindex.Gap
 
 // maxFirstIndex keeps later index arithmetic far from overflow.
 const maxFirstIndex = 1 << 62
@@ -50,7 +50,7 @@ type Restored struct {
 	Etcd *EtcdReport // nil unless the file was a snapshot of etcd
 }
 
-// Restore creates the data directory of one founder of a new cluster from the backup, or snapshot of
+// Restore creates the data directory of one initial member of a new cluster from the backup, or snapshot of
 // etcd 3, in r. The cluster's indexes and revisions start at least bump above the backup's, and rise to
 // the clock at its first start. DefaultIndexBump is not added to numbers that came from a clock. All
 // members of c.InitialCluster must be restored from the same backup with the same settings.
@@ -76,7 +76,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if err := c.validateRestore(); err != nil {
 		return Restored{}, err
 	}
-	flatUsers, err := flatauth.Decode(info.FlatAuth)
+	v3Users, err := v3auth.Decode(info.FlatAuth)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -98,14 +98,14 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 		return Restored{}, err
 	}
 	c.Token += "\n" + lineage // new ids keep out members of the old cluster and of other restores
-	id, err := c.bootstrap().FounderIdentity()
+	id, err := c.bootstrap().InitialMemberIdentity()
 	if err != nil {
 		return Restored{}, err
 	}
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
 	if first.revision > 0 {
-		inheritFlat(id, first.version)
-		id.FlatAuth = flatUsers
+		inheritV3(id, first.version)
+		id.FlatAuth = v3Users
 	}
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
@@ -118,7 +118,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}
 	return Restored{
 		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: first.index,
-		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: userReport(flatUsers), FirstRevision: int64(first.revision),
+		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: userReport(v3Users), FirstRevision: int64(first.revision),
 		Etcd: etcdReport(in),
 	}, nil
 }
@@ -126,22 +126,22 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 // start is where the numbers of a restored cluster begin.
 type start struct {
 	index    uint64
-	revision uint64 // 0 if it begins at cluster version 1, without the flat key space
+	revision uint64 // 0 if it begins at cluster version 1, without the v3 key space
 	version  int    // of the cluster
 }
 
 // planStart returns the start of a cluster that is restored from a backup. One that is held at version 2 has
-// the flat key space from its founding only if the backup's cluster had one.
+// the v3 key space from its bootstrap only if the backup's cluster had one.
 func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
 	version := min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.ClusterContinuity)
 	revision := uint64(info.Revision)
-	if info.FlatAuth != "" || version == formats.ClusterContinuity { // users can be there before the flat key space is
+	if info.FlatAuth != "" || version == formats.ClusterContinuity { // users can be there before the v3 key space is
 		revision = max(revision, 1)
 	}
 	if newest := max(info.Index, revision); newest > maxFirstIndex || bump > maxFirstIndex || newest+bump > maxFirstIndex {
 		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, bump)
 	}
-	if bump == DefaultIndexBump && version == formats.ClusterContinuity && numbering.FromClock(max(info.Index, revision)) {
+	if bump == DefaultIndexBump && version == formats.ClusterContinuity && startindex.FromClock(max(info.Index, revision)) {
 		bump = 0 // it would run ahead of the clock, and the next restore would begin lower
 	}
 	bump = max(bump, uint64(2*len(c.InitialCluster)+1))
@@ -149,7 +149,7 @@ func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
 	case held && (info.HasFlat || info.FlatAuth != ""):
 		return start{}, fmt.Errorf("cluster: restore: the backup has keys, leases or users of the v3 API, which need cluster version %d; remove --max-cluster-version",
 			formats.ClusterGroups)
-	case held || revision == 0: // the flat key space that it gains begins at the first index
+	case held || revision == 0: // the v3 key space that it gains begins at the first index
 		return start{index: max(info.Index, revision) + bump, version: formats.ClusterInitial}, nil
 	}
 	return start{info.Index + bump, revision + bump, version}, nil
@@ -161,10 +161,10 @@ func (c *Config) bootstrap() *bootstrap.Config {
 
 // validateRestore checks the settings before the long work begins.
 func (c *Config) validateRestore() error {
-	if c.Groups < 1 || c.Groups > keyspace.MaxGroups {
-		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, keyspace.MaxGroups)
+	if c.Groups < 1 || c.Groups > v2groups.MaxGroups {
+		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, v2groups.MaxGroups)
 	}
-	id, err := c.bootstrap().FounderIdentity()
+	id, err := c.bootstrap().InitialMemberIdentity()
 	if err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func loadStores(ctx context.Context, c *Config, in source, first start) (lineage
 	}()
 	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first.index})
 	if first.revision > 0 {
-		l, err := loadFlat(ctx, stores, in, first.revision)
+		l, err := loadV3(ctx, stores, in, first.revision)
 		if err != nil {
 			return "", err
 		}
@@ -201,7 +201,7 @@ func loadStores(ctx context.Context, c *Config, in source, first start) (lineage
 	}
 	var trees []*store.BulkLoader
 	for g := range c.Groups {
-		l, err := store.NewBulkLoader(stores.Options(catalog.Key(g)))
+		l, err := store.NewBulkLoader(stores.Options(groupid.Key(g)))
 		if err != nil {
 			return "", fmt.Errorf("cluster: restore: group %d: %w", g, err)
 		}
@@ -218,7 +218,7 @@ func loadStores(ctx context.Context, c *Config, in source, first start) (lineage
 		if err != nil {
 			return "", err
 		}
-		if err := trees[keyspace.GroupOf(store.ParseKey(n.Key), c.Groups)].Add(&n); err != nil {
+		if err := trees[v2groups.GroupOf(store.ParseKey(n.Key), c.Groups)].Add(&n); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// Restore refuses bad settings and bad backups, and leaves no files behind.
-func TestRestoreRefuses(t *testing.T) {
+// Restore rejects bad settings and bad backups, and leaves no files behind.
+func TestRestoreRejects(t *testing.T) {
 	t.Parallel()
 	var file []byte
 	var valid cluster.Config

@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -37,7 +37,7 @@ func openSource(ctx context.Context, r io.Reader, tempDir string) (source, error
 	}
 	whole := io.MultiReader(bytes.NewReader(head), r)
 	if !etcdsnap.Begins(head) {
-		if err := refuseForeign(head); err != nil {
+		if err := rejectForeign(head); err != nil {
 			return nil, err
 		}
 		return backup.NewReader(whole)
@@ -64,7 +64,7 @@ func isWholeFile(r io.Reader) bool {
 }
 
 // etcdSource presents a snapshot of etcd as a backup with an empty tree. All it says depends on the file alone,
-// so every founder gets the same state.
+// so every initial member gets the same state.
 type etcdSource struct {
 	ctx      context.Context
 	snapshot *etcdsnap.Snapshot
@@ -110,7 +110,7 @@ type UserReport struct {
 }
 
 // userReport describes t, which may be nil.
-func userReport(t *flatauth.Table) UserReport {
+func userReport(t *v3auth.Table) UserReport {
 	if t == nil {
 		return UserReport{}
 	}

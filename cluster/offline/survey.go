@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -27,7 +27,7 @@ type Survivor struct {
 	Self      membership.Member
 	Members   []membership.Member // from its member table, including Self
 	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
-	// The flat key space of the v3 API, likewise. Revision is 0 if the directory has none.
+	// The v3 key space of the v3 API, likewise. Revision is 0 if the directory has none.
 	Revision, FlatKeys, Leases int64
 
 	// Missing are the changes that another of the directories has and this one lacks.
@@ -64,7 +64,7 @@ func (c *Changes) add(key string) {
 // Survey compares the data directories of stopped members of one cluster, and reports for each what
 // Recover would lose. It has to apply their logs, so it works on temporary copies and does not
 // change the originals. The result is in the order of dirs. c.DataDir is ignored. Directories of
-// different clusters or foundings are an error.
+// different clusters or bootstraps are an error.
 func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err error) {
 	scratch, err := os.MkdirTemp("", "witan-recover-")
 	if err != nil {
@@ -93,7 +93,7 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 			usable = append(usable, s)
 		}
 	}
-	if err := checkOneFounding(usable); err != nil {
+	if err := checkOneBootstrap(usable); err != nil {
 		return nil, err
 	}
 	for _, s := range usable {
@@ -148,8 +148,8 @@ func (s *Survivor) compare(all []*Survivor) error {
 			return fmt.Errorf("group %d: %w", g, err)
 		}
 	}
-	if err := s.compareFlat(all); err != nil {
-		return fmt.Errorf("group %s: %w", catalog.FlatKind, err)
+	if err := s.compareV3(all); err != nil {
+		return fmt.Errorf("group %s: %w", groupid.V3Kind, err)
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (s *Survivor) findUndecided(group int, from uint64) error {
 	seen := map[[3]uint64]bool{} // a proposal that was sent again is in the log twice
 	log := s.open.groups[group].log
 	return log.Scan(from, log.Last, func(_ uint64, data []byte) error {
-		commands, err := keyspace.DecodeEntry(data)
+		commands, err := v2groups.DecodeEntry(data)
 		if err != nil {
 			return err
 		}

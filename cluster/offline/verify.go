@@ -6,8 +6,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
@@ -21,7 +21,7 @@ type DirReport struct {
 	Added               []AddedReport
 }
 
-// AddedReport describes a group that the cluster has gained. For the flat key space, Nodes counts the
+// AddedReport describes a group that the cluster has gained. For the v3 key space, Nodes counts the
 // keys, WithTTL the leases, and Index is the revision.
 type AddedReport struct {
 	Kind string
@@ -61,7 +61,7 @@ func (r *DirReport) verifyStores(c *Config, id *datadir.Identity) error {
 	for _, replica := range id.StoreReplicas() {
 		found, err := verifyStore(replica, c.stores(id).Options(replica.Entry))
 		faults = append(faults, err)
-		if replica.Kind == catalog.TreeKind {
+		if replica.Kind == groupid.TreeKind {
 			r.Groups = append(r.Groups, GroupReport{Report: found})
 		} else {
 			r.Added = append(r.Added, AddedReport{replica.Name(), GroupReport{Report: found}})

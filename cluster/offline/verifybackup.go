@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -33,7 +33,7 @@ func VerifyBackupContext(ctx context.Context, r io.Reader) (BackupReport, error)
 		return BackupReport{}, err
 	}
 	defer in.Close()
-	users, err := flatauth.Decode(in.Info().FlatAuth)
+	users, err := v3auth.Decode(in.Info().FlatAuth)
 	if err == nil {
 		err = readToEnd(in)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // repeatWindow is how long after an acknowledgement an equal one is not sent. If the first was
-// lost, the leader asks again with each heartbeat, and gets an answer once this time is over.
+// lost, the leader asks again with each heartbeat, and gets a response once this time is over.
 const repeatWindow = 20 * time.Millisecond
 
 // ackFilter drops repeated acknowledgements of appends to one member.

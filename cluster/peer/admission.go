@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Reasons for which a member or one of its messages is refused. Compare with errors.Is.
+// Reasons for which a member or one of its messages is rejected. Compare with errors.Is.
 var (
 	// ErrExpelled means that the member was removed from the cluster.
 	ErrExpelled = errors.New("the member was removed from the cluster")
@@ -20,7 +20,7 @@ var (
 	// ErrOtherCluster means that the two members have different cluster ids or numbers of groups.
 	ErrOtherCluster = errors.New("another cluster")
 	// ErrOtherFounding means that the two members have the same cluster id, but that their clusters
-	// were founded separately and have different data.
+	// were bootstrapped separately and have different data.
 	ErrOtherFounding = errors.New("another founding of the cluster")
 	// ErrRecovered is the ErrOtherFounding of a member that was recovered or forced to go on without this one.
 	ErrRecovered = fmt.Errorf("%w, begun by a recovery of that member", ErrOtherFounding)
@@ -30,8 +30,8 @@ var (
 	ErrNoData = errors.New("it has no data")
 )
 
-// refusals maps the HTTP status of a refused raft connection to its reason.
-var refusals = map[int]error{
+// rejections maps the HTTP status of a rejected raft connection to its reason.
+var rejections = map[int]error{
 	http.StatusGone:                ErrExpelled,
 	http.StatusConflict:            ErrForeignData,
 	http.StatusMisdirectedRequest:  ErrOtherCluster,
@@ -39,10 +39,10 @@ var refusals = map[int]error{
 	http.StatusUpgradeRequired:     ErrTooOld,
 }
 
-// refuse answers an upgrade request with the status for err.
-func refuse(w http.ResponseWriter, r *http.Request, err error) {
+// reject responds to an upgrade request with the status for err.
+func reject(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusPreconditionFailed
-	for s, reason := range refusals {
+	for s, reason := range rejections {
 		if errors.Is(err, reason) {
 			status = s
 		}
@@ -53,12 +53,12 @@ func refuse(w http.ResponseWriter, r *http.Request, err error) {
 	http.Error(w, err.Error(), status)
 }
 
-// refusal converts a response written by refuse back to an error.
-func refusal(resp *http.Response) error {
+// rejection converts a response written by reject back to an error.
+func rejection(resp *http.Response) error {
 	if resp.StatusCode == http.StatusServiceUnavailable && Data(resp.Header.Get(headerData)) == DataNone {
 		return ErrNoData
 	}
-	if err, ok := refusals[resp.StatusCode]; ok {
+	if err, ok := rejections[resp.StatusCode]; ok {
 		return fmt.Errorf("%w: %s", err, strings.TrimPrefix(reasonOf(resp), err.Error()+": "))
 	}
 	return unexpectedResponse(resp)

@@ -52,7 +52,7 @@ func (t *Transport) handshake(c *call, method, host string, h http.Header) error
 	t.describeSelf(h)
 	r := bufio.NewReader(c.conn)
 	if err := c.exchange(r, method, host, h); err != nil || c.resp.StatusCode != http.StatusUnauthorized {
-		return err // without an error, the caller finds the refusal in c.resp
+		return err // without an error, the caller finds the rejection in c.resp
 	}
 	theirs, err := nonceOf(c.resp.Header)
 	if err != nil {

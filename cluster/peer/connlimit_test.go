@@ -62,7 +62,7 @@ func TestConcurrentJoinsAreLimited(t *testing.T) {
 	}
 }
 
-func TestLongRequestsAreRefused(t *testing.T) {
+func TestLongRequestsAreRejected(t *testing.T) {
 	_, b := pair(t)
 	body := `{"peerURLs":["http://` + strings.Repeat("x", maxRequest) + `:1"]}`
 	resp, err := http.Post("http://"+b.addr+"/join", "application/json", strings.NewReader(body))

@@ -19,7 +19,7 @@ const (
 
 var errDecodedSize = errors.New("peer: a batch has more messages and entries than any this cluster sends")
 
-// checkDecodedSize refuses a batch that would be larger than maxFrame when it is decoded.
+// checkDecodedSize rejects a batch that would be larger than maxFrame when it is decoded.
 func checkDecodedSize(batch []byte) error {
 	if len(batch) < estimateFrom {
 		return nil

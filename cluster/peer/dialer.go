@@ -26,7 +26,7 @@ type Network interface {
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
-// ErrNoTLS refuses an https URL where no TLS was configured.
+// ErrNoTLS rejects an https URL where no TLS was configured.
 var ErrNoTLS = errors.New("https needs TLS settings")
 
 // ErrScheme means that a peer URL says http where the port serves https, or the reverse.

@@ -39,13 +39,13 @@ const (
 	headerOwn     = "X-Witan-Proof"       // that the sender knows its own instance number
 	headerOther   = "X-Witan-Proof-Other" // that it knows the receiver's; may be missing
 
-	headerFounding = "X-Witan-Founding" // missing while the sender does not know it
+	headerBootstrapID = "X-Witan-Founding" // missing while the sender does not know it
 )
 
 // Claim holds the boot count and the proofs that the other side of a connection has sent.
 type Claim struct {
 	Boots uint64 // how often it was started from its data directory
-	// Founding is its founding id, or 0 if it has sent none. The proofs do not cover it: it guards
+	// Founding is its bootstrap id, or 0 if it has sent none. The proofs do not cover it: it guards
 	// against mistakes, and members that do not send it must compute the same proofs.
 	Founding uint64
 	// Release is not covered by the proofs either.
@@ -100,7 +100,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 		return nil, fmt.Errorf("%s: %w", headerBoots, err)
 	}
 	s.boots = boots
-	founding, _ := parseTarget(h.Get(headerFounding)) // 0 if it is missing
+	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
 		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "",
 		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther),
@@ -171,7 +171,7 @@ func (t *Transport) signResponse(sender *caller, h http.Header) {
 }
 
 // describeSelf adds to a header what the cluster id does not cover: the number of groups, the
-// release, and the founding id if it is known.
+// release, and the bootstrap id if it is known.
 func (t *Transport) describeSelf(h http.Header) {
 	h.Set(headerGroups, strconv.Itoa(t.cfg.Groups))
 	release := Release{Supported: formats.Cluster}
@@ -186,7 +186,7 @@ func (t *Transport) describeSelf(h http.Header) {
 		return
 	}
 	if founding := t.cfg.Founding(); founding != 0 {
-		h.Set(headerFounding, Target(founding))
+		h.Set(headerBootstrapID, Target(founding))
 	}
 }
 

@@ -28,11 +28,11 @@ type inbound struct {
 
 // ServeHTTP upgrades the request of an admitted member to a raft connection, and serves it. Other
 // callers get 401 without a proof, 409 with the wrong data directory, 410 if they were removed, 421
-// if they belong to another cluster, 422 if to another founding, 426 with too old a binary, and 412 otherwise.
+// if they belong to another cluster, 422 if to another bootstrap, 426 with too old a binary, and 412 otherwise.
 func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in, err := t.authenticate(w, r)
 	if err != nil {
-		refuse(w, r, err)
+		reject(w, r, err)
 	}
 	if in == nil {
 		return

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/internal/formats"
 )
 
-// Cluster holds the founding parameters of a cluster, which a joining member needs.
+// Cluster holds the bootstrap parameters of a cluster, which a joining member needs.
 type Cluster struct {
 	ID         uint64    `json:"id,string"`
 	Groups     int       `json:"groups"`
@@ -23,7 +23,7 @@ type Cluster struct {
 	Founders   []Founder `json:"founders"` // the initial members
 	Removed    []uint64  `json:"removed,omitempty"`
 	Seed       string    `json:"seed,omitempty"`
-	Ancestors  []uint64  `json:"ancestors,omitempty"` // the foundings that it was recovered from
+	Ancestors  []uint64  `json:"ancestors,omitempty"` // the bootstraps that it was recovered from
 	// FirstVersion is the cluster version with which the meta group's log begins; 0 means 1.
 	FirstVersion int `json:"firstVersion,omitempty"`
 	// Inherited are the kinds of the added groups with which that log begins.
@@ -59,7 +59,7 @@ type JoinResponse struct {
 	Version int      `json:"version,omitempty"` // of the cluster; 0 means 1
 }
 
-// RefusedError is a final refusal of a request to join or for a store. Retrying does not help.
+// RefusedError is a final rejection of a request to join or for a store. Retrying does not help.
 type RefusedError struct{ Reason string }
 
 func (e *RefusedError) Error() string { return e.Reason }
@@ -103,7 +103,7 @@ func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinRe
 	return a, nil
 }
 
-// serveJoin answers POST /join: 409 when asking again would not help, 503 when it may.
+// serveJoin responds to POST /join: 409 when asking again would not help, 503 when it may.
 func serveJoin(join func(context.Context, JoinRequest) (JoinResponse, error)) http.HandlerFunc {
 	slots := make(semaphore, maxConcurrent)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -124,8 +124,8 @@ func serveJoin(join func(context.Context, JoinRequest) (JoinResponse, error)) ht
 		ctx, cancel := context.WithTimeout(r.Context(), joinTimeout)
 		defer cancel()
 		a, err := join(ctx, j)
-		if refused := new(RefusedError); errors.As(err, &refused) {
-			http.Error(w, refused.Reason, http.StatusConflict)
+		if rejected := new(RefusedError); errors.As(err, &rejected) {
+			http.Error(w, rejected.Reason, http.StatusConflict)
 			return
 		}
 		if err != nil {

@@ -27,7 +27,7 @@ type Data string
 
 // The values of Data.
 const (
-	DataNone     Data = "none"     // nothing: the process may take part in a founding
+	DataNone     Data = "none"     // nothing: the process may take part in a bootstrap
 	DataUnread   Data = "unread"   // it has not opened its stores yet
 	DataRestored Data = "restored" // a backup or a survivor's data, from which no cluster has run yet
 	DataSome     Data = "some"     // the data of a cluster that has run
@@ -70,7 +70,7 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 		desc.Member, _ = parseTarget(h.Get(headerMember))
 	}
 	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) != ""
-	desc.Founding, _ = parseTarget(h.Get(headerFounding))
+	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {
 		return desc, nil

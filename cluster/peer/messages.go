@@ -74,7 +74,7 @@ func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
 			continue // the replica has not started yet
 		}
 		if err := t.check(sender, m, p); err != nil {
-			t.logRefused(sender.from, m, err)
+			t.logRejected(sender.from, m, err)
 			continue
 		}
 		if m.Type == pb.Heartbeat && t.cfg.Heartbeat != nil {
@@ -150,7 +150,7 @@ func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message)
 	case !ok || m.Term < p.Term:
 		return more
 	case commit > last && p.Grown:
-		t.logRefused(m.From, m, errIndex)
+		t.logRejected(m.From, m, errIndex)
 		return more
 	case commit > last:
 		t.cfg.Replicas.Behind(m.ShardID, last, commit)
@@ -163,8 +163,8 @@ func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message)
 	})
 }
 
-// logRefused logs a dropped message, as often as AllowLog permits.
-func (t *Transport) logRefused(member uint64, m *pb.Message, err error) {
+// logRejected logs a dropped message, as often as AllowLog permits.
+func (t *Transport) logRejected(member uint64, m *pb.Message, err error) {
 	if !errors.Is(err, ErrRelayed) && t.AllowLog(member) {
 		t.cfg.Logger.Warn().Err(err).Str("member", Target(member)).Uint64("shard", m.ShardID).Int32("type", int32(m.Type)).
 			Uint64("term", m.Term).Uint64("logIndex", m.LogIndex).Msg("a raft message of another member is refused")

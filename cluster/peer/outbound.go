@@ -93,13 +93,13 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 func (t *Transport) checkUpgrade(ctx context.Context, c *call, member uint64, peerURL string) (*Claim, error) {
 	defer c.resp.Body.Close()
 	if c.resp.StatusCode != http.StatusSwitchingProtocols {
-		err := refusal(c.resp)
+		err := rejection(c.resp)
 		if errors.Is(err, ErrExpelled) {
 			if err = t.checkExpulsion(ctx, peerURL, err); !errors.Is(err, ErrExpelled) && !errors.Is(err, ErrRecovered) {
 				return nil, err
 			}
 		}
-		if refusals[c.resp.StatusCode] != nil && t.cfg.Refused != nil {
+		if rejections[c.resp.StatusCode] != nil && t.cfg.Refused != nil {
 			t.cfg.Refused(member, err)
 		}
 		return nil, err
@@ -111,8 +111,8 @@ func (t *Transport) checkUpgrade(ctx context.Context, c *call, member uint64, pe
 	return claim, t.admit(member, claim)
 }
 
-// checkExpulsion returns expelled if the member at peerURL speaks for this member's founding. A recovered
-// member refuses all its former peers as removed, even if they are a majority that still runs.
+// checkExpulsion returns expelled if the member at peerURL speaks for this member's bootstrap. A recovered
+// member rejects all its former peers as removed, even if they are a majority that still runs.
 func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled error) error {
 	if t.cfg.Founding == nil || t.cfg.Founding() == 0 {
 		return expelled
@@ -122,7 +122,7 @@ func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled
 	switch d, err := t.cfg.Dialer.Describe(ctx, peerURL); {
 	case err != nil:
 		return err
-	case d.Data != "" && d.Founding != t.cfg.Founding(): // a release that says no Data knows no foundings
+	case d.Data != "" && d.Founding != t.cfg.Founding(): // a release that says no Data knows no bootstraps
 		return ErrRecovered
 	}
 	return expelled

@@ -225,7 +225,7 @@ func upgradeAs(t *testing.T, b *testMember, cluster, from, to uint64, o Origin) 
 	return c
 }
 
-func TestNonMembersAreRefused(t *testing.T) {
+func TestNonMembersAreRejected(t *testing.T) {
 	_, b := pair(t)
 	known := Origin{instanceOf(alice), 1}
 	b.cfg.Admit = func(member uint64, c *Claim) error {
@@ -260,8 +260,8 @@ func TestNonMembersAreRefused(t *testing.T) {
 	}
 }
 
-// A refused request for a store gets no proofs.
-func TestRefusedStoreProvesNothing(t *testing.T) {
+// A rejected request for a store gets no proofs.
+func TestRejectedStoreProvesNothing(t *testing.T) {
 	_, b := pair(t)
 	v := New(Config{Cluster: testCluster, Self: alice, Origin: Origin{7, 1}})
 	c, err := v.call(t.Context(), "http://"+b.addr, 0, http.MethodPost, storePath+"?group=0", http.Header{})
@@ -334,7 +334,7 @@ func TestProofsCannotBeReplayed(t *testing.T) {
 }
 
 // A removed or wiped member gets the reason from any member, not only from the one it called.
-func TestRefusalStatus(t *testing.T) {
+func TestRejectionStatus(t *testing.T) {
 	_, b := pair(t)
 	for err, status := range map[error]int{ErrExpelled: http.StatusGone, ErrForeignData: http.StatusConflict} {
 		b.cfg.Admit = func(uint64, *Claim) error { return err }

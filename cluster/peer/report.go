@@ -10,7 +10,7 @@ import (
 )
 
 // A member tells another how it is with POST /report. What it says is not this package's business.
-// A member of e413b1c answers 404, before it looks at the caller.
+// A member of e413b1c responds with 404, before it looks at the caller.
 
 const (
 	reportPath = "/report"
@@ -51,7 +51,7 @@ func (t *Transport) FetchReport(ctx context.Context, member uint64) ([]byte, err
 	return nil, failures[0]
 }
 
-// fetchReportAt never quotes a body in an error: clients see the error, and any server may answer at a URL.
+// fetchReportAt never quotes a body in an error: clients see the error, and any server may respond at a URL.
 func (t *Transport) fetchReportAt(ctx context.Context, member uint64, peerURL string) ([]byte, error) {
 	c, err := t.call(ctx, peerURL, member, http.MethodPost, reportPath, http.Header{})
 	if err != nil {
@@ -81,7 +81,7 @@ func (t *Transport) fetchReportAt(ctx context.Context, member uint64, peerURL st
 	return report, nil
 }
 
-// confirmOlderRelease returns ErrNoReports if it is the member that has answered 404, as any server may.
+// confirmOlderRelease returns ErrNoReports if it is the member that has sent 404, as any server may.
 func (t *Transport) confirmOlderRelease(ctx context.Context, member uint64, peerURL string) error {
 	c, err := t.call(ctx, peerURL, member, http.MethodGet, "/members", http.Header{})
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *Transport) confirmOlderRelease(ctx context.Context, member uint64, peer
 	return ErrNoReports
 }
 
-// serveReport answers POST /report, to members that have proved their data directory.
+// serveReport responds to POST /report, to members that have proved their data directory.
 func serveReport(t *Transport, report func(context.Context) []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		sender, err := t.challenge(w, r)

@@ -9,14 +9,14 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// A snapshot is streamed, so neither side knows its size in advance. The receiver refuses it at the
+// A snapshot is streamed, so neither side knows its size in advance. The receiver rejects it at the
 // first chunk that it could not install. It also names its room in the handshake, so that the sender can
 // shorten its history for the next attempt. Earlier releases neither send nor read that header.
 const (
 	headerRoom = "X-Witan-Room" // Config.SnapshotRoom, on connections without keepalives
 
-	// refusalPause delays the end of a refused transfer, because raft begins the next one at once.
-	refusalPause = 5 * time.Second
+	// rejectionPause delays the end of a rejected transfer, because raft begins the next one at once.
+	rejectionPause = 5 * time.Second
 )
 
 // parseRoom returns 0 if the header is missing.
@@ -38,7 +38,7 @@ func (c *snapshotConn) count(chunk *pb.Chunk) {
 func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
 	s, size := &in.snapshot, int64(len(c.Data))
 	if t.cfg.SnapshotRoom != nil && size > t.cfg.SnapshotRoom() {
-		t.refuseSnapshot(in)
+		t.rejectSnapshot(in)
 		return fmt.Errorf("%w: no room for part %d", errSnapshotUnwanted, c.ChunkId)
 	}
 	if !t.chunks(*c) {
@@ -50,7 +50,7 @@ func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
 	return nil
 }
 
-func (t *Transport) refuseSnapshot(in *inbound) {
+func (t *Transport) rejectSnapshot(in *inbound) {
 	if t.AllowLog(in.from) {
 		t.cfg.Logger.Warn().Str("member", Target(in.from)).Int64("received", in.snapshot.partial).
 			Msg("a snapshot was refused: the disk needs free space of twice its size; this member tries again, and at its start replaces outdated stores")
@@ -60,7 +60,7 @@ func (t *Transport) refuseSnapshot(in *inbound) {
 		t.cfg.NoRoom()
 	}
 	select {
-	case <-time.After(refusalPause):
+	case <-time.After(rejectionPause):
 	case <-t.ctx.Done():
 	}
 }

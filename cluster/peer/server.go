@@ -41,7 +41,7 @@ type Server struct {
 	log zerolog.Logger
 }
 
-// NewServer returns a server that passes raft connections to t and answers other requests from
+// NewServer returns a server that passes raft connections to t and responds to other requests from
 // info.
 func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux := http.NewServeMux()

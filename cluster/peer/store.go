@@ -68,7 +68,7 @@ func (f *storeReader) Close() error {
 	return f.c.conn.Close()
 }
 
-// serveStore answers POST /store. An error after the first byte aborts the connection.
+// serveStore responds to POST /store. An error after the first byte aborts the connection.
 func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer) error) http.HandlerFunc {
 	slots := make(semaphore, maxConcurrent)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -104,7 +104,7 @@ func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer
 }
 
 // storeWriter writes a store to a response, for as long as the caller reads. It signs the response
-// at the first write, so that a refused caller gets no proof.
+// at the first write, so that a rejected caller gets no proof.
 type storeWriter struct {
 	http.ResponseWriter
 	begin func() // called before the first byte

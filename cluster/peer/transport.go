@@ -27,7 +27,7 @@ type Config struct {
 	// Announce receives the peer URLs that an admitted member has sent. It may be nil.
 	Announce func(member uint64, urls []string)
 	Origin   Origin // this member's data directory
-	// Founding returns the founding id of this member's cluster, or 0 while it is unknown. It may be nil.
+	// Founding returns the bootstrap id of this member's cluster, or 0 while it is unknown. It may be nil.
 	Founding func() uint64
 	// Release returns what this member says about its binary. If it is nil, the member offers and
 	// promises no newer version.
@@ -37,7 +37,7 @@ type Config struct {
 	// Admit returns nil if raft messages may be exchanged with a member that
 	// claims c, or an error that may be ErrExpelled, ErrForeignData, ErrOtherFounding or ErrTooOld. nil admits all.
 	Admit func(member uint64, c *Claim) error
-	// Refused is called each time another member refuses this one with ErrExpelled, ErrForeignData,
+	// Refused is called each time another member rejects this one with ErrExpelled, ErrForeignData,
 	// ErrOtherCluster, ErrOtherFounding or ErrTooOld. It may be nil.
 	Refused func(by uint64, err error)
 	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
@@ -55,7 +55,7 @@ type Config struct {
 	Leads func(shard, leader, term uint64)
 	// SnapshotRoom returns how many more bytes of snapshots this member can take. nil means no limit.
 	SnapshotRoom func() int64
-	// NoRoom is called when a snapshot is refused for lack of room. It must not block, and may be nil.
+	// NoRoom is called when a snapshot is rejected for lack of room. It must not block, and may be nil.
 	NoRoom func()
 	// TooLarge is called when a snapshot that this member sends fills most of the room that its receiver
 	// has. It must not block, and may be nil.
@@ -125,7 +125,7 @@ var (
 	_ raftio.ITransport       = (*Transport)(nil)
 )
 
-// New returns a transport that refuses raft connections until Dragonboat has
+// New returns a transport that rejects raft connections until Dragonboat has
 // started it.
 func New(cfg Config) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
@@ -159,7 +159,7 @@ func (t *Transport) Validate(target string) bool {
 // Name implements raftio.ITransport.
 func (t *Transport) Name() string { return "witan-peer" }
 
-// Start implements raftio.ITransport. Raft connections are refused until then, because the handlers
+// Start implements raftio.ITransport. Raft connections are rejected until then, because the handlers
 // that Dragonboat gives to Create are not safe to call before.
 func (t *Transport) Start() error {
 	t.mu.Lock()

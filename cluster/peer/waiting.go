@@ -8,7 +8,7 @@ import (
 )
 
 // WaitingServer serves the peer port of a process that has no data and is no member yet. It answers
-// every request with 503, so only Describe counts it as present, and tells the other founders that
+// every request with 503, so only Describe counts it as present, and tells the other initial members that
 // this one is empty.
 type WaitingServer struct{ srv *http.Server }
 

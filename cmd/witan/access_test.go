@@ -21,7 +21,7 @@ import (
 // canary is a password that must not be found anywhere.
 const canary = "c4n4ry-passw0rd"
 
-// expect sends a request once; its answer must contain want.
+// expect sends a request once; its response must contain want.
 func (c certClient) expect(method, target, body, want string) {
 	c.t.Helper()
 	if got := c.try(method, target, body); !strings.Contains(got, want) || strings.Contains(got, canary) {

@@ -24,11 +24,11 @@ func breakDownloads(store http.Handler) http.Handler {
 			store.ServeHTTP(w, r)
 			return
 		}
-		answer := httptest.NewRecorder()
-		store.ServeHTTP(answer, r)
-		maps.Copy(w.Header(), answer.Header())
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(answer.Body.Next(300)) // net/http closes the connection after a short body
+		response := httptest.NewRecorder()
+		store.ServeHTTP(response, r)
+		maps.Copy(w.Header(), response.Header())
+		w.WriteHeader(response.Code)
+		_, _ = w.Write(response.Body.Next(300)) // net/http closes the connection after a short body
 	})
 }
 

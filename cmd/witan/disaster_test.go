@@ -38,15 +38,15 @@ func (d *writeLog) write(t *testing.T, base, dir string, stop <-chan struct{}) {
 		value := strconv.Itoa(len(d.keys[key]) + 1)
 		d.mu.Unlock()
 		code, body := put(t, base, key, value)
-		var answer struct {
+		var response struct {
 			Node struct{ ModifiedIndex uint64 }
 		}
-		if err := json.Unmarshal([]byte(body), &answer); err != nil || code/100 != 2 {
+		if err := json.Unmarshal([]byte(body), &response); err != nil || code/100 != 2 {
 			t.Errorf("%s: %d %s", key, code, body)
 			return
 		}
 		d.mu.Lock()
-		d.keys[key] = append(d.keys[key], answer.Node.ModifiedIndex)
+		d.keys[key] = append(d.keys[key], response.Node.ModifiedIndex)
 		d.mu.Unlock()
 	}
 }

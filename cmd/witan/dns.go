@@ -21,7 +21,7 @@ func (s *service) listenDNS(ctx context.Context) (*httpapi.DNS, error) {
 	return d, nil
 }
 
-// listenGatewayDNS is listenDNS for a gateway, which needs the password too. follow makes DNS answer
+// listenGatewayDNS is listenDNS for a gateway, which needs the password too. follow makes DNS respond
 // with the services behind a gateway. stop may be called more than once.
 func (s *service) listenGatewayDNS(ctx context.Context) (follow func(*gateway.Gateway), stop func(), err error) {
 	if s.cfg.DNS.Listen == "" {

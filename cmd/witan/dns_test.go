@@ -16,7 +16,7 @@ import (
 
 var dnsFlags = []string{"--listen-dns", "127.0.0.1:0", "--dns-domain", "example.test", "--bcrypt-cost", "4"}
 
-// awaitDNS waits until each process answers a query for a service with want, an address or a response code.
+// awaitDNS waits until each process responds to a query for a service with want, an address or a response code.
 func awaitDNS(t *testing.T, service, want string, processes ...*process) {
 	t.Helper()
 	for _, p := range processes {
@@ -90,7 +90,7 @@ func TestDNSFollowsKeysAndPermissions(t *testing.T) {
 	gateway.awaitLog(t, "witan has stopped")
 }
 
-func TestDNSRefusesWhileOnlyV3HasAuth(t *testing.T) {
+func TestDNSRejectsWhileOnlyV3HasAuth(t *testing.T) {
 	t.Parallel()
 	member := startProcess(t, t.TempDir(), dnsFlags...)
 	change(t, member, "PUT /v2/keys/services/web/a?value=10.0.0.1:80")

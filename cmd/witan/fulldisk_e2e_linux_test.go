@@ -101,7 +101,7 @@ func TestE2EDeletesFreeAFullDisk(t *testing.T) {
 			var values []string
 			for {
 				value := incompressible()
-				if len(values) < 500 { // a refusal before that ends when the raft log is cut
+				if len(values) < 500 { // a rejection before that ends when the raft log is cut
 					putWhenAccepted(t, m, key(len(values)), value)
 				} else if status, body := put(t, m.url, key(len(values)), value); status == http.StatusServiceUnavailable {
 					break
@@ -168,7 +168,7 @@ func TestE2EV3OnASmallDisk(t *testing.T) {
 	m.awaitLog(t, "history-limit")
 
 	keys := 0
-	for ; keys < 500; keys++ { // a refusal before that ends when the history is cut
+	for ; keys < 500; keys++ { // a rejection before that ends when the history is cut
 		poll.Until(t, "a put is accepted", func() bool { return accepted(fmt.Sprint("live/", keys)) })
 	}
 	poll.Until(t, "the alarm is raised", func() bool {

@@ -24,12 +24,12 @@ import (
 // endpointsOf returns the members that a gateway uses, in order of preference.
 func endpointsOf(t *testing.T, gateway string) []string {
 	t.Helper()
-	var answer struct{ Endpoints []string }
+	var response struct{ Endpoints []string }
 	_, body := get(t, gateway+"/v2/config/local/proxy")
-	if err := json.Unmarshal([]byte(body), &answer); err != nil {
+	if err := json.Unmarshal([]byte(body), &response); err != nil {
 		t.Fatalf("%s: %v", body, err)
 	}
-	return answer.Endpoints
+	return response.Endpoints
 }
 
 // memberAt returns the member with this client URL.
@@ -166,8 +166,8 @@ func TestGatewayUnderLoad(t *testing.T) {
 	if last := strconv.FormatInt(values[len(values)-1], 10); !strings.Contains(body, `"value":"`+last+`"`) {
 		t.Errorf("the last event was %s, the key says %s", last, body)
 	}
-	for answer := range w.failures {
-		t.Logf("a write got: %s", answer)
+	for response := range w.failures {
+		t.Logf("a write got: %s", response)
 	}
 	t.Logf("%d writes acknowledged, %d events", len(w.all), len(values))
 }

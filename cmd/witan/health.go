@@ -124,7 +124,7 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	return o, err
 }
 
-// localEndpoint returns where a member started with env answers health checks.
+// localEndpoint returns where a member started with env serves health checks.
 // A container's health check has the environment of its main process.
 func localEndpoint(env []string) (string, error) {
 	c, _, err := config.Parse(nil, env)
@@ -178,9 +178,9 @@ func askHealth(ctx context.Context, client *http.Client, target string) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
-	var answer struct{ Reasons []string }
-	if json.NewDecoder(io.LimitReader(resp.Body, maxHealthBody)).Decode(&answer) != nil || len(answer.Reasons) == 0 {
+	var response struct{ Reasons []string }
+	if json.NewDecoder(io.LimitReader(resp.Body, maxHealthBody)).Decode(&response) != nil || len(response.Reasons) == 0 {
 		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
 	}
-	return errors.New(strings.Join(answer.Reasons, "; "))
+	return errors.New(strings.Join(response.Reasons, "; "))
 }

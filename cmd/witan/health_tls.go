@@ -38,11 +38,11 @@ func (o *healthOptions) client() (_ *http.Client, err error) {
 	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, nil
 }
 
-// explain adds the certificate to an error of TLS, and what to do if ours was refused.
+// explain adds the certificate to an error of TLS, and what to do if ours was rejected.
 func (o *healthOptions) explain(err error) error {
 	err = tlserror.AtClient(err, o.own)
-	if refusal, ok := errors.AsType[*tlserror.RefusedError](err); ok && refusal.Remote {
-		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", refusal)
+	if rejection, ok := errors.AsType[*tlserror.RefusedError](err); ok && rejection.Remote {
+		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", rejection)
 	}
 	return err
 }

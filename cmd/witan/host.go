@@ -17,7 +17,7 @@ func checkHost() error {
 	return errors.Join(err, checkDirectory())
 }
 
-// checkDirectory refuses a working directory that has settings files of Dragonboat. Dragonboat
+// checkDirectory rejects a working directory that has settings files of Dragonboat. Dragonboat
 // reads them before main starts, and witan is tested only with the default settings.
 func checkDirectory() error {
 	var errs []error

@@ -53,7 +53,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 
 	memory := memlimit.Find(s.cfg.MemoryBytes)
 	memory.Log(s.log)
-	stores := s.cfg.Groups + 1 // the flat key space has its own
+	stores := s.cfg.Groups + 1 // the v3 key space has its own
 	m.stopHeapLimit = memory.LimitHeap(stores)
 	files, err := fdlimit.Max()
 	if err == nil {
@@ -117,7 +117,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	return m, nil
 }
 
-// serveClients answers clients on all listeners.
+// serveClients serves clients on all listeners.
 func (m *member) serveClients(files *fdlimit.Budget) {
 	m.serveErrors = make(chan error, len(m.clients))
 	for _, l := range m.clients {
@@ -170,7 +170,7 @@ func (s *service) logRemoved() {
 }
 
 // close stops all parts that openMember has started. The server is drained before the node closes,
-// so that requests in progress are answered and no new ones reach the node.
+// so that requests in progress get their responses and no new ones reach the node.
 func (m *member) close() error {
 	var errs []error
 	if m.stopBackups != nil {
@@ -252,7 +252,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		UnprotectedAPI: s.cfg.UnprotectedAPI,
 
 		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
-		WatchProgressInterval: s.cfg.Flat.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
+		WatchProgressInterval: s.cfg.V3.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
 
 		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
@@ -275,10 +275,10 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		AdvertiseClientURLs: c.AdvertiseClient,
 		Groups:              c.Groups,
 		EventHistory:        c.EventHistory,
-		Retention:           c.Flat.Retention,
-		QuotaBytes:          int64(max(c.Flat.QuotaBytes, 0)),
+		Retention:           c.V3.Retention,
+		QuotaBytes:          int64(max(c.V3.QuotaBytes, 0)),
 		MaxRequestBytes:     c.GRPC.RequestLimit(),
-		MaxTxnOps:           c.Flat.MaxTxnOps,
+		MaxTxnOps:           c.V3.MaxTxnOps,
 		MemoryLimit:         memory.Bytes,
 		SnapshotCount:       c.SnapshotCount,
 		Heartbeat:           milliseconds(c.Heartbeat),

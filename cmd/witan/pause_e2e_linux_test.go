@@ -90,8 +90,8 @@ func abandonWrites(t *testing.T, p *process, secure *tls.Config) {
 		c := connect()
 		request(c, line, "")
 		_ = c.(interface{ CloseWrite() error }).CloseWrite()
-		answer, _ := io.ReadAll(c) // what is missing fails the comparison
-		return string(answer)
+		response, _ := io.ReadAll(c) // what is missing fails the comparison
+		return string(response)
 	}
 	poll.Until(t, "v3 is served", func() bool { return strings.Contains(likeNetcat("GET /v3/keys/none"), " 404 ") })
 

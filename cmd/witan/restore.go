@@ -78,7 +78,7 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 
 func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer) (err error) {
 	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
-		return fmt.Errorf("--from: %w", cmp.Or(config.RefuseEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from)))
+		return fmt.Errorf("--from: %w", cmp.Or(config.RejectEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from)))
 	}
 	in, err := backups.Open(ctx, from)
 	if err != nil {

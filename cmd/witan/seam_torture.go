@@ -114,12 +114,12 @@ func onGroup(n *cluster.Node, do func(context.Context, int) (any, error)) http.H
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), seamTimeout)
 		defer cancel()
-		answer, err := do(ctx, group)
+		response, err := do(ctx, group)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)
 			return
 		}
-		reply(w, answer)
+		reply(w, response)
 	}
 }
 
@@ -159,7 +159,7 @@ func showRuntime(w http.ResponseWriter, _ *http.Request) {
 	reply(w, map[string]uint64{"goroutines": uint64(runtime.NumGoroutine()), "heap": m.HeapInuse})
 }
 
-func reply(w http.ResponseWriter, answer any) {
+func reply(w http.ResponseWriter, response any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(answer) // the suite notices a truncated response
+	_ = json.NewEncoder(w).Encode(response) // the suite notices a truncated response
 }

@@ -105,7 +105,7 @@ func TestE2EMovePeersToTLS(t *testing.T) {
 	restartAll("https://ADDR", "https://", certs...)
 }
 
-// TestE2ERenewalsKeepTheQuorum gives one of two members a certificate that the other would refuse,
+// TestE2ERenewalsKeepTheQuorum gives one of two members a certificate that the other would reject,
 // and then changes the CA as docs/security.md says. Each restart makes both connect anew.
 func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
 	t.Parallel()

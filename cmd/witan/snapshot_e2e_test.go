@@ -96,11 +96,11 @@ func requestV2(t *testing.T, method, url, password, body string, want int) strin
 	if password != "" {
 		req.SetBasicAuth("root", password)
 	}
-	got, answer := do(t, req)
+	got, response := do(t, req)
 	if got != want {
-		t.Fatalf("%s %s: %d %s", method, url, got, answer)
+		t.Fatalf("%s %s: %d %s", method, url, got, response)
 	}
-	return answer
+	return response
 }
 
 // startEtcdV3 starts a member of etcd, and returns when it serves.

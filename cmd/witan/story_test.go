@@ -171,17 +171,17 @@ func (s *story) start(name string, env ...string) {
 	s.node(name).process = launch.ForTest(s.t, cmd)
 }
 
-// ready waits until members answer quorum reads, and learns their ids.
+// ready waits until members serve quorum reads, and learns their ids.
 func (s *story) ready(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
 		n := s.node(name)
-		n.process.Await(s.t, name+" serves clients", func() bool { return s.answers(n.local + "/v2/keys/?quorum=true") })
+		n.process.Await(s.t, name+" serves clients", func() bool { return s.responds(n.local + "/v2/keys/?quorum=true") })
 	}
 	s.syncMembers()
 }
 
-func (s *story) answers(url string) bool {
+func (s *story) responds(url string) bool {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -303,7 +303,7 @@ func (s *story) awaitRemoval(name string) {
 	fmt.Fprintf(&s.out, "%s ends: %v\n", name, p.Cmd.ProcessState)
 	for line := range strings.Lines(p.Log()) {
 		var entry struct{ Message, Error string }
-		// It may or may not have logged a peer's refusal before it ends; that line lacks "permanently".
+		// It may or may not have logged a peer's rejection before it ends; that line lacks "permanently".
 		if strings.Contains(line, "permanently removed from the cluster") && json.Unmarshal([]byte(line), &entry) == nil {
 			fmt.Fprintln(&s.out, "  "+s.masked(strings.TrimSpace(entry.Message+" "+entry.Error)))
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 // TestE2EStoryV3 follows the operations guide as TestStory does, with ETCDCTL_API=3, and then uses the other commands
-// of etcdctl. With -story-server it shows that etcd 3.7 answers alike.
+// of etcdctl. With -story-server it shows that etcd 3.7 responds alike.
 func TestE2EStoryV3(t *testing.T) {
 	witantest.Program(t, "etcdctl")
 	for _, scheme := range []string{"http", "https"} {

@@ -47,7 +47,7 @@ func newCertClient(t *testing.T, ca *tlstest.CA, cert tlstest.Cert) certClient {
 	return certClient{c, t}
 }
 
-// try returns the status and the body of the answer, or "failed" and the error.
+// try returns the status and the body of the response, or "failed" and the error.
 func (c certClient) try(method, target, json string) string {
 	req, err := http.NewRequestWithContext(c.t.Context(), method, target, strings.NewReader(json))
 	if err != nil {
@@ -65,7 +65,7 @@ func (c certClient) try(method, target, json string) string {
 	return fmt.Sprint(resp.Status, " ", string(body))
 }
 
-// await repeats a request until its answer contains want.
+// await repeats a request until its response contains want.
 func (c certClient) await(method, target, want string) {
 	c.t.Helper()
 	var got string

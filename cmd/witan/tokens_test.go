@@ -16,7 +16,7 @@ func TestTokenFlags(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), filepath.Join(t.TempDir(), "secret")
 	flags := []string{"--bcrypt-cost=4", "--auth-token", "jwt,sign-method=HS256,ttl=24h,priv-key=" + secret}
-	expectRefusal := func(when string) {
+	expectRejection := func(when string) {
 		t.Helper()
 		p := launchMember(t, dir, flags...)
 		p.awaitLog(t, "witan stops")
@@ -25,16 +25,16 @@ func TestTokenFlags(t *testing.T) {
 			t.Errorf("%s, the missing secret is not named", when)
 		}
 	}
-	call := func(p *process, path, body string) (answer string) {
+	call := func(p *process, path, body string) (response string) {
 		t.Helper()
 		poll.Until(t, path+" succeeds", func() bool {
 			code, text := post(t, p.url+"/v3/auth/"+path, body)
-			answer = text
+			response = text
 			return code == http.StatusOK || strings.Contains(text, "already exists") // an attempt that timed out may have worked
 		})
-		return answer
+		return response
 	}
-	expectRefusal("on a new member")
+	expectRejection("on a new member")
 
 	startProcess(t, dir).Stop(t, syscall.SIGTERM)
 	p := startProcess(t, dir, flags...) // as after an upgrade
@@ -42,19 +42,19 @@ func TestTokenFlags(t *testing.T) {
 	call(p, "user/add", `{"name":"root","password":"p"}`)
 	call(p, "user/grant", `{"user":"root","role":"root"}`)
 	poll.Until(t, "a login is told why it fails", func() bool {
-		post(t, p.url+"/v3/auth/enable", `{}`) // it is refused once it has worked
+		post(t, p.url+"/v3/auth/enable", `{}`) // it is rejected once it has worked
 		_, text := post(t, p.url+"/v3/auth/authenticate", `{"name":"root","password":"p"}`)
 		return strings.Contains(text, "its --auth-token or --auth-token-ttl is wrong")
 	})
 	p.Stop(t, syscall.SIGTERM)
-	expectRefusal("with auth enabled")
+	expectRejection("with auth enabled")
 
 	if err := os.WriteFile(secret, []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var login struct{ Token string }
-	answer := call(startProcess(t, dir, flags...), "authenticate", `{"name":"root","password":"p"}`)
-	if err := json.Unmarshal([]byte(answer), &login); err != nil || !strings.HasPrefix(login.Token, "eyJ") {
-		t.Errorf("this has no JSON Web Token: %s", answer)
+	response := call(startProcess(t, dir, flags...), "authenticate", `{"name":"root","password":"p"}`)
+	if err := json.Unmarshal([]byte(response), &login); err != nil || !strings.HasPrefix(login.Token, "eyJ") {
+		t.Errorf("this has no JSON Web Token: %s", response)
 	}
 }

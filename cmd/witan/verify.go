@@ -40,7 +40,7 @@ func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int
 
 func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		if err := config.RefuseEtcdData(path); err != nil {
+		if err := config.RejectEtcdData(path); err != nil {
 			return err
 		}
 		return verifyDir(path, stdout, stderr)

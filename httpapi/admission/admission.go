@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // Limits are the bounds of one server. 0 means no bound.
@@ -55,19 +55,19 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 		case rt.Call != "" && route.OfCall(rt.Call).Streams: // as in EnterCall
 			defer l.streams.Add(-1)
 			if exceeds(int(l.streams.Add(1)), l.limits.Watches) {
-				refuse(w, r, refusal.Unavailable, tooManyWatches, l.limits.Watches)
+				reject(w, r, apierror.Unavailable, tooManyWatches, l.limits.Watches)
 				return
 			}
 		case httpserver.IsWatch(r):
 			defer l.watches.Add(-1)
 			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
-				refuse(w, r, refusal.Unavailable, tooManyWatches, l.limits.Watches)
+				reject(w, r, apierror.Unavailable, tooManyWatches, l.limits.Watches)
 				return
 			}
 		default:
 			address := addressOf(r)
 			if reason, limit := l.enter(address); reason != "" {
-				refuse(w, r, refusal.Unavailable, reason, limit)
+				reject(w, r, apierror.Unavailable, reason, limit)
 				return
 			}
 			defer l.leave(address)
@@ -103,7 +103,7 @@ func (l *Limiter) leave(address string) {
 }
 
 // AllowRate counts a request of user, whose identity has been verified, or of
-// its address if user is "". If it reports false, it has answered the request.
+// its address if user is "". If it reports false, it has responded.
 func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string) bool {
 	if l.limits.Rate == 0 || route.Of(r).Exempt || route.Of(r).Console {
 		return true
@@ -115,7 +115,7 @@ func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string)
 	if !l.rate.OnLimit(w, r, who) {
 		return true
 	}
-	refuse(w, r, refusal.TooManyRequests, who+tooFast, l.limits.Rate)
+	reject(w, r, apierror.TooManyRequests, who+tooFast, l.limits.Rate)
 	return false
 }
 
@@ -131,15 +131,15 @@ func addressOf(r *http.Request) string {
 	return r.RemoteAddr[:max(strings.LastIndexByte(r.RemoteAddr, ':'), 0)]
 }
 
-func refuse(w http.ResponseWriter, r *http.Request, kind refusal.Kind, reason string, limit int) {
+func reject(w http.ResponseWriter, r *http.Request, kind apierror.Kind, reason string, limit int) {
 	e := exceeded(kind, reason, limit)
 	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
 		httpserver.RetryEventStream(w, e.Cause)
 		return
 	}
-	reply.Refuse(w, r, e)
+	reply.Reject(w, r, e)
 }
 
-func exceeded(kind refusal.Kind, reason string, limit int) *refusal.Error {
-	return refusal.Newf(kind, "%s is %d; nothing was done, send the request again later", reason, limit).Retry(time.Second)
+func exceeded(kind apierror.Kind, reason string, limit int) *apierror.Error {
+	return apierror.Newf(kind, "%s is %d; nothing was done, send the request again later", reason, limit).Retry(time.Second)
 }

@@ -3,18 +3,18 @@ package admission
 import (
 	"time"
 
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // maxBackups limits the backups and snapshots that are served at once. Each uses a core and several
 // megabytes of memory, and keeps disk space from being reclaimed.
 const maxBackups = 2
 
-// OpenBackup counts a backup or snapshot. Unless it refuses, CloseBackup must follow.
-func (l *Limiter) OpenBackup() *refusal.Error {
+// OpenBackup counts a backup or snapshot. Unless it rejects, CloseBackup must follow.
+func (l *Limiter) OpenBackup() *apierror.Error {
 	if l.backups.Add(1) > maxBackups {
 		l.CloseBackup()
-		return refusal.Newf(refusal.Unavailable,
+		return apierror.Newf(apierror.Unavailable,
 			"%d backups of this member are being made already; try another member, or again later", maxBackups).Retry(time.Minute)
 	}
 	return nil

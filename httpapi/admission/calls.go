@@ -5,17 +5,17 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// EnterCall is Concurrency and AllowRate for a gRPC call from an IP address. Unless it refuses the call,
+// EnterCall is Concurrency and AllowRate for a gRPC call from an IP address. Unless it rejects the call,
 // LeaveCall must follow.
 //
 // A stream with many requests is not a watch itself: each watch in it counts. But there may be no more such
 // streams than watches.
-func (l *Limiter) EnterCall(rt *route.Route, address string) *refusal.Error {
+func (l *Limiter) EnterCall(rt *route.Route, address string) *apierror.Error {
 	if l.limits.Rate > 0 && l.rate.OnLimit(reply.Discard{}, new(http.Request), "address "+address) {
-		return exceeded(refusal.TooManyRequests, "address "+address+tooFast, l.limits.Rate)
+		return exceeded(apierror.TooManyRequests, "address "+address+tooFast, l.limits.Rate)
 	}
 	var open int
 	switch {
@@ -25,12 +25,12 @@ func (l *Limiter) EnterCall(rt *route.Route, address string) *refusal.Error {
 		open = int(l.watches.Add(1)) + l.parked()
 	default:
 		if reason, limit := l.enter(address); reason != "" {
-			return exceeded(refusal.Unavailable, reason, limit)
+			return exceeded(apierror.Unavailable, reason, limit)
 		}
 	}
 	if exceeds(open, l.limits.Watches) {
 		l.LeaveCall(rt, address)
-		return exceeded(refusal.Unavailable, tooManyWatches, l.limits.Watches)
+		return exceeded(apierror.Unavailable, tooManyWatches, l.limits.Watches)
 	}
 	return nil
 }
@@ -47,11 +47,11 @@ func (l *Limiter) LeaveCall(rt *route.Route, address string) {
 	}
 }
 
-// OpenWatch counts one watch of a stream. Unless it refuses the watch, CloseWatch must follow.
-func (l *Limiter) OpenWatch() *refusal.Error {
+// OpenWatch counts one watch of a stream. Unless it rejects the watch, CloseWatch must follow.
+func (l *Limiter) OpenWatch() *apierror.Error {
 	if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
 		l.CloseWatch()
-		return exceeded(refusal.Unavailable, tooManyWatches, l.limits.Watches)
+		return exceeded(apierror.Unavailable, tooManyWatches, l.limits.Watches)
 	}
 	return nil
 }

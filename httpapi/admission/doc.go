@@ -1,6 +1,6 @@
 // Package admission limits the load on a member or a gateway: requests in flight, open watches,
 // backups, and requests per second.
 //
-// A refused request has no effect, and its response has Retry-After. Health checks and metrics are
-// never refused. Raft traffic uses the peer port and is not limited here. See docs/limits.md.
+// A rejected request has no effect, and its response has Retry-After. Health checks and metrics are
+// never rejected. Raft traffic uses the peer port and is not limited here. See docs/limits.md.
 package admission

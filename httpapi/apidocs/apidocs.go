@@ -39,7 +39,7 @@ var files = map[string]struct {
 // sendTimeout is how long a client may take to read a file; the largest has 1.5 MB.
 const sendTimeout = 2 * time.Minute
 
-// Serve answers a GET or HEAD of the page or of one of its files.
+// Serve handles a GET or HEAD of the page or of one of its files.
 func Serve(w http.ResponseWriter, r *http.Request) {
 	_, name := path.Split(r.URL.Path)
 	file := files[name]

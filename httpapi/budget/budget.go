@@ -135,7 +135,7 @@ func (s *Share) own() int64 { return s.held + s.beside }
 func (s *Share) Held() int { return int(s.held) }
 
 // Take reserves n more bytes and reports whether they were available. Use it while the request can
-// still be refused.
+// still be rejected.
 func (s *Share) Take(n int) bool {
 	if s.budget == nil {
 		return true

@@ -111,7 +111,7 @@ func (c *channels) add(member url.URL, d *dialing) {
 	}
 }
 
-// connect waits for the member's settings, so that no write is sent to one that hangs or refuses the gateway.
+// connect waits for the member's settings, so that no write is sent to one that hangs or rejects the gateway.
 func (c *channels) connect(member url.URL) (*http.ClientConn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.config.DialTimeout+handshakeTime)
 	defer cancel()

@@ -9,12 +9,12 @@ import (
 )
 
 // isForConsole reports whether r asks for a file of the console, or is a browser that opens /. The gateway
-// answers these itself: its own flag decides, and the page can say that no member answers.
+// serves these itself: its own flag decides, and the page can say that no member responds.
 func isForConsole(r *http.Request) bool {
 	return route.Of(r).Console || r.URL.Path == "/" && route.Of(r).Allows(r.Method) && httpserver.Accepts(r, "text/html")
 }
 
-// serveConsole answers the requests of isForConsole.
+// serveConsole handles the requests of isForConsole.
 func (g *Gateway) serveConsole(w http.ResponseWriter, r *http.Request) {
 	switch pattern := route.Of(r).Pattern; {
 	case pattern == "/":

@@ -20,14 +20,14 @@ var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 
 // unreachableError means that every member was tried and none responded.
 type unreachableError struct {
-	tried   int
-	refusal error // the last one over a certificate, or of a gRPC call, or nil
+	tried     int
+	rejection error // the last one over a certificate, or of a gRPC call, or nil
 }
 
 func (e *unreachableError) Error() string {
 	text := fmt.Sprintf("proxy: unable to get response from %d endpoint(s)", e.tried)
-	if e.refusal != nil {
-		text += ": " + e.refusal.Error()
+	if e.rejection != nil {
+		text += ": " + e.rejection.Error()
 	}
 	return text
 }
@@ -68,12 +68,12 @@ func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 //
 // A failed read is retried at the next member. A failed write is retried only if its header was not
 // written, because a server cannot act without that. A declined request is always retried. If no
-// member accepts it, the last refusal is returned, since it gives the reason.
+// member accepts it, the last rejection is returned, since it gives the reason.
 func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Response, url.URL, error) {
 	if len(candidates) == 0 {
 		return nil, url.URL{}, errNoEndpoints
 	}
-	var refusal *http.Response // the last one
+	var rejection *http.Response // the last one
 	var from url.URL
 	unreachable := &unreachableError{tried: len(candidates)}
 	once := req.ContentLength < 0 // its body is not kept
@@ -81,8 +81,8 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 		resp, sent, err := f.attempt(req, member)
 		if err == nil && declined(resp) {
 			f.markFailed(member, errDeclined)
-			closeResponse(refusal)
-			if refusal, from = resp, member; once {
+			closeResponse(rejection)
+			if rejection, from = resp, member; once {
 				break
 			}
 			continue
@@ -90,18 +90,18 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 		if err != nil && req.Context().Err() == nil { // a canceled request is not the member's failure
 			f.markFailed(member, err)
 			if advised := certificateError(err); advised != nil {
-				unreachable.refusal, sent = advised, false
+				unreachable.rejection, sent = advised, false
 			}
 			if !sent || route.OnlyReads(req) && !once {
 				continue
 			}
 			err = &unknownOutcomeError{member: member.String(), err: err}
 		}
-		closeResponse(refusal)
+		closeResponse(rejection)
 		return resp, member, err
 	}
-	if refusal != nil {
-		return refusal, from, nil
+	if rejection != nil {
+		return rejection, from, nil
 	}
 	return nil, url.URL{}, unreachable
 }
@@ -116,7 +116,7 @@ func closeResponse(resp *http.Response) {
 // errDeclined is logged for a member that has declined a request.
 var errDeclined = errors.New("the member cannot serve this now")
 
-// declined reports whether a member has refused a request without acting on it, and asks for a
+// declined reports whether a member has rejected a request without acting on it, and asks for a
 // retry. It does so while it starts, stops or is overloaded.
 func declined(resp *http.Response) bool {
 	return (resp.StatusCode == http.StatusServiceUnavailable || isEventStream(resp)) && resp.Header.Get("Retry-After") != ""

@@ -168,7 +168,7 @@ func (g *Gateway) refreshSoon() {
 // Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.
 func (g *Gateway) Checks() http.Handler { return httpserver.Checks(g.http.Handler) }
 
-// Transport returns a transport that sends a request to a member that answers, whatever host its URL
+// Transport returns a transport that sends a request to a member that responds, whatever host its URL
 // names. Stop using it before Close.
 func (g *Gateway) Transport() http.RoundTripper { return g.forwarder }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // call is a gRPC call that is being forwarded. Its messages are not decoded.
@@ -75,7 +75,7 @@ func (c *call) rewrite(md metadata.MD) metadata.MD {
 // send tries the candidates in order.
 func (c *call) send(candidates []url.URL) error {
 	if len(candidates) == 0 {
-		return refusal.New(refusal.Unavailable, errNoEndpoints.Error())
+		return apierror.New(apierror.Unavailable, errNoEndpoints.Error())
 	}
 	var declined *result // the last one
 	unreachable := &unreachableError{tried: len(candidates)}
@@ -93,13 +93,13 @@ func (c *call) send(candidates []url.URL) error {
 		case r.broken:
 			c.gateway.forwarder.markFailed(member, r.err)
 			if !r.sent || c.reads && !c.began {
-				unreachable.refusal = r.err
+				unreachable.rejection = r.err
 				continue
 			}
 			if c.reads || c.request == nil {
-				return refusal.Newf(refusal.Unreachable, "proxy: the stream from %s has broken; open it again", member.String())
+				return apierror.Newf(apierror.Unreachable, "proxy: the stream from %s has broken; open it again", member.String())
 			}
-			return refusal.New(refusal.Unreachable, (&unknownOutcomeError{member: member.String(), err: r.err}).Error())
+			return apierror.New(apierror.Unreachable, (&unknownOutcomeError{member: member.String(), err: r.err}).Error())
 		}
 		c.SetTrailer(r.trailer)
 		return r.err
@@ -108,7 +108,7 @@ func (c *call) send(candidates []url.URL) error {
 		c.SetTrailer(declined.trailer)
 		return declined.err
 	}
-	return refusal.New(refusal.Unavailable, unreachable.Error()) // no member has got a write, so the client may repeat it
+	return apierror.New(apierror.Unavailable, unreachable.Error()) // no member has got a write, so the client may repeat it
 }
 
 // result is how a call to one member has ended.
@@ -116,7 +116,7 @@ type result struct {
 	err     error
 	trailer metadata.MD
 	sent    bool // false if the member certainly did not receive the call
-	broken  bool // err is not the member's answer
+	broken  bool // err is not the member's response
 }
 
 // attempt makes the call to one member, and passes on its responses.
@@ -230,7 +230,7 @@ func (c *call) passResponse(from io.Reader, size int, conn *channel, begin func(
 	return c.Relay(from, size)
 }
 
-var errLoop = refusal.New(refusal.Loop, "proxy: this request has come back to where it was: "+
+var errLoop = apierror.New(apierror.Loop, "proxy: this request has come back to where it was: "+
 	"a member tells the gateway's address as its own; correct its --advertise-client-urls")
 
 // isLoop reports whether a request with this Via has passed the gateway before.

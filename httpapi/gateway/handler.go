@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // handler returns the root handler. It serves the gateway's own routes and forwards all others.
@@ -21,7 +21,7 @@ func (g *Gateway) handler() http.Handler {
 	own := g.ownRoutes()
 	limited := g.limiter.Concurrency(http.HandlerFunc(g.forward))
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var writes *refusal.Error
+		var writes *apierror.Error
 		if g.config.ReadOnly {
 			writes = checkReadOnly(r)
 		}
@@ -33,12 +33,12 @@ func (g *Gateway) handler() http.Handler {
 		case isForConsole(r):
 			g.serveConsole(w, r)
 		case writes != nil:
-			reply.Refuse(w, r, writes)
+			reply.Reject(w, r, writes)
 		case g.limiter.AllowRate(w, r, ""): // only members can verify a user
 			limited.ServeHTTP(w, r)
 		}
 	})
-	whole := g.bodies.Receive(g.pauses.RefuseAbandoned(serve))
+	whole := g.bodies.Receive(g.pauses.RejectAbandoned(serve))
 	streams := clientconn.FullDuplex(serve, whole)
 	return httpserver.Hosts(g.config.Hosts).Allow(g.admit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if route.Of(r).Streams {
@@ -64,7 +64,7 @@ func (g *Gateway) ownRoutes() map[string]http.Handler {
 	return own
 }
 
-// admit sets the CORS headers, and passes a request to next unless the drainer refuses it.
+// admit sets the CORS headers, and passes a request to next unless the drainer rejects it.
 func (g *Gateway) admit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS(g.config.CORS).Allow(w.Header(), r)
@@ -78,7 +78,7 @@ func (g *Gateway) admit(next http.Handler) http.Handler {
 // and a slow client does not occupy a member. Only the requests of a JSON stream are passed on as they come.
 func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	if g.isLoop(r.Header["Via"]) {
-		reply.Refuse(w, r, errLoop)
+		reply.Reject(w, r, errLoop)
 		return
 	}
 	if httpserver.IsWatch(r) {
@@ -93,7 +93,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	if streams && r.ContentLength < 0 {
 		out.Body = io.NopCloser(r.Body) // a member that cannot be reached must leave it to the next
 	} else {
-		body := httpserver.RetainBody(r) // the transport may still read it when the member has answered
+		body := httpserver.RetainBody(r) // the transport may still read it when the member has responded
 		out.ContentLength, out.TransferEncoding = int64(len(body)), nil
 		if len(body) > 0 {
 			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }

@@ -17,13 +17,13 @@ const (
 	// defaultHealthTimeout is longer than a member's own timeout for /health (docs/internals/v2-contract.md §4.5).
 	defaultHealthTimeout = 2 * time.Second
 
-	// maxMissed is how many health checks in a row a member must leave unanswered before its writes
+	// maxMissed is how many health checks in a row a member must miss before its writes
 	// are aborted. If no member is healthy, nothing is aborted before maxMissedWithoutFallback: a
 	// short pause of the only member should just cause a delay.
 	maxMissed, maxMissedWithoutFallback = 2, 5
 )
 
-// errUnhealthy means that a member has answered /health with an error status.
+// errUnhealthy means that a member has responded to /health with an error status.
 var errUnhealthy = errors.New("the member is not healthy")
 
 // healthState is the result of the recent health checks of a member.
@@ -114,7 +114,7 @@ func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]h
 	return all
 }
 
-// probe returns nil if a member answers /health with 200, or has only the alarm NOSPACE. All members
+// probe returns nil if a member responds to /health with 200, or has only the alarm NOSPACE. All members
 // share that alarm, and serve everything but the puts of v3.
 func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
@@ -132,7 +132,7 @@ func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxAnswerBytes))
+	body, err := io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxResponseBytes))
 	if err != nil {
 		return err
 	}

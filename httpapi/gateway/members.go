@@ -18,8 +18,8 @@ const (
 	// is also the poll interval while a member has no client URLs yet.
 	minInterval = time.Second
 
-	fetchTimeout   = 5 * time.Second
-	maxAnswerBytes = 1 << 20
+	fetchTimeout     = 5 * time.Second
+	maxResponseBytes = 1 << 20
 )
 
 // memberPoller keeps the endpoints up to date. It fetches the member list from the peer
@@ -132,7 +132,7 @@ func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, erro
 		return memberURLs{}, fmt.Errorf("%s/members: %s", peer, resp.Status)
 	}
 	var members []member
-	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)).Decode(&members); err != nil {
+	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxResponseBytes)).Decode(&members); err != nil {
 		return memberURLs{}, fmt.Errorf("%s/members: %w", peer, err)
 	}
 	return collectURLs(peer, members)

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // newProxy returns the reverse proxy. BenchmarkForward compares its cost with that of a minimal
@@ -85,16 +85,16 @@ func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error)
 	case httpserver.AcceptsEventStream(r):
 		httpserver.RetryEventStream(w, err.Error())
 	case errors.Is(err, errNoEndpoints):
-		reply.Refuse(w, r, refusal.New(refusal.Unavailable, err.Error()))
+		reply.Reject(w, r, apierror.New(apierror.Unavailable, err.Error()))
 	case errors.As(err, &unreachable), errors.As(err, &unknown):
-		reply.Refuse(w, r, refusal.New(refusal.Unreachable, err.Error()))
+		reply.Reject(w, r, apierror.New(apierror.Unreachable, err.Error()))
 	case g.closing.Err() != nil:
-		reply.Refuse(w, r, refusal.New(refusal.Unavailable, "proxy: the gateway is shutting down"))
+		reply.Reject(w, r, apierror.New(apierror.Unavailable, "proxy: the gateway is shutting down"))
 	case r.Context().Err() != nil:
 		panic(http.ErrAbortHandler) // the client is gone
 	default:
 		g.log.Error().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Msg("a request was not forwarded")
-		reply.Refuse(w, r, refusal.New(refusal.Unreachable, "proxy: the request cannot be forwarded"))
+		reply.Reject(w, r, apierror.New(apierror.Unreachable, "proxy: the request cannot be forwarded"))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file tells reads from writes. Whatever cannot be understood counts as a write.
@@ -19,12 +19,12 @@ import (
 // maxObjects is the most JSON objects in a request that is decoded, each of which takes memory.
 const maxObjects = 1 << 16
 
-func errReadOnly(what string) *refusal.Error {
-	return refusal.Newf(refusal.Unimplemented, "this gateway is for reading only (--proxy readonly): send %s to a member", what)
+func errReadOnly(what string) *apierror.Error {
+	return apierror.Newf(apierror.Unimplemented, "this gateway is for reading only (--proxy readonly): send %s to a member", what)
 }
 
-// checkReadOnly returns why a read-only gateway refuses r, or nil. The JSON API posts its reads too.
-func checkReadOnly(r *http.Request) *refusal.Error {
+// checkReadOnly returns why a read-only gateway rejects r, or nil. The JSON API posts its reads too.
+func checkReadOnly(r *http.Request) *apierror.Error {
 	method := route.Of(r).Call
 	if method == "" {
 		if r.Method == http.MethodGet || r.Method == http.MethodHead {

@@ -66,15 +66,15 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 	return t
 }
 
-// certificateError returns err with advice if a certificate was refused on the way to a client
+// certificateError returns err with advice if a certificate was rejected on the way to a client
 // port, and otherwise nil.
 func certificateError(err error) error {
-	refusal, ok := errors.AsType[*tlserror.RefusedError](err)
+	rejection, ok := errors.AsType[*tlserror.RefusedError](err)
 	if !ok {
 		return nil
 	}
 	return fmt.Errorf("%w; a gateway needs --trusted-ca-file with the CA of the members' client ports, "+
-		"and --client-cert-file and --client-key-file with a certificate that they accept there", refusal)
+		"and --client-cert-file and --client-key-file with a certificate that they accept there", rejection)
 }
 
 // timedConn limits the time of every single read and write.

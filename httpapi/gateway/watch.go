@@ -78,9 +78,9 @@ func (b *watchBody) Read(p []byte) (int, error) {
 
 // canFailOver reports whether the watch should resume at another member after err.
 func (b *watchBody) canFailOver(err error) bool {
-	answered := !b.stream && b.events.seen // the long poll has delivered its event
+	delivered := !b.stream && b.events.seen // the long poll has delivered its event
 	timedOut := errors.Is(err, os.ErrDeadlineExceeded)
-	return !answered && !timedOut && b.req.Context().Err() == nil && b.failovers < maxFailovers
+	return !delivered && !timedOut && b.req.Context().Err() == nil && b.failovers < maxFailovers
 }
 
 // failOver tries to resume the watch at another member, and reports whether it did.

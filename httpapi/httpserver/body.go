@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // MaxBodyBytes is the default limit of a request body (docs/internals/v2-contract.md §1.3).
@@ -46,12 +46,12 @@ type body struct {
 	read      int  // offset of the next Read
 	retained  bool // RetainBody was called
 
-	share   budget.Share
-	refused bool // the memory budget was exhausted
+	share    budget.Share
+	rejected bool // the memory budget was exhausted
 }
 
 // Receive is middleware that reads the whole body before it calls next, which gets it from
-// ReceivedBody. A request with a truncated or late body is refused on every route: the missing part
+// ReceivedBody. A request with a truncated or late body is rejected on every route: the missing part
 // may have held a value or a condition.
 func (rc *Receiver) Receive(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -66,7 +66,7 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 		}
 		if err := rc.receive(b, w, r); err != nil {
 			w.Header().Set("Connection", "close")
-			reply.Refuse(w, r, explainBody(r, len(b.text), err))
+			reply.Reject(w, r, explainBody(r, len(b.text), err))
 			return
 		}
 		// Restore the original body afterwards; net/http closes it.
@@ -106,7 +106,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			return errTooLarge
 		case errors.Is(err, io.EOF):
 			_ = client.SetReadDeadline(time.Time{})
-			if b.refused {
+			if b.rejected {
 				return budget.ErrExhausted
 			}
 			return nil
@@ -114,7 +114,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			return errTooSlow
 		case err != nil:
 			return err
-		case r.ContentLength > int64(limit) || b.refused:
+		case r.ContentLength > int64(limit) || b.rejected:
 			b.text = b.text[:0] // drain it: a client that is still sending would miss the response
 		}
 		earned := time.Duration(total) * time.Second / minRate
@@ -133,7 +133,7 @@ const (
 
 // grow makes space for a read. A large body is charged twice its size, because it is copied when
 // the buffer grows and when its parameters are parsed. If the budget is exhausted, the body is
-// discarded and marked as refused.
+// discarded and marked as rejected.
 func (b *body) grow() {
 	if cap(b.text)-len(b.text) >= minRead {
 		return
@@ -143,7 +143,7 @@ func (b *body) grow() {
 		size = whole // no more than announced
 	}
 	if size > maxPooled && !b.share.Take(2*size-b.share.Held()) {
-		b.refused = true
+		b.rejected = true
 		b.share.Close()
 		b.text = make([]byte, 0, maxPreallocated)
 		return
@@ -159,24 +159,24 @@ func (b *body) readSome(from io.Reader) (int, error) {
 	return n, err
 }
 
-// explainBody returns the refusal for an error of receive.
-func explainBody(r *http.Request, received int, err error) *refusal.Error {
+// explainBody returns the rejection for an error of receive.
+func explainBody(r *http.Request, received int, err error) *apierror.Error {
 	const undone = "; nothing was done, send the request again"
 	switch {
 	case errors.Is(err, errTooLarge) && route.Of(r).V3:
-		return refusal.New(refusal.TooLarge, "the body of the request is longer than --max-body-bytes")
+		return apierror.New(apierror.TooLarge, "the body of the request is longer than --max-body-bytes")
 	case errors.Is(err, errTooLarge):
-		return refusal.New(refusal.Malformed, err.Error())
+		return apierror.New(apierror.Malformed, err.Error())
 	case errors.Is(err, budget.ErrExhausted):
-		return refusal.New(refusal.Unavailable, err.Error()).Retry(reply.MemoryRetry)
+		return apierror.New(apierror.Unavailable, err.Error()).Retry(reply.MemoryRetry)
 	case errors.Is(err, errTooSlow):
-		return refusal.New(refusal.TooSlow, err.Error()+undone)
+		return apierror.New(apierror.TooSlow, err.Error()+undone)
 	case errors.Is(err, io.ErrUnexpectedEOF) && r.ContentLength > 0:
-		return refusal.Newf(refusal.Invalid, "the body of the request did not arrive: %d bytes of the announced %d came%s", received, r.ContentLength, undone)
+		return apierror.Newf(apierror.Invalid, "the body of the request did not arrive: %d bytes of the announced %d came%s", received, r.ContentLength, undone)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return refusal.Newf(refusal.Invalid, "the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", received, undone)
+		return apierror.Newf(apierror.Invalid, "the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", received, undone)
 	}
-	return refusal.New(refusal.Invalid, "the body of the request cannot be read: "+err.Error()+undone)
+	return apierror.New(apierror.Invalid, "the body of the request cannot be read: "+err.Error()+undone)
 }
 
 // ReceivedBody returns the body of a request that has passed a Receiver. The bytes are valid until

@@ -87,7 +87,7 @@ func TestBodyLimit(t *testing.T) {
 			t.Errorf("%s: %d %s", name, c.Code, c.Body)
 		}
 	}
-	// With an Expect header, the request is refused before its body is read.
+	// With an Expect header, the request is rejected before its body is read.
 	_, called, c := receive("PUT", MaxBodyBytes+1, iotest.ErrReader(errors.New("it was read")), "Expect")
 	if called || !strings.Contains(c.Body.String(), "POST too large") {
 		t.Errorf("expecting 100: %d %s", c.Code, c.Body)
@@ -153,7 +153,7 @@ func TestBodyMemory(t *testing.T) {
 	}
 }
 
-// A long body for which there is no memory is read to its end and refused.
+// A long body for which there is no memory is read to its end and rejected.
 func TestBodyWithoutMemory(t *testing.T) {
 	t.Parallel()
 	const all = 8 << 20

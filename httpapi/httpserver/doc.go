@@ -3,5 +3,5 @@
 //
 // [New] builds the http.Server with its [Limits]. [Receiver], [Hosts], [CORS], [Allow] and
 // [Drainer] act on a request before its handler. [KeyPath] and [NextParameter] parse paths and
-// parameters. [WriteProbe] answers health checks.
+// parameters. [WriteProbe] responds to health checks.
 package httpserver

@@ -7,18 +7,18 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// refusalTime is how long a server refuses requests before it closes.
-const refusalTime = 500 * time.Millisecond
+// rejectionTime is how long a server rejects requests before it closes.
+const rejectionTime = 500 * time.Millisecond
 
 // Drainer moves clients away from a server before it closes. A client whose
 // connection is closed under a write cannot know whether the write was done, so
 // no client should be sending by then. The zero Drainer is ready to use, and
 // safe for concurrent use.
 type Drainer struct {
-	draining, refusing atomic.Bool
+	draining, rejecting atomic.Bool
 }
 
 // Drain returns when the server may be closed. It has two phases:
@@ -30,8 +30,8 @@ type Drainer struct {
 func (d *Drainer) Drain(delay time.Duration) {
 	d.draining.Store(true)
 	time.Sleep(delay)
-	d.refusing.Store(true)
-	time.Sleep(refusalTime)
+	d.rejecting.Store(true)
+	time.Sleep(rejectionTime)
 }
 
 // Draining reports whether Drain has been called.
@@ -43,13 +43,13 @@ func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
 		return true
 	}
 	w.Header().Set("Connection", "close")
-	if !d.refusing.Load() || route.Of(r).Exempt {
+	if !d.rejecting.Load() || route.Of(r).Exempt {
 		return true
 	}
 	if AcceptsEventStream(r) {
 		RetryEventStream(w, "the server is shutting down")
 		return false
 	}
-	reply.Refuse(w, r, refusal.New(refusal.Unavailable, "the server is shutting down and has done nothing; send the request to another one").Retry(time.Second))
+	reply.Reject(w, r, apierror.New(apierror.Unavailable, "the server is shutting down and has done nothing; send the request to another one").Retry(time.Second))
 	return false
 }

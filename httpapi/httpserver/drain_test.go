@@ -24,9 +24,9 @@ func TestDrainPhases(t *testing.T) {
 		go d.Drain(5 * time.Second)
 		time.Sleep(4 * time.Second)
 		expect("during the delay", "/v2/keys/a", true, true)
-		time.Sleep(time.Second + refusalTime/2)
+		time.Sleep(time.Second + rejectionTime/2)
 		expect("after the delay", "/v2/keys/a", false, true)
 		expect("after the delay", "/livez", true, true)
-		time.Sleep(refusalTime)
+		time.Sleep(rejectionTime)
 	})
 }

@@ -4,11 +4,11 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
-// RetryAfter is the Retry-After, in seconds, of a request that is refused for lack of memory.
+// RetryAfter is the Retry-After, in seconds, of a request that is rejected for lack of memory.
 // Memory is freed soon: a client that does not read is disconnected after WriteTimeout.
 const RetryAfter = "5"
 
@@ -16,7 +16,7 @@ const RetryAfter = "5"
 // It remains for programs that were written against a release, and is this package's only use of
 // package store.
 func WriteError(w http.ResponseWriter, status int, e *store.Error) {
-	(&reply.V2Error{Status: status, Code: v2code.Code(e.Code), Cause: e.Cause, Index: e.Index}).Write(w)
+	(&reply.V2Error{Status: status, Code: apierror.V2Code(e.Code), Cause: e.Cause, Index: e.Index}).Write(w)
 }
 
 // WriteMessage responds with an error in the format of the routes that do not access keys

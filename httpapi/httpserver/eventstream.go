@@ -28,7 +28,7 @@ func StartEventStream(w http.ResponseWriter) {
 	w.WriteHeader(http.StatusOK)
 }
 
-// RetryEventStream answers a request for server-sent events that cannot be served
+// RetryEventStream responds to a request for server-sent events that cannot be served
 // now. A browser never reconnects after a status other than 200, so the response is
 // a stream that ends at once. Retry-After tells a gateway to try another member.
 func RetryEventStream(w http.ResponseWriter, reason string) {

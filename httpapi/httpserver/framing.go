@@ -6,18 +6,18 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// refuseAmbiguousLength is middleware that refuses a request whose body has no clear end, and closes
+// rejectAmbiguousLength is middleware that rejects a request whose body has no clear end, and closes
 // its connection.
-func refuseAmbiguousLength(next http.Handler) http.Handler {
+func rejectAmbiguousLength(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.TransferEncoding) > 0 || !r.ProtoAtLeast(1, 1) {
 			if c, ok := ConnOf(r).(Conn); ok {
 				if cause := c.Lengths().fault(r); cause != "" {
 					w.Header().Set("Connection", "close")
-					reply.Refuse(w, r, refusal.New(refusal.Malformed, cause))
+					reply.Reject(w, r, apierror.New(apierror.Malformed, cause))
 					return
 				}
 			}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // Hosts lists host names. No names, or "*" among them, means all.
@@ -16,7 +16,7 @@ type Hosts []string
 // anyHost is a context key that exempts a request from Hosts.Allow.
 type anyHost struct{}
 
-// Allow refuses plain HTTP requests for other hosts, which defeats DNS rebinding
+// Allow rejects plain HTTP requests for other hosts, which defeats DNS rebinding
 // (docs/internals/v2-contract.md §4.9). Over TLS the certificate does that.
 func (hosts Hosts) Allow(next http.Handler) http.Handler {
 	if len(hosts) == 0 || slices.Contains(hosts, "*") {
@@ -30,7 +30,7 @@ func (hosts Hosts) Allow(next http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("Connection", "close") // the body is not read
-		reply.Refuse(w, r, refusal.Newf(refusal.WrongHost,
+		reply.Reject(w, r, apierror.Newf(apierror.WrongHost,
 			"the host %.255q is not in --host-whitelist; use a name that is, add this one, or connect with TLS", host))
 	})
 }

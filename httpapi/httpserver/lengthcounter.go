@@ -13,7 +13,7 @@ import (
 // requests in the raw bytes of the connection. It skips their bodies, which can hold any text.
 //
 // It counts the chunked requests that are beyond doubt, and stops for good at anything else. So an
-// error of its own refuses a request and never admits one.
+// error of its own rejects a request and never admits one.
 type LengthCounter struct {
 	sound   atomic.Int64 // chunked requests without a Content-Length that were read
 	faulty  atomic.Bool  // an HTTP/1.0 request has a Transfer-Encoding, which net/http ignores
@@ -31,7 +31,7 @@ type LengthCounter struct {
 type head struct {
 	length           uint64
 	hasLength, coded bool
-	http10, asterisk bool // asterisk: the target is "*", and net/http may answer by itself
+	http10, asterisk bool // asterisk: the target is "*", and net/http may respond by itself
 }
 
 // scanState is the kind of line that a LengthCounter expects.

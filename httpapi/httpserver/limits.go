@@ -52,7 +52,7 @@ type Limits struct {
 	MaxConcurrentStreams uint32
 
 	// PingMinTime is how often a gRPC client may ping (5 s). The server pings a connection that has been
-	// silent for PingInterval (2 h), and closes it unless it answers in PingTimeout (20 s).
+	// silent for PingInterval (2 h), and closes it unless it responds in PingTimeout (20 s).
 	PingMinTime, PingInterval, PingTimeout time.Duration
 }
 

@@ -13,7 +13,7 @@ import (
 
 // NextParameter returns the first parameter of a query or form body, and the rest of text. Only "&"
 // separates parameters; a semicolon is an ordinary character. (etcd 2.3 splits queries at
-// semicolons, and etcd built with Go 1.17 or later refuses them.)
+// semicolons, and etcd built with Go 1.17 or later rejects them.)
 func NextParameter(text string) (name, value, rest string, err error) {
 	pair, rest, _ := strings.Cut(text, "&")
 	name, value, _ = strings.Cut(pair, "=")

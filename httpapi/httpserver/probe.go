@@ -56,7 +56,7 @@ func WriteProbe(w http.ResponseWriter, r *http.Request, checks ...Check) {
 	_ = json.NewEncoder(w).Encode(body) // fails only if the client is gone
 }
 
-// Live answers /livez. It checks only that the process serves requests: a
+// Live responds to /livez. It checks only that the process serves requests: a
 // restart does not repair a lost quorum, and a member whose disk fails exits.
 func Live(w http.ResponseWriter, r *http.Request) { WriteProbe(w, r, Check{Name: "serving"}) }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// New is NewWithHTTP2 for a handler that knows only HTTP/1. Package v3compat answers the rest.
+// New is NewWithHTTP2 for a handler that knows only HTTP/1. Package v3compat responds to the rest.
 func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
 	return NewWithHTTP2(v3compat.Wrap(h), base, limits, logger)
 }
@@ -25,7 +25,7 @@ func NewWithHTTP2(h http.Handler, base context.Context, limits Limits, logger ze
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only for package v3compat, so with small buffers
 	return &http.Server{
-		Handler:   refuseAmbiguousLength(h),
+		Handler:   rejectAmbiguousLength(h),
 		Protocols: protocols,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: limits.WriteTimeout,

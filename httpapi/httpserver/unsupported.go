@@ -8,19 +8,19 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// RefuseUnsupported is middleware that refuses a change with a header that alters its meaning and
+// RefuseUnsupported is middleware that rejects a change with a header that alters its meaning and
 // that no handler implements. It must run after a Receiver.
 func RefuseUnsupported(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut || r.Method == http.MethodPost || r.Method == http.MethodDelete {
 			if e := unsupported(r); e != nil {
-				if e.Kind == refusal.UnknownEncoding {
+				if e.Kind == apierror.UnknownEncoding {
 					w.Header().Set("Accept-Encoding", "identity") // RFC 9110 §12.5.3
 				}
-				reply.Refuse(w, r, e)
+				reply.Reject(w, r, e)
 				return
 			}
 		}
@@ -28,23 +28,23 @@ func RefuseUnsupported(next http.Handler) http.Handler {
 	})
 }
 
-// unsupported returns why r is refused, or nil.
-func unsupported(r *http.Request) *refusal.Error {
+// unsupported returns why r is rejected, or nil.
+func unsupported(r *http.Request) *apierror.Error {
 	h, size := r.Header, len(ReceivedBody(r))
 	if coding := contentCoding(h); coding != "" && size > 0 {
 		advice := "or without that header to store its bytes"
 		if !route.Of(r).V3 {
 			advice += " with raw=true"
 		}
-		return refusal.Newf(refusal.UnknownEncoding, "a body with Content-Encoding %.40q cannot be read: send it uncompressed, %s", coding, advice)
+		return apierror.Newf(apierror.UnknownEncoding, "a body with Content-Encoding %.40q cannot be read: send it uncompressed, %s", coding, advice)
 	}
 	for _, part := range h["Content-Range"] { // RFC 9110 §14.5
 		if part != fmt.Sprintf("bytes 0-%d/%d", size-1, size) {
-			return refusal.New(refusal.Invalid, `a write cannot be resumed or sent in parts: send the whole body, without "Content-Range"`)
+			return apierror.New(apierror.Invalid, `a write cannot be resumed or sent in parts: send the whole body, without "Content-Range"`)
 		}
 	}
 	if name := ignoredCondition(r); name != "" {
-		return refusal.Newf(refusal.Invalid, "%q cannot be checked here, so nothing was done: a PUT or DELETE of a key "+
+		return apierror.Newf(apierror.Invalid, "%q cannot be checked here, so nothing was done: a PUT or DELETE of a key "+
 			"takes If-Match, and an operation of a batch takes prevIndex, prevValue or prevExist", name)
 	}
 	return nil

@@ -17,7 +17,7 @@
 // disconnect.
 //
 // The pool is not a second HTTP server. A request that looks like a plain watch is parsed by
-// http.ReadRequest. If [Config.Takes] agrees, the server's own handler parks or refuses it, and the
+// http.ReadRequest. If [Config.Takes] agrees, the server's own handler parks or rejects it, and the
 // connection stays in the pool. Otherwise the connection is handed off to net/http with the bytes
 // already read, before any handler has run. It returns when a handler calls [Pool.Park].
 //

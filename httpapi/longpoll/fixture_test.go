@@ -154,8 +154,8 @@ func (l bareListener) Accept() (net.Conn, error) {
 	return struct{ net.Conn }{c}, nil
 }
 
-// handle watches the path if wait=true, panics at /panic, refuses /gone, reads no body at
-// /refused, and otherwise echoes the request.
+// handle watches the path if wait=true, panics at /panic, rejects /gone, reads no body at
+// /rejected, and otherwise echoes the request.
 func (s *fixture) handle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Date", "now")
 	q := r.URL.Query()

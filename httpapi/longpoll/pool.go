@@ -21,7 +21,7 @@ import (
 
 // Config configures a Pool. All fields but Takes and Divert are required.
 type Config struct {
-	// Takes reports whether Handler will either park a GET with wait=true or refuse it. The pool
+	// Takes reports whether Handler will either park a GET with wait=true or reject it. The pool
 	// serves those requests itself, and leaves all others to net/http. Nil means none.
 	Takes func(*http.Request) bool
 

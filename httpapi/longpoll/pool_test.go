@@ -148,9 +148,9 @@ func TestConversations(t *testing.T) {
 	}
 }
 
-// A client that is refused while it still sends can read the response, also on a connection that
+// A client that is rejected while it still sends can read the response, also on a connection that
 // was parked before.
-func TestRefusedWhileSending(t *testing.T) {
+func TestRejectedWhileSending(t *testing.T) {
 	for _, by := range []transport{intercepted, hijacked} {
 		t.Run(string(by), func(t *testing.T) {
 			s := newFixture(t, longpoll.Config{}, by)
@@ -408,13 +408,13 @@ func TestCatchUpWhileParked(t *testing.T) {
 	c.expect(chunk("604 v\n"))
 }
 
-// A refused watch leaves its connection usable, unless the handler closes it.
-func TestRefusedWatch(t *testing.T) {
+// A rejected watch leaves its connection usable, unless the handler closes it.
+func TestRejectedWatch(t *testing.T) {
 	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {
 			s := newFixture(t, longpoll.Config{}, by)
 			c := s.dial(t)
-			refused := func(path string, status int, text string) {
+			rejected := func(path string, status int, text string) {
 				t.Helper()
 				c.send(get(path + "?wait=true"))
 				resp, err := http.ReadResponse(c.r, nil)
@@ -425,13 +425,13 @@ func TestRefusedWatch(t *testing.T) {
 					t.Fatalf("%s: %s %q, %v", path, resp.Status, body, err)
 				}
 			}
-			refused("/gone", http.StatusGone, "gone\n")
+			rejected("/gone", http.StatusGone, "gone\n")
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)
 			s.set("/a", "v4")
 			c.expect(chunk("4 v4\n") + lastChunk)
-			refused("/gone", http.StatusGone, "gone\n")
-			refused("/refused", http.StatusRequestEntityTooLarge, "no\n")
+			rejected("/gone", http.StatusGone, "gone\n")
+			rejected("/refused", http.StatusRequestEntityTooLarge, "no\n")
 			c.expectEnd()
 		})
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // responseWriter is the http.ResponseWriter of a request that the pool serves itself. The handler
-// either parks it, or writes a refusal. That is kept in memory until the handler returns.
+// either parks it, or writes a rejection. That is kept in memory until the handler returns.
 type responseWriter struct {
 	conn   *conn
 	header http.Header

@@ -49,7 +49,7 @@ func newCallMetrics() *callMetrics {
 		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: callBytesOut, Help: "Bytes written to the connections of gRPC clients."}),
 		series:   make([]callSeries, len(route.Table)),
 	}
-	// etcd's dashboard shows these methods, and would say "no data" where the answer is 0.
+	// etcd's dashboard shows these methods, and would say "no data" where the value is 0.
 	for _, method := range []string{"KV/Range", "Watch/Watch", "Lease/LeaseKeepAlive"} {
 		m.startedOf(route.OfCall("/etcdserverpb." + method))
 	}
@@ -111,7 +111,7 @@ type caller interface {
 	Request() *http.Request
 }
 
-// ObserveCall is Wrap for a gRPC call, which serve answers. That counts as a POST, or a watch if it waits
+// ObserveCall is Wrap for a gRPC call, which serve handles. That counts as a POST, or a watch if it waits
 // without a bound, with the HTTP status that stands for its code.
 func (o *Observer) ObserveCall(rt *route.Route, c caller, serve func() (code codes.Code, bytes int)) {
 	rec := recorder{route: rt.Label, method: post, logged: o.logsRequests()}

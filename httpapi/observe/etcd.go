@@ -14,7 +14,7 @@ func etcdMemberMetrics() []derived {
 	reads := func(l map[string]string) bool { return l["action"] == "get" }
 	writes := func(l map[string]string) bool { return l["action"] != "get" }
 	first := func(l map[string]string) bool { return l["group"] == "0" } // its leader is the one of /v2/members/leader
-	flat := func(l map[string]string) bool { return l["group"] == "flat" }
+	v3Group := func(l map[string]string) bool { return l["group"] == "flat" }
 	v3 := func(l map[string]string) bool { return l["kind"] == "v3" }
 	v2 := func(l map[string]string) bool { return !v3(l) }
 	all := []derived{
@@ -49,8 +49,8 @@ func etcdMemberMetrics() []derived {
 		{name: "etcd_network_peer_round_trip_time_seconds", from: "witan_peer_round_trip_seconds", by: peer, as: "To"},
 		{name: "etcd_network_client_grpc_received_bytes_total", from: callBytesIn},
 		{name: "etcd_network_client_grpc_sent_bytes_total", from: callBytesOut},
-		{name: "etcd_debugging_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: flat},
-		{name: "etcd_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: flat},
+		{name: "etcd_debugging_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: v3Group},
+		{name: "etcd_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: v3Group},
 		{name: "etcd_mvcc_db_total_size_in_use_in_bytes", from: "witan_v3_used_bytes"},
 		{name: "etcd_server_quota_backend_bytes", from: "witan_v3_quota_bytes"},
 		{name: "etcd_debugging_mvcc_keys_total", from: "witan_v3_keys"},

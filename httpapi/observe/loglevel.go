@@ -54,7 +54,7 @@ func parseLevel(name string) (zerolog.Level, bool) {
 	return zerolog.NoLevel, false
 }
 
-// ServeLogLevel answers PUT /config/local/log (docs/internals/v2-contract.md §4.7). The request must
+// ServeLogLevel handles PUT /config/local/log (docs/internals/v2-contract.md §4.7). The request must
 // have passed an httpserver.Receiver.
 func (o *Observer) ServeLogLevel(w http.ResponseWriter, r *http.Request) {
 	var asked struct{ Level string }

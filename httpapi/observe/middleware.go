@@ -70,7 +70,7 @@ func (o *Observer) record(rec *recorder, r *http.Request, took time.Duration) {
 	}
 }
 
-// SetMethod makes the request that w answers count under m. It does nothing for
+// SetMethod makes the request that w responds to count under m. It does nothing for
 // a request that has not passed Wrap.
 func SetMethod(w http.ResponseWriter, m Method) {
 	for {

@@ -86,7 +86,7 @@ func (o *Observer) Gauge(name, help string, value func() float64) {
 	o.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 }
 
-// ServeMetrics answers /metrics.
+// ServeMetrics handles /metrics.
 func (o *Observer) ServeMetrics(w http.ResponseWriter, r *http.Request) {
 	// A client that does not read must not hold one of maxScrapes forever.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))

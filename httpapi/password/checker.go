@@ -128,7 +128,7 @@ func (c *Checker) Rehash(ctx context.Context, password, old string) (string, err
 // Check returns nil if the password is right, and otherwise ErrWrong,
 // ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
 //
-// An imported hash may be that of a password that Hash refuses. So, as in etcd, only the first 72 bytes count,
+// An imported hash may be that of a password that Hash rejects. So, as in etcd, only the first 72 bytes count,
 // and they may include zero bytes.
 func (c *Checker) Check(ctx context.Context, a Attempt) error {
 	a.Password = a.Password[:min(len(a.Password), maxPasswordBytes)]

@@ -100,7 +100,7 @@ func TestOnlyNewPasswordsNeedBcrypt(t *testing.T) {
 				t.Errorf("%s did not wait for bcrypt: %v after %v", user, err, delay)
 			}
 		}
-		// A malformed hash would be refused at once, and so reveal an unknown user.
+		// A malformed hash would be rejected at once, and so reveal an unknown user.
 		if err := bcrypt.CompareHashAndPassword([]byte(c.dummy), nil); !errors.Is(err, bcrypt.ErrMismatchedHashAndPassword) {
 			t.Error(err)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // One address has freeGuesses at one user's password, and then one every
-// guessInterval. An attempt that would wait longer than maxDelay is refused.
+// guessInterval. An attempt that would wait longer than maxDelay is rejected.
 const (
 	freeGuesses   = 10
 	guessInterval = 500 * time.Millisecond

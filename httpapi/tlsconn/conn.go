@@ -20,7 +20,7 @@ type Conn struct {
 	owner  *Credentials
 
 	// dialed is set on an outgoing connection until its first read, which is where TLS 1.3
-	// reports that the server has refused the certificate. Owned by the reader.
+	// reports that the server has rejected the certificate. Owned by the reader.
 	dialed *material
 
 	mu   sync.Mutex // held while writing; taken before socket.mu
@@ -35,9 +35,9 @@ func (c *Conn) Read(p []byte) (int, error) {
 	}
 	if n > 0 {
 		c.dialed = nil
-	} else if refusal, ok := errors.AsType[*tlserror.RefusedError](c.dialed.explainAtClient(err)); ok {
-		c.owner.logFailure(refusal, c.RemoteAddr())
-		return 0, refusal
+	} else if rejection, ok := errors.AsType[*tlserror.RefusedError](c.dialed.explainAtClient(err)); ok {
+		c.owner.logFailure(rejection, c.RemoteAddr())
+		return 0, rejection
 	}
 	return n, err
 }

@@ -46,7 +46,7 @@ type Config struct {
 	Hosts []string
 
 	// Dials says that the process needs Client to reach members, as it always does with Peers.
-	// Reload then refuses CAs and revocation lists that would end that.
+	// Reload then rejects CAs and revocation lists that would end that.
 	Dials bool
 
 	MinVersion, MaxVersion uint16   // as in tls.Config, but never below TLS 1.2
@@ -63,7 +63,7 @@ type Config struct {
 type Credentials struct {
 	config     Config
 	current    atomic.Pointer[material]
-	refused    atomic.Bool
+	rejected   atomic.Bool
 	lastServer atomic.Pointer[[]*x509.Certificate] // the chain that a server has shown last
 	open       sync.Map                            // set of *Conn, if there is a CRL file
 	failures   failureFilter
@@ -97,7 +97,7 @@ func (m *material) pairs() []*keyPair {
 }
 
 // Load reads the files of config. Its error names the file that cannot be used. A certificate that
-// the other side will probably refuse causes only a warning: a restart is the way to use files that
+// the other side will probably reject causes only a warning: a restart is the way to use files that
 // Reload does not take.
 func Load(config Config) (*Credentials, error) {
 	config.MaxHandshakes = cmp.Or(config.MaxHandshakes, 64)

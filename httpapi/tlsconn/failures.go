@@ -18,7 +18,7 @@ const (
 )
 
 // failureFilter limits the lines about failed handshakes. Each cause has a budget of its own, so
-// that probes and scanners do not hide a member or a client that is refused.
+// that probes and scanners do not hide a member or a client that is rejected.
 type failureFilter struct {
 	mu     sync.Mutex
 	since  time.Time
@@ -29,8 +29,8 @@ type failureFilter struct {
 func (f *failureFilter) admits(err error, remote net.Addr, now time.Time) bool {
 	cause := causeOf(err)
 	who, _, _ := net.SplitHostPort(remote.String())
-	if refusal, ok := errors.AsType[*tlserror.RefusedError](err); ok && refusal.Cert != nil {
-		who += tlserror.Describe(refusal.Cert)
+	if rejection, ok := errors.AsType[*tlserror.RefusedError](err); ok && rejection.Cert != nil {
+		who += tlserror.Describe(rejection.Cert)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

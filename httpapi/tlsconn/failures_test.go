@@ -23,11 +23,11 @@ func (s *side) listen() net.Listener {
 	return l
 }
 
-func TestProbesHideNoRefusal(t *testing.T) {
+func TestProbesHideNoRejection(t *testing.T) {
 	ca, other := tlstest.NewCA(t), tlstest.NewCA(t)
 	s := newSide(t, ca)
 	l := s.listen()
-	refused := func(cert tlstest.Cert) {
+	rejected := func(cert tlstest.Cert) {
 		conn := dialTLS(t, l, ca.ClientConfig(cert))
 		_ = echo(conn)
 		wantClosed(t, conn.NetConn())
@@ -36,11 +36,11 @@ func TestProbesHideNoRefusal(t *testing.T) {
 		conn := dial(t, l)
 		_, _ = io.WriteString(conn, "GET /health HTTP/1.1\r\n\r\n")
 		wantClosed(t, conn)
-		refused(tlstest.Cert{})
-		refused(other.Issue(fmt.Sprint("stranger", i)))
+		rejected(tlstest.Cert{})
+		rejected(other.Issue(fmt.Sprint("stranger", i)))
 	}
-	refused(ca.Issue("late", tlstest.Expired))
-	refused(ca.Issue("elsewhere", tlstest.WrongHost))
+	rejected(ca.Issue("late", tlstest.Expired))
+	rejected(ca.Issue("elsewhere", tlstest.WrongHost))
 	check(t, l.Close())
 	for text, want := range map[string]int{
 		"does not look like a TLS handshake": 1, "didn't provide a certificate": 1, "CN=stranger": 10,
@@ -52,7 +52,7 @@ func TestProbesHideNoRefusal(t *testing.T) {
 	}
 }
 
-// OpenSSL sends its alert unencrypted if it refuses a server of TLS 1.3.
+// OpenSSL sends its alert unencrypted if it rejects a server of TLS 1.3.
 func TestBadRecordMACIsExplained(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	s := newSide(t, ca)
@@ -72,7 +72,7 @@ func TestBadRecordMACIsExplained(t *testing.T) {
 	}
 }
 
-func TestClientLearnsThatItIsRefused(t *testing.T) {
+func TestClientLearnsThatItIsRejected(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	_, l := serveEcho(t, mutual(ca, ca.Issue("server")), false)
 	for want, cert := range map[string]tlstest.Cert{

@@ -75,8 +75,8 @@ func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket, 
 	return secure, nil
 }
 
-// refusal adds the certificate of the other side to err, unless that is nil.
-func refusal(state tls.ConnectionState, err error) error {
+// rejection adds the certificate of the other side to err, unless that is nil.
+func rejection(state tls.ConnectionState, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (c *Credentials) clientConfig(m *material) *tls.Config {
 	config := c.config.baseConfig()
 	config.RootCAs = m.pool
 	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" // self-signed peers cannot be verified
-	config.VerifyConnection = func(state tls.ConnectionState) error { return refusal(state, m.revoked.check(state)) }
+	config.VerifyConnection = func(state tls.ConnectionState) error { return rejection(state, m.revoked.check(state)) }
 	if own := m.outgoing(); own != nil {
 		// Sent even if the server asks for another CA, so that its log names the real fault.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own.Certificate, nil }
@@ -137,7 +137,7 @@ func (c *Credentials) newServerConfig(m *material) *tls.Config {
 	if m.pool != nil {
 		config.ClientCAs, config.ClientAuth = m.pool, tls.RequireAndVerifyClientCert
 		config.VerifyConnection = func(state tls.ConnectionState) error {
-			return refusal(state, cmp.Or(m.revoked.check(state), c.config.checkName(state.PeerCertificates[0])))
+			return rejection(state, cmp.Or(m.revoked.check(state), c.config.checkName(state.PeerCertificates[0])))
 		}
 	}
 	return config
@@ -154,7 +154,7 @@ func (c *Credentials) serverConfig(ctx context.Context, m *material, remote net.
 		if err := shared.VerifyConnection(state); err != nil {
 			return err
 		}
-		return refusal(state, c.config.checkPeer(ctx, state.PeerCertificates[0], remote))
+		return rejection(state, c.config.checkPeer(ctx, state.PeerCertificates[0], remote))
 	}
 	return config
 }

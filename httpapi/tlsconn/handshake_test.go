@@ -74,7 +74,7 @@ func dialTLS(t *testing.T, l net.Listener, config *tls.Config) *tls.Conn {
 	return tls.Client(dial(t, l), config)
 }
 
-// echo is needed to see a refusal: in TLS 1.3 it comes after the client's handshake.
+// echo is needed to see a rejection: in TLS 1.3 it comes after the client's handshake.
 func echo(conn net.Conn) error {
 	if _, err := io.WriteString(conn, "x"); err != nil {
 		return err

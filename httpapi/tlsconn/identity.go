@@ -14,7 +14,7 @@ import (
 
 func (c *Config) restrictsNames() bool { return len(c.AllowedCNs)+len(c.AllowedHosts) > 0 }
 
-// checkName refuses a certificate that has none of the allowed names.
+// checkName rejects a certificate that has none of the allowed names.
 func (c *Config) checkName(cert *x509.Certificate) error {
 	if !c.restrictsNames() || slices.Contains(c.AllowedCNs, cert.Subject.CommonName) || coversAny(cert, c.AllowedHosts) {
 		return nil

@@ -20,11 +20,11 @@ const (
 	// peers are few, and must get through however many other connections wait.
 	clientGrace = time.Second
 
-	// A refused connection is drained within these limits before it is closed.
+	// A rejected connection is drained within these limits before it is closed.
 	lingerTime  = time.Second
 	lingerBytes = 64 << 10
 
-	plainRefusal = "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
+	plainRejection = "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
 		"this port speaks TLS; use https://\n"
 )
 
@@ -143,18 +143,18 @@ func (l *listener) establish(ctx context.Context, conn net.Conn) (net.Conn, erro
 	}
 	secure, err := l.credentials.server(ctx, s)
 	if err != nil {
-		refuse(conn, err)
+		reject(conn, err)
 		return nil, err
 	}
 	return secure, nil
 }
 
-// refuse lets the other side read why the handshake failed. Closing a socket
+// reject lets the other side read why the handshake failed. Closing a socket
 // with unread bytes resets it, and the reset can overtake the reason.
-func refuse(conn net.Conn, err error) {
+func reject(conn net.Conn, err error) {
 	_ = conn.SetDeadline(time.Now().Add(lingerTime))
 	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok && header.Conn != nil {
-		_, _ = io.WriteString(conn, plainRefusal)
+		_, _ = io.WriteString(conn, plainRejection)
 	}
 	if half, ok := conn.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()

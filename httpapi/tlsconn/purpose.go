@@ -17,7 +17,7 @@ import (
 
 // The settings of the other side are not known, so own certificates are checked against the own
 // settings. Those may differ for good reasons: a public CA signs the server, a private one the
-// clients. A fault is therefore a reason to refuse new files only if the files in use do not have it.
+// clients. A fault is therefore a reason to reject new files only if the files in use do not have it.
 
 // role is one use of an own certificate.
 type role struct {
@@ -40,7 +40,7 @@ func (c *Config) roles() (roles []role) {
 
 func (c *Config) dials() bool { return c.Peers || c.Dials }
 
-// fault is a reason why the other side would refuse a certificate.
+// fault is a reason why the other side would reject a certificate.
 type fault struct {
 	check string // the same for the same fault of another certificate
 	err   error
@@ -103,8 +103,8 @@ func (c *Credentials) verify(r role, chain []*x509.Certificate, m *material, now
 	return err
 }
 
-// objection returns why next must not replace the current material, or nil.
-func (c *Credentials) objection(next *material, now time.Time) error {
+// checkReplacement returns why next must not replace the current material, or nil.
+func (c *Credentials) checkReplacement(next *material, now time.Time) error {
 	current := c.current.Load()
 	for _, r := range c.config.roles() {
 		was, is := r.pair(current), r.pair(next)

@@ -78,14 +78,14 @@ func (s *side) show(cert tlstest.Cert, chain ...string) {
 	s.write(s.config.KeyFile, cert.KeyFile)
 }
 
-// reload expects the files to be refused for a reason, which is logged once, or else taken.
+// reload expects the files to be rejected for a reason, which is logged once, or else taken.
 func (s *side) reload(reason string) {
 	s.t.Helper()
 	s.log.Reset()
 	s.Reload(time.Now(), false)
 	s.Reload(time.Now().Add(time.Second), false)
-	refusals := strings.Count(s.log.String(), "cannot be used")
-	if s.Refused() != (reason != "") || s.Refused() != (refusals == 1) || !strings.Contains(s.log.String(), reason) {
+	rejections := strings.Count(s.log.String(), "cannot be used")
+	if s.Refused() != (reason != "") || s.Refused() != (rejections == 1) || !strings.Contains(s.log.String(), reason) {
 		s.t.Errorf("refused: %v, want the reason %q once:\n%s", s.Refused(), reason, &s.log)
 	}
 }

@@ -16,7 +16,7 @@ type update struct {
 
 // Reload reads the files that have changed, or all of them if force is set, and renews a
 // self-signed certificate that is due at now. A file that cannot be read, or with which the other
-// side would refuse this process, is logged once and tried again at each call; what it held before
+// side would reject this process, is logged once and tried again at each call; what it held before
 // stays in use.
 func (c *Credentials) Reload(now time.Time, force bool) {
 	var pending []update
@@ -25,7 +25,7 @@ func (c *Credentials) Reload(now time.Time, force bool) {
 			continue
 		}
 		if apply, err := s.load(c.current.Load(), now); err != nil {
-			c.refuse(s, err, force)
+			c.reject(s, err, force)
 		} else {
 			pending = append(pending, update{s, apply})
 		}
@@ -38,19 +38,19 @@ func (c *Credentials) Reload(now time.Time, force bool) {
 	}
 	for _, u := range pending {
 		next := c.with(u)
-		if err := c.objection(next, now); err != nil {
-			c.refuse(u.source, err, force)
+		if err := c.checkReplacement(next, now); err != nil {
+			c.reject(u.source, err, force)
 		} else {
 			c.accept([]update{u}, now) // a server has shown another certificate meanwhile
 		}
 		c.revokeOthers(next)
 	}
-	c.refused.Store(slices.ContainsFunc(c.sources, func(s *source) bool { return s.failure != "" }))
+	c.rejected.Store(slices.ContainsFunc(c.sources, func(s *source) bool { return s.failure != "" }))
 	c.warnOfExpiry(now)
 }
 
 // Refused reports whether the last Reload has left a file unused.
-func (c *Credentials) Refused() bool { return c.refused.Load() }
+func (c *Credentials) Refused() bool { return c.rejected.Load() }
 
 // with returns the current material with the updates applied.
 func (c *Credentials) with(updates ...update) *material {
@@ -75,7 +75,7 @@ func (c *Credentials) acceptable(pending []update, now time.Time) (best []update
 				set = append(set, u)
 			}
 		}
-		if c.objection(c.with(set...), now) == nil {
+		if c.checkReplacement(c.with(set...), now) == nil {
 			best = set
 		}
 	}
@@ -100,7 +100,7 @@ func (c *Credentials) accept(updates []update, now time.Time) {
 	}
 }
 
-func (c *Credentials) refuse(s *source, err error, force bool) {
+func (c *Credentials) reject(s *source, err error, force bool) {
 	if force || s.failure != err.Error() {
 		c.config.Logger.Error().Err(s.blame(err)).Msg("a TLS file cannot be used; what it held before stays in use")
 	}

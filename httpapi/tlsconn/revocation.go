@@ -57,7 +57,7 @@ func parseList(der []byte) (*x509.RevocationList, error) {
 	if err == nil {
 		return list, nil
 	}
-	old, oldErr := x509.ParseDERCRL(der) //nolint:staticcheck // its successor refuses version 1
+	old, oldErr := x509.ParseDERCRL(der) //nolint:staticcheck // its successor rejects version 1
 	if oldErr != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func parseList(der []byte) (*x509.RevocationList, error) {
 	return list, nil
 }
 
-// check refuses a connection with a revoked certificate anywhere in its chains.
+// check rejects a connection with a revoked certificate anywhere in its chains.
 func (r revocations) check(state tls.ConnectionState) error {
 	for _, chain := range state.VerifiedChains {
 		if err := r.checkChain(chain); err != nil {
@@ -92,12 +92,12 @@ func (r revocations) checkChain(chain []*x509.Certificate) error {
 	return nil
 }
 
-// revokeOthers takes from refused files the revocations that do not concern this process. A stolen
+// revokeOthers takes from rejected files the revocations that do not concern this process. A stolen
 // key must not stay valid because the same list has an entry too many.
-func (c *Credentials) revokeOthers(refused *material) {
+func (c *Credentials) revokeOthers(rejected *material) {
 	current := c.current.Load()
 	next := *current
-	next.revoked = maps.Clone(refused.revoked)
+	next.revoked = maps.Clone(rejected.revoked)
 	for _, pair := range current.pairs() {
 		for _, cert := range current.path(pair) {
 			delete(next.revoked, serialOf(cert))

@@ -22,7 +22,7 @@ const (
 	scopeName     = "github.com/witan-kv/witan"
 	exportTimeout = 10 * time.Second
 	flushTimeout  = 2 * time.Second
-	maxAnswer     = 64 << 10 // bytes read of a collector's answer
+	maxResponse   = 64 << 10 // bytes read of a collector's response
 )
 
 // Config says where spans go and which requests get one.
@@ -107,7 +107,7 @@ func (e *exporter) post(ctx context.Context, message object) error {
 		return err
 	}
 	defer resp.Body.Close()
-	_, _ = io.CopyN(io.Discard, resp.Body, maxAnswer) // so that the connection can be used again
+	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse) // so that the connection can be used again
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		return errors.New("the collector answered " + resp.Status)
 	}

@@ -16,7 +16,7 @@ type call struct {
 	v2      http.Handler
 }
 
-func (c call) answer() (message, *status) {
+func (c call) respond() (message, *status) {
 	switch c.request.URL.Path {
 	case "/etcdserverpb.Cluster/MemberList":
 		return c.memberList()

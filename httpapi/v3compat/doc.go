@@ -1,7 +1,7 @@
 // Package v3compat tells clients of etcd's v3 API that a server speaks only v2.
 //
 // Members and gateways serve the v3 API, and do not use it. It is for a program that gives package
-// httpapi a Backend without a flat key space, or that calls httpserver.New.
+// httpapi a Backend without a v3 key space, or that calls httpserver.New.
 //
 // etcdctl uses v3 (gRPC) by default since 3.4. Without a response it waits five
 // seconds and reports a time-out. Here every call fails at once with a hint,

@@ -36,7 +36,7 @@ type status struct {
 
 func unimplemented() *status { return &status{codeUnimplemented, hint} }
 
-// Wrap returns a handler that answers requests over HTTP/2 itself and passes
+// Wrap returns a handler that responds to requests over HTTP/2 itself and passes
 // all others to v2. The v2 API is not served over HTTP/2, because a watch takes
 // over its connection.
 func Wrap(v2 http.Handler) http.Handler {
@@ -52,7 +52,7 @@ func Wrap(v2 http.Handler) http.Handler {
 	})
 }
 
-// ServeJSONHint answers a request to etcd's JSON gateway for v3 (/v3/…) with
+// ServeJSONHint responds to a request to etcd's JSON gateway for v3 (/v3/…) with
 // 501, in the error format that its clients print.
 func ServeJSONHint(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
@@ -66,7 +66,7 @@ func serveGRPC(w http.ResponseWriter, r *http.Request, v2 http.Handler) {
 	_ = stream.SetReadDeadline(deadline)
 	_ = stream.SetWriteDeadline(deadline)
 
-	reply, failure := call{r, v2}.answer()
+	reply, failure := call{r, v2}.respond()
 	h := w.Header()
 	h.Set("Content-Type", grpcType)
 	if failure != nil {

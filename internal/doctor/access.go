@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// caller is the answer of /v2/auth/whoami.
+// caller is the response of /v2/auth/whoami.
 type caller struct {
 	Enabled     bool
 	User        string
@@ -17,14 +17,14 @@ type caller struct {
 	}
 }
 
-// authStatus is the answer of /v3/auth/status.
+// authStatus is the response of /v3/auth/status.
 type authStatus struct{ Enabled bool }
 
 // access is what a client without a user finds.
 type access struct {
 	guest *caller // in v2; nil if it is unknown
 	v3    authStatus
-	// While only one API has auth enabled, these members leave the keys of the other open, or refuse them.
+	// While only one API has auth enabled, these members leave the keys of the other open, or reject them.
 	open, locked []*Member
 }
 
@@ -54,7 +54,7 @@ func probeAccess(ctx context.Context, asker Asker, members []*Member) (a access)
 		return a
 	}
 	for _, m := range withV3 {
-		switch answer, _ := asker.Ask(ctx, m.Endpoint, missingKey(api)); answer.Status {
+		switch resp, _ := asker.Ask(ctx, m.Endpoint, missingKey(api)); resp.Status {
 		case http.StatusOK, http.StatusNotFound:
 			a.open = append(a.open, m)
 		case http.StatusUnauthorized, http.StatusForbidden:
@@ -64,14 +64,14 @@ func probeAccess(ctx context.Context, asker Asker, members []*Member) (a access)
 	return a
 }
 
-// askAny decodes the first good answer of a member, and reports whether there was one.
+// askAny decodes the first good response of a member, and reports whether there was one.
 func askAny(ctx context.Context, asker Asker, members []*Member, q Question, into any) bool {
 	return slices.ContainsFunc(members, func(m *Member) bool {
 		if m.metrics == nil {
 			return false
 		}
-		answer, err := asker.Ask(ctx, m.Endpoint, q)
-		return err == nil && answer.decode(into)
+		resp, err := asker.Ask(ctx, m.Endpoint, q)
+		return err == nil && resp.decode(into)
 	})
 }
 

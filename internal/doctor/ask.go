@@ -1,7 +1,7 @@
 // Package doctor asks every member of a cluster how it is, and says what looks wrong.
 //
 // All that it knows comes from routes of the client port that need no user. witanctl asks them from
-// outside. For GET /v2/cluster each member asks itself, and hands the answers to the one that reports.
+// outside. For GET /v2/cluster each member asks itself, and hands the responses to the one that reports.
 package doctor
 
 import (
@@ -13,10 +13,10 @@ import (
 
 // Asker puts questions to members. Its methods are called concurrently.
 type Asker interface {
-	// Endpoints returns the places at which a member may answer, the likeliest first.
+	// Endpoints returns the places at which a member may respond, the likeliest first.
 	Endpoints(m Identity) []string
-	// Ask sends one request. An answer of any status is no error.
-	Ask(ctx context.Context, endpoint string, q Question) (Answer, error)
+	// Ask sends one request. A response of any status is no error.
+	Ask(ctx context.Context, endpoint string, q Question) (Response, error)
 }
 
 // Errors by which an Asker says that a member runs, but takes no questions.
@@ -28,18 +28,18 @@ var (
 // Question is a request that changes nothing. A POST is a call of v3's JSON API without arguments.
 type Question struct {
 	Method, Path string
-	AsGuest      bool // the answer depends on the caller, who must not count as a user
+	AsGuest      bool // the response depends on the caller, who must not count as a user
 }
 
-// Answer is the response to a Question.
-type Answer struct {
+// Response is the response to a Question.
+type Response struct {
 	Status int         `json:"status"`
 	Header http.Header `json:"header"`
 	Body   []byte      `json:"body"`
 }
 
-// decode reports whether the answer is a success whose JSON fits into v.
-func (a Answer) decode(v any) bool {
+// decode reports whether the response is a success whose JSON fits into v.
+func (a Response) decode(v any) bool {
 	return a.Status == http.StatusOK && json.Unmarshal(a.Body, v) == nil
 }
 

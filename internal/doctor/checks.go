@@ -36,7 +36,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	for _, m := range members {
 		f.checkState(m, members)
 		f.checkResources(m)
-		f.checkFlat(m)
+		f.checkV3(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {

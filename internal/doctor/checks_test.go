@@ -85,7 +85,7 @@ func TestRemovalIsAdvisedOnlyForALostMember(t *testing.T) {
 		{silent, StateUnready, misses, "Start it if"},
 		{silent, StateUnreachable, "", "Start it if"},
 		{silent, StateReady, hears, "a has heard from it"},
-		{answerError{silent}, StateReady, misses, "A server answers"},
+		{responseError{silent}, StateReady, misses, "A server answers"},
 		{&tlserror.RefusedError{Err: silent}, StateReady, misses, "--ca-file"},
 		{&tlserror.RefusedError{Err: silent, Remote: true}, StateReady, misses, "--key-file"},
 	} {

@@ -7,7 +7,7 @@ type MemberReport struct {
 	Identity
 	State   string   `json:"state"`
 	Reason  string   `json:"reason,omitempty"`
-	Figures *Figures `json:"figures,omitempty"` // nil if it has not answered
+	Figures *Figures `json:"figures,omitempty"` // nil if it has not responded
 }
 
 // Figures is what a member says about itself.
@@ -20,7 +20,7 @@ type Figures struct {
 	MemoryBytes   uint64        `json:"memoryBytes"`
 	DiskBytes     uint64        `json:"diskBytes"`
 	DiskFreeBytes uint64        `json:"diskFreeBytes"`
-	V3            *FlatSpace    `json:"v3,omitempty"`
+	V3            *V3Space      `json:"v3,omitempty"`
 	Certificates  []Certificate `json:"certificates"`
 	Backup        *Backup       `json:"backup,omitempty"` // nil without scheduled backups
 	Traffic       Traffic       `json:"traffic"`
@@ -44,7 +44,7 @@ type Backup struct {
 
 func (m *Member) report() MemberReport {
 	r := MemberReport{Identity: m.Identity, State: m.State, Reason: m.Reason}
-	if !m.Answered() {
+	if !m.Responded() {
 		return r
 	}
 	r.Figures = &Figures{

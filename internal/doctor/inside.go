@@ -7,34 +7,34 @@ import (
 	"sync"
 )
 
-// This file is the survey from inside a cluster, where a member gives all its answers at once.
+// This file is the survey from inside a cluster, where a member gives all its responses at once.
 
-// Answers holds a member's answers by the paths of the questions. Members send it to each other as JSON.
-type Answers map[string]Answer
+// Responses holds a member's responses by the paths of the questions. Members send it to each other as JSON.
+type Responses map[string]Response
 
 // Collect puts all questions to the member's own handlers. Without a quorum it takes as long as /readyz.
-func Collect(ask func(Question) Answer) Answers {
-	answers := Answers{}
+func Collect(ask func(Question) Response) Responses {
+	responses := Responses{}
 	put := func(questions ...Question) {
 		for _, q := range questions {
-			answers[q.Path] = ask(q)
+			responses[q.Path] = ask(q)
 		}
 	}
 	put(readyz, selfStats, groupStats, metrics, version)
-	scrape := answers[metrics.Path]
+	scrape := responses[metrics.Path]
 	scrape.Body = usedMetrics(scrape.Body)
-	answers[metrics.Path] = scrape
-	if readinessOf(answers[readyz.Path]).leaderless() {
-		return answers // the rest would wait for a quorum
+	responses[metrics.Path] = scrape
+	if readinessOf(responses[readyz.Path]).leaderless() {
+		return responses // the rest would wait for a quorum
 	}
 	put(whoAmI, v3AuthStatus)
 	var a access
-	if answers[whoAmI.Path].decode(&a.guest) && answers[v3AuthStatus.Path].decode(&a.v3) {
+	if responses[whoAmI.Path].decode(&a.guest) && responses[v3AuthStatus.Path].decode(&a.v3) {
 		if api, _ := a.withoutAuth(); api != "" {
 			put(missingKey(api))
 		}
 	}
-	return answers
+	return responses
 }
 
 // usedMetrics leaves out comments, and the metrics of Go and under etcd's names, which are most of a scrape.
@@ -47,13 +47,13 @@ func usedMetrics(scrape []byte) (used []byte) {
 	return used
 }
 
-// inside is an Asker whose endpoints are the ids of members. It fetches the Answers of each once.
-type inside map[string]func() (Answers, error)
+// inside is an Asker whose endpoints are the ids of members. It fetches the responses of each once.
+type inside map[string]func() (Responses, error)
 
-func newInside(ctx context.Context, list []Identity, fetch func(ctx context.Context, id string) (Answers, error)) inside {
+func newInside(ctx context.Context, list []Identity, fetch func(ctx context.Context, id string) (Responses, error)) inside {
 	members := inside{}
 	for _, m := range list {
-		members[m.ID] = sync.OnceValues(func() (Answers, error) { return fetch(ctx, m.ID) })
+		members[m.ID] = sync.OnceValues(func() (Responses, error) { return fetch(ctx, m.ID) })
 	}
 	return members
 }
@@ -62,14 +62,14 @@ func newInside(ctx context.Context, list []Identity, fetch func(ctx context.Cont
 func (inside) Endpoints(m Identity) []string { return []string{m.ID} }
 
 // Ask implements Asker.
-func (in inside) Ask(_ context.Context, id string, q Question) (Answer, error) {
-	answers, err := in[id]()
+func (in inside) Ask(_ context.Context, id string, q Question) (Response, error) {
+	responses, err := in[id]()
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
-	answer, ok := answers[q.Path]
+	resp, ok := responses[q.Path]
 	if !ok {
-		return Answer{}, errors.New("it has not answered " + q.Path)
+		return Response{}, errors.New("it has not answered " + q.Path)
 	}
-	return answer, nil
+	return resp, nil
 }

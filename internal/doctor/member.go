@@ -30,19 +30,19 @@ type Identity struct {
 // Member is the status that one member reports.
 type Member struct {
 	Identity
-	State       string     `json:"state"`
-	Reason      string     `json:"reason,omitempty"` // why it is not ready
-	Endpoint    string     `json:"endpoint,omitempty"`
-	Version     string     `json:"version,omitempty"`
-	EtcdVersion string     `json:"etcdVersion,omitempty"` // that /version claims
-	Index       uint64     `json:"index"`
-	Lag         uint64     `json:"lag"` // log entries behind the most advanced replicas
-	SizeBytes   uint64     `json:"sizeBytes"`
-	MemoryBytes uint64     `json:"memoryBytes"`
-	Groups      []Replica  `json:"groups,omitempty"`
-	Added       []Replica  `json:"added,omitempty"`
-	Upgrade     *Upgrade   `json:"upgrade,omitempty"`
-	V3          *FlatSpace `json:"v3,omitempty"` // only for status with --api 3
+	State       string    `json:"state"`
+	Reason      string    `json:"reason,omitempty"` // why it is not ready
+	Endpoint    string    `json:"endpoint,omitempty"`
+	Version     string    `json:"version,omitempty"`
+	EtcdVersion string    `json:"etcdVersion,omitempty"` // that /version claims
+	Index       uint64    `json:"index"`
+	Lag         uint64    `json:"lag"` // log entries behind the most advanced replicas
+	SizeBytes   uint64    `json:"sizeBytes"`
+	MemoryBytes uint64    `json:"memoryBytes"`
+	Groups      []Replica `json:"groups,omitempty"`
+	Added       []Replica `json:"added,omitempty"`
+	Upgrade     *Upgrade  `json:"upgrade,omitempty"`
+	V3          *V3Space  `json:"v3,omitempty"` // only for status with --api 3
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
@@ -81,8 +81,8 @@ func (r *Replica) differs(o Replica) bool { return r.levelWith(o) && o.Hash != r
 // Replicas returns those of the key groups and of the added groups.
 func (m *Member) Replicas() []Replica { return slices.Concat(m.Groups, m.Added) }
 
-// Answered reports whether the member has given its figures.
-func (m *Member) Answered() bool { return m.metrics != nil }
+// Responded reports whether the member has given its figures.
+func (m *Member) Responded() bool { return m.metrics != nil }
 
 // label names the member for a person.
 func (m *Member) label() string { return shell.Printable(cmp.Or(m.Name, m.ID)) }

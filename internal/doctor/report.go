@@ -40,7 +40,7 @@ const metaKind = "meta"
 
 // Examine is Survey and Diagnose for the member self. fetch returns what Collect has returned on a
 // member, and must return when ctx ends.
-func Examine(ctx context.Context, self string, list []Identity, fetch func(ctx context.Context, id string) (Answers, error)) Report {
+func Examine(ctx context.Context, self string, list []Identity, fetch func(ctx context.Context, id string) (Responses, error)) Report {
 	report := Report{Self: self, Time: time.Now().UTC(), Members: []MemberReport{}}
 	asker := newInside(ctx, list, fetch)
 	members := Survey(ctx, asker, list)
@@ -58,7 +58,7 @@ func Examine(ctx context.Context, self string, list []Identity, fetch func(ctx c
 }
 
 func quorumOf(own *Member, members []*Member) Quorum {
-	q := Quorum{OK: own.Answered() && !own.leaderless}
+	q := Quorum{OK: own.Responded() && !own.leaderless}
 	for _, m := range members {
 		if m.IsLearner || m.State == StateUnstarted {
 			continue
@@ -96,7 +96,7 @@ func groupsOf(members []*Member) []Group {
 		}
 	}
 	for _, m := range members {
-		if meta := m.meta; m.Answered() {
+		if meta := m.meta; m.Responded() {
 			meta.Kind = metaKind
 			see(meta)
 		}

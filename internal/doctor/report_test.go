@@ -41,12 +41,12 @@ func TestTrafficLeavesOutWaitsAndPolls(t *testing.T) {
 }
 
 // answersOf collects from a member that sees a leader in a term, and is ready if there is one.
-func answersOf(id, leader string, term int, scrape string) Answers {
-	return Collect(func(q Question) Answer {
+func answersOf(id, leader string, term int, scrape string) Responses {
+	return Collect(func(q Question) Response {
 		if q == readyz && leader == "" {
-			return Answer{Status: http.StatusServiceUnavailable, Body: []byte(`{"reasons":["no leader"]}`)}
+			return Response{Status: http.StatusServiceUnavailable, Body: []byte(`{"reasons":["no leader"]}`)}
 		}
-		return Answer{Status: http.StatusOK, Body: []byte(map[Question]string{
+		return Response{Status: http.StatusOK, Body: []byte(map[Question]string{
 			selfStats:  fmt.Sprintf(`{"id":%q}`, id),
 			groupStats: fmt.Sprintf(`{"groups":[{"leader":%q,"term":%d}],"meta":{"leader":"a"}}`, leader, term),
 			metrics:    scrape,
@@ -67,7 +67,7 @@ func TestExamine(t *testing.T) {
 		{b: ErrOlderRelease, c: lost, reason: "a is not ready: no leader"},
 		{b: ErrStarting, c: lost, reason: "a is not ready: no leader"},
 	} {
-		r := Examine(t.Context(), "a", list, func(_ context.Context, id string) (Answers, error) {
+		r := Examine(t.Context(), "a", list, func(_ context.Context, id string) (Responses, error) {
 			if id == "a" {
 				return answersOf(id, tt.own, 1, ""), nil
 			}
@@ -88,7 +88,7 @@ witan_backup_last_success_timestamp_seconds 1.2e+02
 witan_backup_age_seconds +Inf
 witan_tls_expiry_timestamp_seconds{kind="ca",side="peer",subject="CN=x"} 60
 `
-	r := Examine(t.Context(), "a", []Identity{{ID: "a", Name: "a"}}, func(context.Context, string) (Answers, error) {
+	r := Examine(t.Context(), "a", []Identity{{ID: "a", Name: "a"}}, func(context.Context, string) (Responses, error) {
 		return answersOf("a", "a", 1, scrape), nil
 	})
 	f := r.Members[0].Figures

@@ -53,24 +53,24 @@ func (m *Member) ask(ctx context.Context, asker Asker) {
 		m.State = StateReachable
 	case errors.Is(m.err, ErrStarting):
 		m.State, m.leaderless = StateUnready, true
-	case errors.As(m.err, new(answerError)) && slices.Contains(m.ClientURLs, m.Endpoint):
+	case errors.As(m.err, new(responseError)) && slices.Contains(m.ClientURLs, m.Endpoint):
 		m.askStarting(ctx, asker)
 	}
 }
 
-// askStarting finds out whether the member answers only its probes, as it does until it has started.
+// askStarting finds out whether the member serves only its probes, as it does until it has started.
 func (m *Member) askStarting(ctx context.Context, asker Asker) {
 	ready, err := m.readiness(ctx, asker)
 	if err != nil || !ready.fails("started") {
 		return
 	}
 	m.State, m.Reason, m.leaderless = StateUnready, strings.Join(ready.Reasons, "; "), true
-	if answer, err := asker.Ask(ctx, m.Endpoint, metrics); err == nil {
-		m.metricsText = string(answer.Body)
+	if resp, err := asker.Ask(ctx, m.Endpoint, metrics); err == nil {
+		m.metricsText = string(resp.Body)
 	}
 }
 
-// readiness is the answer of /readyz.
+// readiness is the response of /readyz.
 type readiness struct {
 	ok      bool
 	Reasons []string
@@ -93,20 +93,20 @@ func (r readiness) leaderless() bool {
 }
 
 func (m *Member) readiness(ctx context.Context, asker Asker) (readiness, error) {
-	answer, err := asker.Ask(ctx, m.Endpoint, readyz)
-	return readinessOf(answer), err
+	resp, err := asker.Ask(ctx, m.Endpoint, readyz)
+	return readinessOf(resp), err
 }
 
-func readinessOf(answer Answer) (r readiness) {
-	_ = json.Unmarshal(answer.Body, &r) // the status is enough
-	r.ok = answer.Status == http.StatusOK
+func readinessOf(resp Response) (r readiness) {
+	_ = json.Unmarshal(resp.Body, &r) // the status is enough
+	r.ok = resp.Status == http.StatusOK
 	return r
 }
 
-// identify checks that it is this member that answers at endpoint.
+// identify checks that it is this member that responds at endpoint.
 func (m *Member) identify(ctx context.Context, asker Asker, endpoint string) error {
 	sent := time.Now()
-	answer, err := asker.Ask(ctx, endpoint, selfStats)
+	resp, err := asker.Ask(ctx, endpoint, selfStats)
 	if err != nil {
 		return err
 	}
@@ -114,20 +114,20 @@ func (m *Member) identify(ctx context.Context, asker Asker, endpoint string) err
 		ID        string
 		StartTime time.Time
 	}
-	if answer.Status != http.StatusOK {
-		return answerError{fmt.Errorf("%s answers with status %d: %.200q", endpoint, answer.Status, answer.Body)}
-	} else if json.Unmarshal(answer.Body, &self) != nil || self.ID != m.ID {
-		return answerError{fmt.Errorf("another server answers at %s", endpoint)}
+	if resp.Status != http.StatusOK {
+		return responseError{fmt.Errorf("%s answers with status %d: %.200q", endpoint, resp.Status, resp.Body)}
+	} else if json.Unmarshal(resp.Body, &self) != nil || self.ID != m.ID {
+		return responseError{fmt.Errorf("another server answers at %s", endpoint)}
 	}
 	m.started = self.StartTime
-	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
+	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		m.skew = max(time.Until(date), sent.Sub(date)-time.Second, 0) // Date is cut to seconds
 	}
 	return nil
 }
 
 func (m *Member) read(ctx context.Context, asker Asker) error {
-	answer, err := asker.Ask(ctx, m.Endpoint, groupStats)
+	resp, err := asker.Ask(ctx, m.Endpoint, groupStats)
 	if err != nil {
 		return err
 	}
@@ -136,19 +136,19 @@ func (m *Member) read(ctx context.Context, asker Asker) error {
 		Meta          Replica
 		Upgrade       *Upgrade
 	}
-	if json.Unmarshal(answer.Body, &stats) != nil {
-		return answerError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
+	if json.Unmarshal(resp.Body, &stats) != nil {
+		return responseError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
 	}
 	m.Groups, m.Added, m.meta, m.Upgrade = stats.Groups, stats.Added, stats.Meta, cmp.Or(stats.Upgrade, knowsNoVersions())
-	if answer, err = asker.Ask(ctx, m.Endpoint, metrics); err != nil {
+	if resp, err = asker.Ask(ctx, m.Endpoint, metrics); err != nil {
 		return err
 	}
-	m.readMetrics(string(answer.Body))
-	if answer, err = asker.Ask(ctx, m.Endpoint, version); err != nil {
+	m.readMetrics(string(resp.Body))
+	if resp, err = asker.Ask(ctx, m.Endpoint, version); err != nil {
 		return err
 	}
 	var claimed struct{ Etcdserver string }
-	_ = json.Unmarshal(answer.Body, &claimed) // without it nothing is said of the version
+	_ = json.Unmarshal(resp.Body, &claimed) // without it nothing is said of the version
 	m.EtcdVersion = claimed.Etcdserver
 	ready, err := m.readiness(ctx, asker)
 	if err != nil {

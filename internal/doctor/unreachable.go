@@ -10,27 +10,27 @@ import (
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
-// answerError is an answer that was not the expected one. It shows that some server runs.
-type answerError struct{ error }
+// responseError is a response that was not the expected one. It shows that some server runs.
+type responseError struct{ error }
 
 // adviceFor says what to do about a member that cannot be asked. Removing it is suggested only if
 // the other members miss it too: most errors are between the one that asks and the member.
 func adviceFor(m *Member, members []*Member) string {
-	refusal, refused := errors.AsType[*tlserror.RefusedError](m.err)
+	rejection, rejected := errors.AsType[*tlserror.RefusedError](m.err)
 	heard, missed := peersOn(m, members)
 	switch {
-	case m.askedBy != nil && refused:
+	case m.askedBy != nil && rejected:
 		return "It runs. Check the --peer-cert-file and --peer-trusted-ca-file of both it and " + m.askedBy.label() + "."
 	case m.askedBy != nil && heard != nil:
 		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
 			"Otherwise check its load, and the network between it and " + m.askedBy.label() + "."
-	case refused && refusal.Remote:
+	case rejected && rejection.Remote:
 		return "It runs. Check --cert-file and --key-file here, and its --trusted-ca-file."
-	case refused:
+	case rejected:
 		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file."
 	case errors.As(m.err, new(tls.RecordHeaderError)) || errors.Is(m.err, http.ErrSchemeMismatch):
 		return "The server there does not speak TLS. Check its --advertise-client-urls and --listen-client-urls."
-	case errors.As(m.err, new(answerError)):
+	case errors.As(m.err, new(responseError)):
 		return "A server answers there. Check the member's --advertise-client-urls, --host-whitelist and log, and any proxy in between."
 	case heard != nil:
 		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +

@@ -33,7 +33,7 @@ func knowsNoVersions() *Upgrade {
 	return &Upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []Wait{}}
 }
 
-// BestView returns the view of the member that knows most, or nil if none has answered. Only the
+// BestView returns the view of the member that knows most, or nil if none has responded. Only the
 // newest binaries know what the version waits for.
 func BestView(members []*Member) (best *Upgrade) {
 	for _, m := range members {

@@ -53,8 +53,8 @@ const (
 	CommandLimitedDepth = 2
 )
 
-// FlatCommand is the format of a command in the log of the flat key space.
-const FlatCommand = 1
+// V3Command is the format of a command in the log of the v3 key space.
+const V3Command = 1
 
 // The layouts of a store's database.
 const (
@@ -68,7 +68,7 @@ const (
 	CheckpointPlain    = 1
 	CheckpointLineage  = 2
 	CheckpointRemovals = 3
-	CheckpointFlat     = 64 // far from the tree's, so that neither store opens the other's database
+	CheckpointV3       = 64 // far from the tree's, so that neither store opens the other's database
 	CheckpointTrimmed  = 65
 )
 
@@ -82,13 +82,13 @@ const (
 const (
 	BackupPlain = "witan-backup/1"
 	BackupAuth  = "witan-backup/2"
-	BackupFlat  = "witan-backup/3"
+	BackupV3    = "witan-backup/3"
 	Dump        = "witan-dump/1"
-	DumpFlat    = "witan-dump/2"
+	DumpV3      = "witan-dump/2"
 	MirrorState = 1
 
-	// MirrorStateFlat is the state of a copy into the flat key space.
-	MirrorStateFlat = 2
+	// MirrorStateV3 is the state of a copy into the v3 key space.
+	MirrorStateV3 = 2
 )
 
 // Format is one version of something that is stored or sent.
@@ -131,11 +131,11 @@ var All = []Format{
 
 	{"identity", IdentityVersioned, third, ClusterGroups, "the cluster version that a binary must support; added groups; restored users of the v3 API"},
 	{"meta group", MetaVersioned, third, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
-	{"flat command", FlatCommand, third, ClusterGroups, "the operations of the flat key space"},
-	{"checkpoint", CheckpointFlat, third, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
-	{"backup", BackupFlat, third, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
-	{"dump", DumpFlat, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
-	{"mirror state", MirrorStateFlat, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
+	{"flat command", V3Command, third, ClusterGroups, "the operations of the flat key space"},
+	{"checkpoint", CheckpointV3, third, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
+	{"backup", BackupV3, third, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
+	{"dump", DumpV3, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
+	{"mirror state", MirrorStateV3, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 
 	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
 	{"meta group", MetaRenumbered, Unreleased, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it"},

@@ -40,7 +40,7 @@ func TestParseAddresses(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	for _, c := range [][2]string{
 		{`{"address":"db"`, "not valid JSON"},
 		{`{} {}`, "not valid JSON"},

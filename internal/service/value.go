@@ -28,7 +28,7 @@ const (
 var ErrTooLong = fmt.Errorf("the value is longer than %d bytes", MaxValueBytes)
 
 // Parse returns the instance that a key with the last element id and a value stands for. Only a
-// value that is too long or that looks like JSON can be refused. Tags and Meta are not nil.
+// value that is too long or that looks like JSON can be rejected. Tags and Meta are not nil.
 func Parse(id, value string) (Instance, error) {
 	if len(value) > MaxValueBytes {
 		return Instance{}, ErrTooLong
@@ -56,7 +56,7 @@ func Parse(id, value string) (Instance, error) {
 	return in, nil
 }
 
-// decode sets the fields that a JSON object has. It refuses unknown ones: if a misspelled
+// decode sets the fields that a JSON object has. It rejects unknown ones: if a misspelled
 // "address" were ignored, traffic would go to the ID.
 func (in *Instance) decode(object string) error {
 	var fields map[string]json.RawMessage

@@ -1,5 +1,5 @@
 // Package tlserror explains failed TLS handshakes. The errors of crypto/tls do not say which
-// certificate was refused, or which side refused it.
+// certificate was rejected, or which side rejected it.
 package tlserror
 
 import (
@@ -16,7 +16,7 @@ import (
 type RefusedError struct {
 	Err    error
 	Cert   *x509.Certificate // nil if none was shown
-	Remote bool              // the other side has refused ours
+	Remote bool              // the other side has rejected ours
 
 	noClient bool // ours was shown by a client and is not for clients
 }
@@ -55,11 +55,11 @@ func AtServer(err error, own *x509.Certificate) error {
 }
 
 // AtClient is AtServer for a client, whose own certificate may be nil. In TLS 1.3 it learns of a
-// refusal only after its handshake, from the first read.
+// rejection only after its handshake, from the first read.
 func AtClient(err error, own *x509.Certificate) error {
 	err = explain(err, own)
-	if refusal, ok := errors.AsType[*RefusedError](err); ok && own != nil {
-		refusal.noClient = !Permits(own, x509.ExtKeyUsageClientAuth)
+	if rejection, ok := errors.AsType[*RefusedError](err); ok && own != nil {
+		rejection.noClient = !Permits(own, x509.ExtKeyUsageClientAuth)
 	}
 	return err
 }

@@ -64,7 +64,7 @@ func Tree(dir, path string) error {
 	})
 }
 
-// denied returns the reason why an access is not allowed, or nil. Both calls must refuse: the first
+// denied returns the reason why an access is not allowed, or nil. Both calls must reject: the first
 // ignores capabilities, and the second may be emulated without regard to access control lists.
 func denied(path string, mode uint32) error {
 	err := unix.Access(path, mode)

@@ -132,7 +132,7 @@ func (c *Client) RemoveRole(ctx context.Context, name string) error {
 	return c.Call(ctx, http.MethodDelete, rolePath(name), nil, nil)
 }
 
-// put changes a user or a role. It refuses names and patterns that JSON would change.
+// put changes a user or a role. It rejects names and patterns that JSON would change.
 func (c *Client) put(ctx context.Context, target string, change any, texts ...string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Call sends in as JSON to target, an escaped path with an optional query, and
-// decodes the answer into out. Either may be nil. A status other than 2xx is an [*Error].
+// decodes the response into out. Either may be nil. A status other than 2xx is an [*Error].
 func (c *Client) Call(ctx context.Context, method, target string, in, out any) error {
 	var body []byte
 	if in != nil {
@@ -34,15 +34,15 @@ func (c *Client) Call(ctx context.Context, method, target string, in, out any) e
 	return err
 }
 
-// exchange sends a request, decodes the answer into out and returns its
-// headers. A read whose answer breaks off goes to the next endpoint.
+// exchange sends a request, decodes the response into out and returns its
+// headers. A read whose response breaks off goes to the next endpoint.
 func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 	for left := len(c.endpointURLs()) - 1; ; left-- {
-		resp, endpoint, err := c.failOver(req) //nolint:bodyclose // readAnswer closes it
+		resp, endpoint, err := c.failOver(req) //nolint:bodyclose // readResponse closes it
 		if err != nil {
 			return nil, err
 		}
-		err = c.readAnswer(resp, endpoint, left > 0 && canMove(req), out)
+		err = c.readResponse(resp, endpoint, left > 0 && canMove(req), out)
 		if errors.Is(err, ErrInvalidIndex) && isWrite(req) {
 			c.resetIndex() // the cluster was replaced by one with lower indexes
 		}
@@ -56,8 +56,8 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 	}
 }
 
-// readAnswer decodes and closes the body. If the request can move, a stall of the endpoint breaks it off.
-func (c *Client) readAnswer(resp *http.Response, endpoint *url.URL, movable bool, out any) error {
+// readResponse decodes and closes the body. If the request can move, a stall of the endpoint breaks it off.
+func (c *Client) readResponse(resp *http.Response, endpoint *url.URL, movable bool, out any) error {
 	body := resp.Body.(cancelOnClose)
 	defer body.Close()
 	if movable {
@@ -67,7 +67,7 @@ func (c *Client) readAnswer(resp *http.Response, endpoint *url.URL, movable bool
 	return decodeResponse(resp, out)
 }
 
-// timedBody gives up on a member that hangs in the middle of an answer.
+// timedBody gives up on a member that hangs in the middle of a response.
 type timedBody struct {
 	cancelOnClose
 	limit time.Duration // for each read

@@ -40,7 +40,7 @@ type Config struct {
 	TLS *tls.Config
 	// Transport sends the requests. It must not repeat writes by itself.
 	Transport http.RoundTripper
-	// Timeout is how long one endpoint may be silent before or in its answer; 10 s by
+	// Timeout is how long one endpoint may be silent before or in its response; 10 s by
 	// default. It does not limit how long a watch waits. A request that takes a member
 	// longer by design, such as a count or a change of users, goes on while the member
 	// responds to probes. The context limits a whole call.
@@ -99,7 +99,7 @@ func (c *Client) Close() {
 	}
 }
 
-// Index returns the highest index that an answer to this client has shown.
+// Index returns the highest index that a response to this client has shown.
 func (c *Client) Index() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

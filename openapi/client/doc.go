@@ -19,7 +19,7 @@
 //
 // # Consistency
 //
-// A member answers reads from its own replica, which may be a moment behind.
+// A member serves reads from its own replica, which may be a moment behind.
 // To read your own writes after a fail-over or through a gateway, set
 // [GetOptions.MinIndex] to [Client.Index], or set [GetOptions.Quorum].
 package client

@@ -38,7 +38,7 @@ func (c Code) Error() string { return fmt.Sprintf("error code %d", int(c)) }
 // may still happen. After any other error a write has had no effect.
 var ErrOutcomeUnknown = errors.New("the write may or may not have happened")
 
-// errIncomplete marks an answer whose connection broke.
+// errIncomplete marks a response whose connection broke.
 var errIncomplete = errors.New("incomplete answer")
 
 var errNoNode = errors.New("the answer has no node: the endpoint does not serve the v2 API")
@@ -46,7 +46,7 @@ var errNoNode = errors.New("the answer has no node: the endpoint does not serve 
 // maxErrorBytes is more than the longest error: a failed comparison shows two values.
 const maxErrorBytes = 32 << 20
 
-// Error is an error that a server has answered with.
+// Error is an error that a server has responded with.
 type Error struct {
 	Status  int    `json:"-"`         // the HTTP status
 	Code    Code   `json:"errorCode"` // 0 outside the key space, as for members
@@ -71,7 +71,7 @@ func (e *Error) Is(target error) bool {
 	return target == e.Code || target == ErrOutcomeUnknown && e.outcomeUnknown || target == ErrNeedsWitan && e.needsWitan
 }
 
-// UnavailableError says that no endpoint has answered. A write has had no effect.
+// UnavailableError says that no endpoint has responded. A write has had no effect.
 type UnavailableError struct {
 	Errors []error // one for each endpoint
 }
@@ -98,7 +98,7 @@ func IsTemporary(err error) bool {
 	return unavailable || errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, errIncomplete)
 }
 
-// CheckResponse returns nil if the status of an answer is 2xx. Otherwise it
+// CheckResponse returns nil if the status of a response is 2xx. Otherwise it
 // reads and closes the body and returns an [*Error].
 func CheckResponse(resp *http.Response) error {
 	if resp.StatusCode < http.StatusMultipleChoices {

@@ -16,7 +16,7 @@ import (
 const headerIndex = "X-Etcd-Index"
 
 // Do sends any request with the client's credentials and fail-over. Only the
-// path and the query of its URL are used. As with [http.Client], an answer of
+// path and the query of its URL are used. As with [http.Client], a response of
 // any status is no error (see [CheckResponse]) and the caller closes its body.
 // Redirects are not followed. A body without GetBody goes to one endpoint only.
 func (c *Client) Do(req *http.Request) (*http.Response, error) {
@@ -24,7 +24,7 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// failOver tries each endpoint at most once, and also returns the one that answered.
+// failOver tries each endpoint at most once, and also returns the one that responded.
 func (c *Client) failOver(req *http.Request) (*http.Response, *url.URL, error) {
 	resp, endpoint, err := c.tryEndpoints(req)
 	switch {
@@ -127,7 +127,7 @@ func isWrite(req *http.Request) bool {
 	return req.Method != http.MethodGet && req.Method != http.MethodHead
 }
 
-// isServerFailure reports whether another member, or a later attempt, may answer differently.
+// isServerFailure reports whether another member, or a later attempt, may respond differently.
 func isServerFailure(status int) bool {
 	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError && status != http.StatusNotImplemented
 }
@@ -139,13 +139,13 @@ func isDeclined(resp *http.Response) bool {
 		resp.StatusCode == http.StatusServiceUnavailable && resp.Header.Get("Retry-After") != ""
 }
 
-// indexOf returns the X-Etcd-Index of an answer, or 0.
+// indexOf returns the X-Etcd-Index of a response, or 0.
 func indexOf(h http.Header) uint64 {
 	index, _ := strconv.ParseUint(h.Get(headerIndex), 10, 64)
 	return index
 }
 
-// cancelOnClose releases the context of a request when its answer is closed.
+// cancelOnClose releases the context of a request when its response is closed.
 type cancelOnClose struct {
 	io.ReadCloser
 	cancel context.CancelCauseFunc

@@ -81,7 +81,7 @@ func keyParam(key string) string {
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
 	o := orZero(opts)
 	r, err := c.keyCall(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params())))
-	// etcd ignores AtIndex, and answers with the present.
+	// etcd ignores AtIndex, and responds with the present.
 	if o.AtIndex > 0 && (IsMissing(err) || err == nil && r.Index != o.AtIndex) {
 		if err := c.requireWitan(ctx, "reading at an index"); err != nil {
 			return nil, err
@@ -129,7 +129,7 @@ func (c *Client) keyCall(ctx context.Context, req request) (*Response, error) {
 // seconds rounds away from 0, so that no TTL becomes "permanent".
 func seconds(d time.Duration) int64 {
 	if d < 0 {
-		return -1 // the server refuses it
+		return -1 // the server rejects it
 	}
 	return int64((d + time.Second - 1) / time.Second)
 }

@@ -133,12 +133,12 @@ func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Se
 func (c *Client) Count(ctx context.Context, dir string, opts *GetOptions) (int64, error) {
 	p := orZero(opts).params()
 	p.Count = new(true)
-	var answer struct{ Count *int64 }
-	_, err := c.call(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p)), &answer)
-	if err == nil && answer.Count == nil {
+	var resp struct{ Count *int64 }
+	_, err := c.call(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p)), &resp)
+	if err == nil && resp.Count == nil {
 		err = fmt.Errorf("counting %w", ErrNeedsWitan)
 	}
-	return orZero(answer.Count), err
+	return orZero(resp.Count), err
 }
 
 // SearchOptions narrow a search. Nil means the zero value.

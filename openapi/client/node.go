@@ -92,13 +92,13 @@ func decodeEvents(events []*Event) error {
 	return nil
 }
 
-// Response is the answer to a read, a write or a watch.
+// Response is the response to a read, a write or a watch.
 type Response struct {
 	Event
 	// Index is X-Etcd-Index. After a read, a watch from Index + 1 misses and repeats nothing.
 	Index uint64 `json:"-"`
 	// After is the [GetOptions.After] of the next page, or empty on the last page.
 	After string `json:"-"`
-	// Header holds the headers of the answer.
+	// Header holds the headers of the response.
 	Header http.Header `json:"-"`
 }

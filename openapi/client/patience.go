@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// How long a member with default flags may work on a request before it answers,
+// How long a member with default flags may work on a request before it responds,
 // if only with an error.
 const (
 	raftWait     = 7 * time.Second  // for a quorum, or for minIndex
@@ -21,7 +21,7 @@ const (
 	changeWait = 5 * raftWait
 )
 
-// limitWait aborts an attempt that has no answer in time, unless stop is called
+// limitWait aborts an attempt that has no response in time, unless stop is called
 // before. The time is Timeout; for a request that can take a member longer, it
 // goes on for as long as the member may need and responds to probes. last says
 // that no other endpoint is left to try.
@@ -53,7 +53,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 	}
 }
 
-// requestedWait returns how long the request asks the server to wait before it answers.
+// requestedWait returns how long the request asks the server to wait before it responds.
 func requestedWait(req *http.Request) time.Duration {
 	timeout := req.URL.Query().Get("timeout")
 	d, err := time.ParseDuration(timeout)
@@ -92,7 +92,7 @@ func (c *Client) noteAdmission(req *http.Request, resp *http.Response) {
 	}
 }
 
-// canMove reports whether any member gives the same answer to a request, so that
+// canMove reports whether any member gives the same response to a request, so that
 // it can leave one that has stalled. A plain read stays for its Timeout, since
 // the next member may not have seen the caller's last write. So does a write:
 // a member that wakes up could apply it after its repetition and later ones.

@@ -29,7 +29,7 @@ const (
 // ProbeUserAgent is the User-Agent of the requests by which a client checks on a member.
 const ProbeUserAgent = "witan-client-probe"
 
-// probe returns the status with which an endpoint answers a public path.
+// probe returns the status with which an endpoint responds at a public path.
 func (c *Client) probe(ctx context.Context, endpoint *url.URL, path string) (status int, _ error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint.String()+path, nil)
 	if err != nil {
@@ -45,7 +45,7 @@ func (c *Client) probe(ctx context.Context, endpoint *url.URL, path string) (sta
 	return resp.StatusCode, err
 }
 
-// responds reports whether an endpoint answers a probe within Timeout; for
+// responds reports whether an endpoint responds to a probe within Timeout; for
 // healthPath, that it is healthy.
 func (c *Client) responds(ctx context.Context, endpoint *url.URL, path string) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
@@ -131,14 +131,14 @@ func (c *Client) awaitStall(ctx context.Context, endpoint *url.URL) error {
 }
 
 // outrunBy pings an endpoint. If that takes too long it pings the others, and
-// returns the one that answers first. Otherwise it returns nil.
+// returns the one that responds first. Otherwise it returns nil.
 func (c *Client) outrunBy(ctx context.Context, endpoint *url.URL) *url.URL {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	others := slices.DeleteFunc(slices.Clone(c.endpointURLs()), func(u *url.URL) bool { return *u == *endpoint })
 	first := make(chan *url.URL, 1+len(others))
 	go func() {
-		// An error is an answer: a member that refuses connections ends its requests itself.
+		// An error is a response: a member that rejects connections ends its requests itself.
 		_, _ = c.probe(ctx, endpoint, pingPath)
 		first <- nil
 	}()

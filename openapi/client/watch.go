@@ -158,7 +158,7 @@ func (w *watcher) receive(ctx context.Context) error {
 	return w.readEvents(resp)
 }
 
-// readEvents yields the events of one answer. It returns io.EOF if there was none.
+// readEvents yields the events of one response. It returns io.EOF if there was none.
 func (w *watcher) readEvents(resp *http.Response) error {
 	atEnd := io.EOF
 	for decoder := json.NewDecoder(resp.Body); ; atEnd = nil {

@@ -31,7 +31,7 @@ type Request struct {
 	Body   string   // a form, unless Header has a Content-Type
 }
 
-// Response is the answer to a Request. An empty Body is not checked: a watch
+// Response is the response to a Request. An empty Body is not checked: a watch
 // may end without an event.
 type Response struct {
 	Status int
@@ -40,7 +40,7 @@ type Response struct {
 }
 
 // Check returns an error if the server accepted a request that the document
-// forbids, or gave an answer that the document does not describe. It is safe
+// forbids, or gave a response that the document does not describe. It is safe
 // for concurrent use.
 func Check(req Request, resp Response) error {
 	if err := check(req, resp); err != nil {
@@ -55,7 +55,7 @@ func check(req Request, resp Response) error {
 		return err
 	}
 	r, ok := req.normalized()
-	if !ok || r.Method == http.MethodOptions || refusedByNetHTTP(resp) {
+	if !ok || r.Method == http.MethodOptions || rejectedByNetHTTP(resp) {
 		return nil
 	}
 	route, params, err := router.FindRoute(r)
@@ -90,14 +90,14 @@ func check(req Request, resp Response) error {
 	})
 }
 
-// refusedByNetHTTP reports whether the request never reached an operation. Such
-// answers begin with their status, as "404 page not found" does.
-func refusedByNetHTTP(resp Response) bool {
+// rejectedByNetHTTP reports whether the request never reached an operation. Such
+// responses begin with their status, as "404 page not found" does.
+func rejectedByNetHTTP(resp Response) bool {
 	return resp.Status >= http.StatusBadRequest && bytes.HasPrefix(resp.Body, fmt.Appendf(nil, "%d ", resp.Status))
 }
 
 // checkHead requires that the operation names the status and the headers of
-// the answer. "default" only covers what any route can answer, and below /v3
+// the response. "default" only covers what any route can return, and below /v3
 // the statuses of gRPC's codes.
 func checkHead(r *http.Request, op *openapi3.Operation, resp Response) error {
 	if r.Method == http.MethodHead {
@@ -176,7 +176,7 @@ func (req Request) normalized() (r *http.Request, ok bool) {
 }
 
 func parseForm(text string) url.Values {
-	form, _ := url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")) // the server refuses a malformed one
+	form, _ := url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")) // the server rejects a malformed one
 	return form
 }
 

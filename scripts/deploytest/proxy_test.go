@@ -52,7 +52,7 @@ func TestE2EProxies(t *testing.T) {
 			for range 6 {
 				fetch(t, http.MethodGet, proxyURL+"/version", "")
 			}
-			// A member without a quorum answers this request, so only the health check can refuse it.
+			// A member without a quorum answers this request, so only the health check can reject it.
 			stop(t, members[1])
 			eventually(t, func() error {
 				if err := request(http.MethodGet, proxyURL+"/version", nil); err == nil || !strings.Contains(err.Error(), "No server is available") {

@@ -24,7 +24,7 @@ var mixinSeries = strings.Fields(`
 	etcd_network_peer_sent_bytes_total{To=" etcd_network_peer_received_bytes_total{From="
 	etcd_network_peer_sent_failures_total{To=" etcd_network_peer_round_trip_time_seconds_bucket{To="`)
 
-// useV3 keeps a watch open, and goes on making puts and calls that are refused, until stop is called.
+// useV3 keeps a watch open, and goes on making puts and calls that are rejected, until stop is called.
 func useV3(t *testing.T, url string) (stop func()) {
 	t.Helper()
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()})

@@ -20,7 +20,7 @@ import (
 // except that a write is sent again if its connection broke: no client can know its outcome.
 type load struct {
 	clients  []*witan.Client
-	flat     *flatLoad      // nil if the release has no v3 API
+	flat     *v3Load        // nil if the release has no v3 API
 	written  []atomic.Int64 // by client
 	repeated atomic.Int64
 	gate     sync.RWMutex // held by pause
@@ -35,7 +35,7 @@ func startLoad(t *testing.T, members []*procs.Member, v3 bool) *load {
 		endpoints = append(endpoints, m.Client)
 	}
 	if v3 {
-		l.flat = newFlatLoad(t, endpoints)
+		l.flat = newV3Load(t, endpoints)
 	}
 	var stopped atomic.Bool
 	var running sync.WaitGroup

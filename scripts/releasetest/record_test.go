@@ -92,13 +92,13 @@ func recordFiles(t *testing.T, r release, m *procs.Member, witanctl string) {
 	if !r.has("v3") {
 		return
 	}
-	save(t, r.file("dump-v3.txt"), flatDumped(t, m))
+	save(t, r.file("dump-v3.txt"), v3Dumped(t, m))
 	for file, flags := range map[string][]string{"dump-v3.json": nil, "dump-v3.yaml": {"--yaml"}} {
 		dump, _ := run(t, witanctl, append([]string{"v3", "dump", "--endpoints", m.Client, "--user", "root:pw"}, flags...)...)
 		save(t, r.file(file), dump)
 	}
 	run(t, witanctl, "snapshot", "save", r.file("snapshot"), "--endpoints", m.Client, "--user", "root:pw")
-	for _, mirror := range flatMirrors {
+	for _, mirror := range v3Mirrors {
 		run(t, witanctl, mirror.args(m, r.file(mirror.file))...)
 	}
 }

@@ -86,7 +86,7 @@ func newCluster(t *testing.T, c procs.Config) *procs.Cluster {
 	return cluster
 }
 
-// founder are the flags from which the ids in all samples are derived. A single member never
+// initial member are the flags from which the ids in all samples are derived. A single member never
 // connects to its own peer URL.
 var founder = []string{
 	"--name", "m0", "--initial-advertise-peer-urls", "http://sample.invalid:2380",

@@ -132,9 +132,9 @@ func answers(t *testing.T, r release, d directory, m *procs.Member) string {
 		lines += past(t, m)
 	}
 	if r.has("v3") {
-		lines += flatKeys(t, m) + flatUsers(t, m)
+		lines += v3Keys(t, m) + v3Users(t, m)
 		if d.name != restored.name {
-			lines += flatPast(t, m)
+			lines += v3Past(t, m)
 		}
 	}
 	return shorten(lines)

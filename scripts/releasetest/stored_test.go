@@ -122,7 +122,7 @@ func TestDumps(t *testing.T) {
 			expect(t, r.file("dump.txt"), dumped(t, r, m))
 			if r.has("v3") {
 				run(t, witantest.Binary(t, "witanctl"), "v3", "load", "--endpoints", m.Client, r.file("dump-v3"+syntax))
-				expect(t, r.file("dump-v3.txt"), flatDumped(t, m))
+				expect(t, r.file("dump-v3.txt"), v3Dumped(t, m))
 			}
 		}
 	})
@@ -141,13 +141,13 @@ func TestMirrorState(t *testing.T) {
 			return file
 		}
 		succeed(t, m, "PUT", "/v2/keys/queue/later", "value=1")
-		run(t, witantest.Binary(t, "witanctl"), mirrorArgs(m, state("mirror.json"))...) // without its state it refuses a destination with keys
+		run(t, witantest.Binary(t, "witanctl"), mirrorArgs(m, state("mirror.json"))...) // without its state it rejects a destination with keys
 		succeed(t, m, "GET", "/v2/keys/_copy/later", "")
 		if !r.has("v3") {
 			return
 		}
 		succeed(t, m, "PUT", "/v3/keys/app/later", "1")
-		for _, mirror := range flatMirrors {
+		for _, mirror := range v3Mirrors {
 			run(t, witantest.Binary(t, "witanctl"), mirror.args(m, state(mirror.file))...)
 			succeed(t, m, "GET", "/v3/keys/"+mirror.to+"later", "")
 		}

@@ -48,7 +48,7 @@ func TestE2ERollingUpgrade(t *testing.T) {
 
 		if from < formats.Cluster {
 			must(t, m0.Stop())
-			u.expectRefusal(m0, older, "the version that wrote it")
+			u.expectRejection(m0, older, "the version that wrote it")
 			u.start(m0, newer)
 		}
 		joiner, err := u.Add()
@@ -56,7 +56,7 @@ func TestE2ERollingUpgrade(t *testing.T) {
 		joiner.Initial, joiner.State = u.Initial(), "existing"
 		succeed(t, m1, "POST", "/v2/members", `{"peerURLs":["`+joiner.Peer+`"]}`)
 		if from < formats.Cluster {
-			u.expectRefusal(joiner, older, "the binary is too old for the cluster")
+			u.expectRejection(joiner, older, "the binary is too old for the cluster")
 		}
 		u.start(joiner, newer)
 		u.compare()
@@ -202,7 +202,7 @@ func (u *upgrade) compare() {
 	version, state := "2.3.8", func(m *procs.Member) string { return keys(t, r, m) + users(t, r, m) }
 	if r.has("v3") {
 		version, state = "3.7.4", func(m *procs.Member) string {
-			return keys(t, r, m) + users(t, r, m) + flatKeys(t, m) + flatUsers(t, m)
+			return keys(t, r, m) + users(t, r, m) + v3Keys(t, m) + v3Users(t, m)
 		}
 	}
 	for _, m := range u.Members {
@@ -218,7 +218,7 @@ func (u *upgrade) compare() {
 	}
 }
 
-// useV3 checks that the cluster has gained the flat key space, with no step but the upgrade.
+// useV3 checks that the cluster has gained the v3 key space, with no step but the upgrade.
 func (u *upgrade) useV3() {
 	t := u.t
 	for _, m := range u.Members {
@@ -237,8 +237,8 @@ func (u *upgrade) useV3() {
 	}
 }
 
-// expectRefusal starts a member with a binary that must exit and give a reason.
-func (u *upgrade) expectRefusal(m *procs.Member, binary, reason string) {
+// expectRejection starts a member with a binary that must exit and give a reason.
+func (u *upgrade) expectRejection(m *procs.Member, binary, reason string) {
 	t := u.t
 	u.install(m, binary)
 	must(t, m.Start())

@@ -25,85 +25,86 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... doctor internal/service store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... keyrange doctor internal/service store/backup durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
-		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "permit access failure queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
-		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
-	{"httpapi/internal/services", "access failure queryvalue reply route clientconn budget httpserver observe " +
-		"cluster auth store watch refusal v2code internal/service", "it only reads keys"},
+		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
+	{"httpapi/internal/v2api", "reauth access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
+		"cluster auth store watch apierror", "it serves keys, and knows no administration"},
+	{"httpapi/internal/services", "access queryvalue reply route clientconn budget httpserver observe " +
+		"cluster auth store watch apierror internal/service", "it only reads keys"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
-	{"httpapi/internal/relay", "reply route clientconn budget httpserver refusal", "it passes requests on, and serves none"},
-	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
-	{"httpapi/internal/v3api", "permit access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
-	{"httpapi/internal/v3json", "v3api v3http refusal reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe flatapi", "it is a view of the services"},
-	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
-	{"httpapi/internal/admin", "flatapi access console failure reply route apidocs audit httpserver password " +
-		"cluster auth store store/backup openapi refusal", "it knows no keys"},
-	{"httpapi/internal/survey", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
-	{"httpapi/internal/access", "failure reply route token audit httpserver password auth flatauth store watch loglimit refusal", "all APIs share it"},
-	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
-	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
-	{"httpapi/internal/token", "flatauth pemfile", "it knows neither requests nor passwords"},
+	{"httpapi/internal/relay", "reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
+	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
+	{"httpapi/internal/v3api", "keyrange wakeup reauth access reply route audit password apierror cluster store budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3json", "v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
+	{"httpapi/internal/v3rest", "keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
+	{"httpapi/internal/v3http", "reply clientconn budget httpserver apierror", "it knows no service"},
+	{"httpapi/internal/admin", "v3kv access console reply route apidocs audit httpserver password " +
+		"cluster auth store store/backup openapi apierror", "it knows no keys"},
+	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
+	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit apierror", "all APIs share it"},
+	{"httpapi/internal/reply", "route apierror", "members and gateways share it"},
+	{"httpapi/internal/token", "v3auth pemfile", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
-	{"httpapi/internal/clientconn", "httpserver reply route refusal", "it serves no request"},
+	{"httpapi/internal/clientconn", "httpserver reply route apierror", "it serves no request"},
 	{"httpapi/internal/console", "", "its page uses only the public API"},
-	{"httpapi/internal/apitest", "httpapi gateway tlsconn tlstest cluster clustertest auth flatapi flatauth openapitest poll simtest", "it sees the server as its clients do"},
+	{"httpapi/internal/apitest", "httpapi gateway tlsconn tlstest cluster clustertest auth v3kv v3auth openapitest poll simtest", "it sees the server as its clients do"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
-	{"httpapi/gateway", "console grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror refusal", "it sees members from outside"},
+	{"httpapi/gateway", "console grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror apierror", "it sees members from outside"},
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
-	{"httpapi/admission", "httpserver reply route refusal", "members and gateways share it"},
+	{"httpapi/admission", "httpserver reply route apierror", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},
-	{"httpapi/httpserver", "budget reply route refusal store v2code v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
+	{"httpapi/httpserver", "budget reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
 	{"cluster/clustertest", "cluster offline simtest poll", "tests use the public API"},
-	{"cluster/internal/nodetest", "cluster clustertest datadir store flatapi poll", "it is only for tests"},
+	{"cluster/internal/nodetest", "simtest cluster clustertest datadir store v3kv poll", "it is only for tests"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
-	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
-	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth numbering", "it needs no Node"},
-	{"cluster/internal/etcdsnap", "flatauth store/backup store/flat", "it only reads a file; of store/flat it uses the limits"},
-	{"cluster/internal/metrics", "membership keyspace flatspace raftgroup proposal replica peer watch flatwatch", "it only observes"},
-	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer catalog", "it chooses an identity before stores are open"},
+	{"cluster", "cluster/internal/... offline peer auth store watch v3kv v3auth", "httpapi uses it, not the other way round"},
+	{"cluster/offline", "bootstrap membership v2groups raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob strictjson groupid v3group etcdsnap v3auth startindex", "it needs no Node"},
+	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat", "it returns finished parts, and serves no request"},
+	{"cluster/internal/peerhandler", "authlease datadir groupid groupset lifecycle membership replica upgrade peer store", "it serves other members, and starts nothing"},
+	{"cluster/internal/groupset", "authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica upgrade v2groups v3group strictjson v3kv store store/backup", "it knows neither the peer port nor the order of the start"},
+	{"cluster/internal/etcdsnap", "v3auth store/backup store/flat", "it only reads a file; of store/flat it uses the limits"},
+	{"cluster/internal/metrics", "membership v2groups v3group raftgroup proposal replica peer watch flatwatch", "it only observes"},
+	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer groupid", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
 	{"cluster/internal/upgrade", "membership peer", "it needs only the meta group and the handshake"},
-	{"cluster/internal/authlease", "membership replica lifecycle auth flatauth stored", "it needs only the meta group"},
-	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth flatauth stored catalog", "it knows no keys"},
-	{"cluster/internal/added", "flatspace raftgroup catalog store store/flat stored", "it says what a kind of group brings, and starts none"},
-	{"cluster/internal/flatspace", "raftgroup proposal replica store store/flat flatwatch flatapi", "it knows no members, and leaves the meaning of requests to the store"},
-	{"cluster/internal/keyspace", "raftgroup proposal replica store watch envelope catalog", "it knows no members"},
-	{"cluster/internal/raftgroup", "groupclock proposal replica catalog store envelope", "it knows no keys; of store it uses the errors and ReclaimOptions"},
-	{"cluster/internal/raftgroup/counter", "raftgroup store envelope durable", "it is a state machine for tests"},
+	{"cluster/internal/authlease", "membership replica lifecycle auth v3auth strictjson", "it needs only the meta group"},
+	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth v3auth v3kv strictjson groupid", "it knows no keys; of v3kv it uses an error"},
+	{"cluster/internal/v3group", "raftgroup proposal replica store store/flat flatwatch v3kv", "it knows no members, and leaves the meaning of requests to the store"},
+	{"cluster/internal/v2groups", "raftgroup proposal replica store watch envelope groupid", "it knows no members"},
+	{"cluster/internal/raftgroup", "groupclock proposal replica groupid store envelope", "it knows no keys; of store it uses the errors and ReclaimOptions"},
 	{"cluster/internal/groupclock", "replica envelope", "it only proposes advances"},
-	{"cluster/internal/proposal", "replica peer envelope permit stored", "it knows only the envelopes of commands"},
-	{"cluster/internal/replica", "raftlog catalog", "it does not know what entries mean"},
-	{"cluster/internal/groupstore", "raftlog datadir peer store catalog", "it works before any replica runs"},
-	{"cluster/internal/raftlog", "datadir peer store durable dirglob catalog", "it does not know what entries mean"},
-	{"cluster/internal/datadir", "auth flatauth durable dirglob stored writable catalog", "it opens neither the log nor a store"},
-	{"cluster/internal/numbering", "", "it only chooses a number"},
-	{"cluster/internal/catalog", "", "it only names groups"},
+	{"cluster/internal/proposal", "replica peer envelope reauth strictjson", "it knows only the envelopes of commands"},
+	{"cluster/internal/replica", "raftlog groupid", "it does not know what entries mean"},
+	{"cluster/internal/groupstore", "raftlog datadir peer store groupid", "it works before any replica runs"},
+	{"cluster/internal/raftlog", "datadir peer store durable dirglob groupid", "it does not know what entries mean"},
+	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid", "it opens neither the log nor a store"},
+	{"cluster/internal/startindex", "", "it only chooses a number"},
+	{"cluster/internal/groupid", "", "it only names groups"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
 	{"cluster/peer", "", "it only moves bytes between members"},
-	{"cluster/auth", "store stored", "it is a deterministic table; of store it uses Key"},
+	{"cluster/auth", "store strictjson", "it is a deterministic table; of store it uses Key"},
 
 	{"watch", "watch/internal/hub store", "it needs only events, keys and the history"},
-	{"watch/flatwatch", "watch/internal/hub store/flat flatapi", "it needs only events and the history"},
-	{"watch/internal/hub", "", "it knows neither events nor keys"},
+	{"watch/flatwatch", "keyrange wakeup watch/internal/hub store/flat v3kv", "it needs only events and the history"},
+	{"watch/internal/hub", "wakeup", "it knows neither events nor keys"},
 
-	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
-	{"store/flat", "store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
+	{"store", "store/... envelope apierror", "it returns what happened and calls nothing above it"},
+	{"store/flat", "keyrange store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
 	{"store/internal/treekey", "mvcc wire", "it is only a format"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
 	{"store/internal/badgerguard", "wire durable dirglob", "it does not know what keys mean"},
 	{"store/backup", "wire", "tools read backups without a database"},
+	{"store/internal/stall", "", "it is only for tests"},
 	{"store/internal/sparse", "", "it is only for tests"},
 	{"store/internal/wire", "", "it knows only bytes"},
 
@@ -111,16 +112,17 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/client/...", "openapi/client/... internal/service freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service shell tlserror", "witanctl and members share it, and it knows only public answers"},
-	{"internal/refusal", "", "it knows no wire format"},
-	{"internal/flatapi", "refusal", "it only declares the boundary between the v3 API and a member"},
-	{"internal/flatauth", "stored", "it is a deterministic table"},
+	{"internal/apierror", "", "it knows no wire format"},
+	{"internal/v3kv", "apierror", "it only declares the boundary between the v3 API and a member"},
+	{"internal/v3auth", "keyrange strictjson", "it is a deterministic table"},
 	{"internal/service", "", "it is only a format"},
-	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/formats", "", "it is a list of numbers"},
 	{"internal/etcdversion", "", "it knows only version numbers"},
-	{"internal/stored", "", "it knows only JSON"},
-	{"internal/permit", "", "it is only a key of contexts"},
+	{"internal/strictjson", "", "it knows only JSON"},
+	{"internal/keyrange", "", "it knows only bytes"},
+	{"internal/wakeup", "", "it is only a channel"},
+	{"internal/reauth", "", "it is only a key of contexts"},
 	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
 	{"internal/spelling", "", "it knows only words"},
@@ -165,6 +167,8 @@ var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"...", "etcdsnap", "go.etcd.io/bbolt/...", "only etcd's snapshots are databases of bbolt"},
 	{"...", "cmd/witanctl/... scripts/... apitest", "go.etcd.io/etcd/client/...", "the server is no client of the v3 API, and does not link etcd's"},
 	{"...", "", "apitest", "it is only for tests, and links etcd's client"},
+	{"cmd/witanctl/internal/v2/...", "", module + "cmd/witanctl/internal/v3/... go.etcd.io/...", "what serves both APIs stands outside v2 and v3"},
+	{"cmd/witanctl/internal/v3/...", "", module + "cmd/witanctl/internal/v2/...", "what serves both APIs stands outside v2 and v3"},
 	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},
@@ -258,6 +262,17 @@ func TestPackageComments(t *testing.T) {
 	}
 }
 
+// TestPackageNamesAreUnique keeps a search for a package's name, and a name in code, unambiguous.
+func TestPackageNamesAreUnique(t *testing.T) {
+	paths := map[string]string{}
+	for _, p := range packages(t) {
+		if other, ok := paths[p.Name]; ok && p.Name != "main" {
+			t.Errorf("%s and %s have the same name", other, p.ImportPath)
+		}
+		paths[p.Name] = p.ImportPath
+	}
+}
+
 func parseFile(t *testing.T, fset *token.FileSet, path string, mode parser.Mode) *ast.File {
 	t.Helper()
 	f, err := parser.ParseFile(fset, path, nil, mode)
@@ -269,14 +284,14 @@ func parseFile(t *testing.T, fset *token.FileSet, path string, mode parser.Mode)
 
 // listed is what `go list -json` says about a package.
 type listed struct {
-	ImportPath, Dir                             string
+	ImportPath, Name, Dir                       string
 	GoFiles, Imports, TestImports, XTestImports []string
 }
 
 // packages lists the module's packages that have Go files beside tests.
 func packages(t *testing.T) []listed {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Dir,GoFiles,Imports,TestImports,XTestImports", module+"...")
+	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Name,Dir,GoFiles,Imports,TestImports,XTestImports", module+"...")
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

@@ -1,6 +1,6 @@
 // Package backup reads and writes witan's backup files.
 //
-// A backup holds the key tree at one index, the flat key space with its leases at one revision,
+// A backup holds the key tree at one index, the v3 key space with its leases at one revision,
 // and the users and roles of both APIs, but no history. The package does not depend on the storage
 // engine, so tools can use it.
 //
@@ -10,7 +10,7 @@
 //	block 'A', …              Info.Auth in pieces, if there is any
 //	block 'U', …              Info.FlatAuth, likewise
 //	block 'L' zstd frame, …   chunks of leases, only with Info.HasFlat
-//	block 'K' zstd frame, …   chunks of flat keys, likewise
+//	block 'K' zstd frame, …   chunks of v3 keys, likewise
 //	block 'C' zstd frame, …   chunks of nodes
 //	block 'E'                 trailer, as JSON: numbers of records, SHA-256 of all earlier bytes
 //	skippable zstd frame      only with Info.Snapshot: zeros to a multiple of 512, SHA-256 of all earlier bytes
@@ -29,7 +29,7 @@
 //
 // These numbers are varints, and a string is preceded by its length. Nodes are sorted by the
 // length of their parent's key and then by their own key, so a directory precedes its children.
-// Leases have no order, and flat keys are sorted bytewise:
+// Leases have no order, and v3 keys are sorted bytewise:
 //
 //	id, TTL in seconds, nanoseconds left
 //	key, create revision, mod revision - create revision, version, lease, value

@@ -16,23 +16,23 @@ import (
 const (
 	formatPlain = formats.BackupPlain
 	// formatAuth is the format of a backup with users and roles. It has its own name so that older
-	// versions refuse the file instead of restoring it without access control.
+	// versions reject the file instead of restoring it without access control.
 	formatAuth   = formats.BackupAuth
 	maxAuthBytes = 16 << 20 // for each API; a reader treats a larger size as damage
-	// formatFlat is that of a backup with keys, leases or users of the v3 API, for the same reason, and
+	// formatV3 is that of a backup with keys, leases or users of the v3 API, for the same reason, and
 	// that of a snapshot.
-	formatFlat = formats.BackupFlat
+	formatV3 = formats.BackupV3
 
 	blockSize        = 512
 	blockContentSize = blockSize - 8 - 1 - 4
 
-	blockHeader   = 'H'
-	blockAuth     = 'A'
-	blockFlatAuth = 'U'
-	blockLeases   = 'L'
-	blockFlatKeys = 'K'
-	blockChunk    = 'C'
-	blockTrailer  = 'E'
+	blockHeader  = 'H'
+	blockAuth    = 'A'
+	blockV3Auth  = 'U'
+	blockLeases  = 'L'
+	blockV3Keys  = 'K'
+	blockChunk   = 'C'
+	blockTrailer = 'E'
 
 	// A writer ends a chunk when it reaches chunkBytes. A reader treats a chunk above maxChunkBytes
 	// as damage; that is far more than the largest value.
@@ -44,13 +44,13 @@ const (
 )
 
 // sections are the letters of the blocks that announce chunks, in the order in which they come.
-const sections = string(blockLeases) + string(blockFlatKeys) + string(blockChunk)
+const sections = string(blockLeases) + string(blockV3Keys) + string(blockChunk)
 
 // follows reports whether a chunk of the section next may come after one of current, which is 0 before
 // the first chunk.
-func follows(next, current byte, hasFlat bool) bool {
+func follows(next, current byte, hasV3 bool) bool {
 	i := strings.IndexByte(sections, next)
-	return i >= 0 && i >= strings.IndexByte(sections, current) && (hasFlat || next == blockChunk)
+	return i >= 0 && i >= strings.IndexByte(sections, current) && (hasV3 || next == blockChunk)
 }
 
 // Info describes the origin of a backup.
@@ -62,19 +62,19 @@ type Info struct {
 	Version   string    // of the program
 	Auth      string    `json:"-"` // users and roles as JSON, with password hashes; "" if there are none
 
-	// Revision is that of the flat key space, or 0 if the cluster had none.
+	// Revision is that of the v3 key space, or 0 if the cluster had none.
 	Revision int64 `json:",omitempty"`
-	// HasFlat says that the backup has keys or leases of that space. Earlier releases refuse it then.
+	// HasFlat says that the backup has keys or leases of that space. Earlier releases reject it then.
 	HasFlat bool `json:",omitempty"`
-	// FlatAuth is like Auth, for the users and roles of the v3 API. Earlier releases refuse a backup with them.
+	// FlatAuth is like Auth, for the users and roles of the v3 API. Earlier releases reject a backup with them.
 	FlatAuth string `json:"-"`
-	// FoundedWithV3 says that the cluster was founded by a release with the v3 API.
+	// FoundedWithV3 says that the cluster was bootstrapped by a release with the v3 API.
 	FoundedWithV3 bool `json:",omitempty"`
 	// Snapshot says that the file ends as one of `etcdctl snapshot save` must: with padding and a SHA-256.
 	Snapshot bool `json:",omitempty"`
 }
 
-// FlatUsed reports whether the backup tells anything of the flat key space: it has data, or a revision
+// FlatUsed reports whether the backup tells anything of the v3 key space: it has data, or a revision
 // beyond the first.
 func (i Info) FlatUsed() bool { return i.HasFlat || i.Revision > 1 }
 
@@ -90,7 +90,7 @@ func (i Info) FileName() string {
 func (i Info) format() string {
 	switch {
 	case i.HasFlat || i.FlatAuth != "" || i.Snapshot:
-		return formatFlat
+		return formatV3
 	case i.Auth != "":
 		return formatAuth
 	}
@@ -111,10 +111,10 @@ type header struct {
 	Revision      int64 `json:"revision,omitempty"`
 	FoundedWithV3 bool  `json:"foundedWithV3,omitempty"`
 
-	// Only formatFlat has these.
-	FlatAuthBytes int  `json:"flatAuthBytes,omitempty"`
-	FlatEmpty     bool `json:"flatEmpty,omitempty"` // there are neither flat keys nor leases
-	Snapshot      bool `json:"snapshot,omitempty"`
+	// Only formatV3 has these.
+	V3AuthBytes int  `json:"flatAuthBytes,omitempty"`
+	V3Empty     bool `json:"flatEmpty,omitempty"` // there are neither v3 keys nor leases
+	Snapshot    bool `json:"snapshot,omitempty"`
 }
 
 // trailer is the content of the last block.

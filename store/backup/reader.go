@@ -35,7 +35,7 @@ type Reader struct {
 	sum     hash.Hash
 	end     trailer
 
-	flatUnread bool // ReadFlat has yet to reach the tree
+	v3Unread bool // ReadFlat has yet to reach the tree
 
 	number  uint64 // of the chunk that is being read
 	section byte   // its letter
@@ -122,23 +122,23 @@ func (r *Reader) readHeader() error {
 	if err := json.Unmarshal(content, &h); err != nil || letter != blockHeader {
 		return r.damaged("its header cannot be read")
 	}
-	if h.Format != formatPlain && h.Format != formatAuth && h.Format != formatFlat {
+	if h.Format != formatPlain && h.Format != formatAuth && h.Format != formatV3 {
 		return fmt.Errorf("store: the backup has the format %q, this version knows %q: use the version that wrote it, or a newer one",
-			h.Format, formatFlat)
+			h.Format, formatV3)
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
-	r.flatUnread = h.Format == formatFlat && !h.FlatEmpty
-	if err != nil || h.Groups < 1 || max(h.AuthBytes, h.FlatAuthBytes) > maxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
+	r.v3Unread = h.Format == formatV3 && !h.V3Empty
+	if err != nil || h.Groups < 1 || max(h.AuthBytes, h.V3AuthBytes) > maxAuthBytes || h.Revision < 0 || r.v3Unread && h.Revision == 0 {
 		return r.damaged("its header is invalid")
 	}
 	r.info = Info{
 		ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version,
-		Revision: h.Revision, HasFlat: r.flatUnread, FoundedWithV3: h.FoundedWithV3, Snapshot: h.Snapshot,
+		Revision: h.Revision, HasFlat: r.v3Unread, FoundedWithV3: h.FoundedWithV3, Snapshot: h.Snapshot,
 	}
 	if r.info.Auth, err = r.readAuth(blockAuth, h.AuthBytes); err != nil {
 		return err
 	}
-	r.info.FlatAuth, err = r.readAuth(blockFlatAuth, h.FlatAuthBytes)
+	r.info.FlatAuth, err = r.readAuth(blockV3Auth, h.V3AuthBytes)
 	return err
 }
 
@@ -162,7 +162,7 @@ func (r *Reader) readAuth(want byte, size int) (string, error) {
 // is complete and intact. The strings of a node share memory with its whole chunk. If Info.HasFlat is
 // set, ReadFlat must be called first.
 func (r *Reader) Next() (Node, error) {
-	if r.flatUnread {
+	if r.v3Unread {
 		return Node{}, ErrFlatUnread
 	}
 	if err := r.fill(); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// FuzzBackup reads files with correct checksums and arbitrary content. The Reader must refuse
+// FuzzBackup reads files with correct checksums and arbitrary content. The Reader must reject
 // them or return a valid tree. TestBackupDamaged covers wrong checksums.
 func FuzzBackup(f *testing.F) {
 	var good []byte

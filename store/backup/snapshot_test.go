@@ -12,17 +12,17 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Earlier releases must refuse what they would restore without v3's users, or take for damaged.
+// Earlier releases must reject what they would restore without v3's users, or take for damaged.
 func TestUsersAndSnapshotsHaveTheNewFormat(t *testing.T) {
 	for name, change := range map[string]func(*Info){
 		"users":    func(i *Info) { i.FlatAuth = strings.Repeat("u", 2*blockSize) },
 		"snapshot": func(i *Info) { i.Snapshot, i.Revision = true, 0 },
 	} {
-		want := flatSample()
+		want := v3Sample()
 		want.info.HasFlat, want.leases, want.keys = false, nil, nil
 		change(&want.info)
 		file := want.write(t)
-		if got, err := readContent(file); err != nil || !reflect.DeepEqual(got, want) || !bytes.Contains(file[:blockSize], []byte(formatFlat)) {
+		if got, err := readContent(file); err != nil || !reflect.DeepEqual(got, want) || !bytes.Contains(file[:blockSize], []byte(formatV3)) {
 			t.Errorf("%s: read %+v, %v from %q", name, got, err, file[:blockSize])
 		}
 	}
@@ -37,7 +37,7 @@ func TestPaddingAligns(t *testing.T) {
 }
 
 func TestSnapshotEnd(t *testing.T) {
-	c := flatSample()
+	c := v3Sample()
 	c.info.Snapshot = true
 	file := c.write(t)
 	if sum := sha256.Sum256(file[:len(file)-sha256.Size]); len(file)%512 != sha256.Size || !bytes.HasSuffix(file, sum[:]) {

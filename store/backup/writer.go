@@ -24,7 +24,7 @@ type Writer struct {
 	number   uint64
 	counts   counts
 	offset   uint64
-	hasFlat  bool
+	hasV3    bool
 	snapshot bool
 	section  byte // the letter of the current chunk
 }
@@ -35,12 +35,12 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Writer{dst: w, encoder: encoder, sum: sha256.New(), hasFlat: info.HasFlat, snapshot: info.Snapshot}
+	out := &Writer{dst: w, encoder: encoder, sum: sha256.New(), hasV3: info.HasFlat, snapshot: info.Snapshot}
 	head, err := makeJSONBlock(blockHeader, header{
 		Format: info.format(), ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
 		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
 		Revision: info.Revision, FoundedWithV3: info.FoundedWithV3,
-		FlatAuthBytes: len(info.FlatAuth), FlatEmpty: info.format() == formatFlat && !info.HasFlat, Snapshot: info.Snapshot,
+		V3AuthBytes: len(info.FlatAuth), V3Empty: info.format() == formatV3 && !info.HasFlat, Snapshot: info.Snapshot,
 	})
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 	if head, err = appendAuth(head, blockAuth, info.Auth); err != nil {
 		return nil, err
 	}
-	if head, err = appendAuth(head, blockFlatAuth, info.FlatAuth); err != nil {
+	if head, err = appendAuth(head, blockV3Auth, info.FlatAuth); err != nil {
 		return nil, err
 	}
 	return out, out.write(head)
@@ -93,7 +93,7 @@ func (w *Writer) enter(section byte) (err error) {
 	if section == w.section {
 		return nil
 	}
-	if !follows(section, w.section, w.hasFlat) {
+	if !follows(section, w.section, w.hasV3) {
 		return errMisplaced
 	}
 	if len(w.chunk) > 0 {

@@ -53,8 +53,8 @@ type txn struct {
 	staged  []mvcc.Mutation
 	purges  [][]string // each in key order
 	changes changeList
-	deleted spanSet // the ranges of the deletions so far
-	leased  []lease // new states of leases; a TTL of 0 ends one
+	deleted rangeSet // the ranges of the deletions so far
+	leased  []lease  // new states of leases; a TTL of 0 ends one
 
 	request  *pb.TxnRequest       // the outermost
 	compared int                  // bytes that its compares have read one by one
@@ -110,7 +110,7 @@ func (tx *txn) run(c *Command) (r Result) {
 	if c.Origin == 0 {
 		r.Err = tx.dispatch(c, &r)
 	} else if _, done := sessions.Find(c.ID); done {
-		r.Err = ErrOutcomeUnknown // the first copy has answered the proposer, unless a snapshot has skipped it
+		r.Err = ErrOutcomeUnknown // the first copy has responded to the proposer, unless a snapshot has skipped it
 	} else {
 		sessions.Record(c.ID, 0)
 		r.Err = tx.dispatch(c, &r)
@@ -128,7 +128,7 @@ func (tx *txn) run(c *Command) (r Result) {
 	return r
 }
 
-// dispatch stages a command, and returns why it is refused.
+// dispatch stages a command, and returns why it is rejected.
 func (tx *txn) dispatch(c *Command, r *Result) error {
 	if err := (Codec{}).Check(c); err != nil {
 		return err

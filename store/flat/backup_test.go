@@ -89,7 +89,7 @@ func TestVerifyFindsFaults(t *testing.T) {
 	}
 }
 
-func TestSnapshotOfTheTreeIsRefused(t *testing.T) {
+func TestSnapshotOfTheTreeIsRejected(t *testing.T) {
 	tree := must(store.Open(store.Options{Dir: t.TempDir(), Groups: 1, MemoryBytes: small.MemoryBytes}))
 	defer tree.Close()
 	var b bytes.Buffer

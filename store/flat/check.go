@@ -1,6 +1,7 @@
 package flat
 
 import (
+	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // This file checks the shape of requests, which does not depend on the store
@@ -28,6 +31,20 @@ func CheckRange(r *pb.RangeRequest) error {
 		return rpctypes.ErrGRPCInvalidSortOption
 	}
 	return nil
+}
+
+// CheckWrite returns an error unless a request is a *PutRequest, a *DeleteRangeRequest or a *TxnRequest of the
+// right shape. See CheckTxn for maxOps.
+func CheckWrite(request any, maxOps int) error {
+	switch r := request.(type) {
+	case *pb.PutRequest:
+		return checkPut(r)
+	case *pb.DeleteRangeRequest:
+		return checkDelete(r)
+	case *pb.TxnRequest:
+		return CheckTxn(r, maxOps)
+	}
+	return fmt.Errorf("flat: a %T is no write of keys", request)
 }
 
 func checkPut(r *pb.PutRequest) error {
@@ -86,7 +103,7 @@ func checkOps(r *pb.TxnRequest, maxOps, depth int) error {
 	}
 	for _, ops := range branches(r) {
 		for _, op := range ops {
-			err := rpctypes.ErrGRPCKeyNotFound // etcd's answer to an empty operation
+			err := rpctypes.ErrGRPCKeyNotFound // etcd's response to an empty operation
 			switch op := op.GetRequest().(type) {
 			case *pb.RequestOp_RequestRange:
 				err = CheckRange(op.RequestRange)
@@ -107,7 +124,7 @@ func checkOps(r *pb.TxnRequest, maxOps, depth int) error {
 
 // write is a put or a deletion that an operation may make.
 type write struct {
-	span
+	keyrange.Range
 	put bool
 	op  int // its position in the branch. Writes of one operation are in different branches of it
 }
@@ -117,9 +134,9 @@ type write struct {
 func writesOf(ops []*pb.RequestOp) (writes []write, ok bool) {
 	for i, op := range ops {
 		if r := op.GetRequestPut(); r != nil {
-			writes = append(writes, write{spanOf(r.Key, nil), true, i})
+			writes = append(writes, write{recordsOf(r.Key, nil), true, i})
 		} else if r := op.GetRequestDeleteRange(); r != nil {
-			writes = append(writes, write{spanOf(r.Key, r.RangeEnd), false, i})
+			writes = append(writes, write{recordsOf(r.Key, r.RangeEnd), false, i})
 		}
 		for _, branch := range branches(op.GetRequestTxn()) {
 			inner, ok := writesOf(branch)
@@ -127,7 +144,7 @@ func writesOf(ops []*pb.RequestOp) (writes []write, ok bool) {
 				return nil, false
 			}
 			for _, w := range inner {
-				writes = append(writes, write{w.span, w.put, i})
+				writes = append(writes, write{w.Range, w.put, i})
 			}
 		}
 	}
@@ -140,7 +157,7 @@ func overlap(writes []write) bool {
 		return false
 	}
 	puts := slices.DeleteFunc(slices.Clone(writes), func(w write) bool { return !w.put })
-	slices.SortFunc(puts, func(a, b write) int { return strings.Compare(a.from, b.from) })
+	slices.SortFunc(puts, func(a, b write) int { return strings.Compare(a.Start, b.Start) })
 	// other[i] is the first put after i that belongs to another operation than i.
 	other := make([]int, len(puts))
 	for i := len(puts) - 1; i >= 0; i-- {
@@ -149,11 +166,11 @@ func overlap(writes []write) bool {
 		}
 	}
 	return slices.ContainsFunc(writes, func(w write) bool {
-		i := sort.Search(len(puts), func(i int) bool { return puts[i].from >= w.from })
+		i := sort.Search(len(puts), func(i int) bool { return puts[i].Start >= w.Start })
 		if i < len(puts) && puts[i].op == w.op {
 			i = other[i]
 		}
-		return i < len(puts) && puts[i].from < w.to
+		return i < len(puts) && puts[i].Start < w.End
 	})
 }
 
@@ -175,7 +192,7 @@ func HasPuts(r *pb.TxnRequest) bool {
 	return anyOp(r, func(op *pb.RequestOp) bool { return op.GetRequestPut() != nil })
 }
 
-// ReadOnly reports whether a transaction only reads, and whether it may then be answered without a quorum.
+// ReadOnly reports whether a transaction only reads, and whether it may then be served without a quorum.
 // For that it must have ranges, and all of them must be serializable.
 func ReadOnly(r *pb.TxnRequest) (readOnly, serializable bool) {
 	if anyOp(r, func(op *pb.RequestOp) bool { return op.GetRequestRange() == nil }) {

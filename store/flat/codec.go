@@ -45,7 +45,7 @@ func (c Codec) Append(b []byte, cmd Command, id envelope.ID) []byte {
 	if c.Now != nil {
 		cmd.time = c.Now().UnixMilli()
 	}
-	b = append(b, formats.FlatCommand)
+	b = append(b, formats.V3Command)
 	for _, n := range [...]uint64{id.Origin, id.Boot, id.Seq, id.Settled} {
 		b = binary.AppendUvarint(b, n)
 	}
@@ -80,7 +80,7 @@ func (c Codec) Append(b []byte, cmd Command, id envelope.ID) []byte {
 // Decode is the inverse of Append. The command refers to b, which must not be changed.
 func (Codec) Decode(b []byte) (cmd Command, err error) {
 	in := wire.NewReader(asString(b))
-	if format := in.Byte(); in.Err() == nil && format != formats.FlatCommand {
+	if format := in.Byte(); in.Err() == nil && format != formats.V3Command {
 		return Command{}, fmt.Errorf("format %d of a v3 command is unknown", format)
 	}
 	cmd.ID = envelope.ID{Origin: in.Uvarint(), Boot: in.Uvarint(), Seq: in.Uvarint(), Settled: in.Uvarint()}

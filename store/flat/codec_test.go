@@ -55,8 +55,8 @@ func TestShapeOfTransactions(t *testing.T) {
 	}
 	for depth, ok := range map[int]bool{maxDepth: true, maxDepth + 1: false} {
 		_, err := Codec{}.Decode(Codec{}.Append(nil, Command{Op: nested(depth)}, envelope.ID{}))
-		if refusal := CheckTxn(nested(depth), math.MaxInt); (err == nil) != ok || (refusal == nil) != ok {
-			t.Errorf("at depth %d decoding gives %v, and the check %v", depth, err, refusal)
+		if rejection := CheckTxn(nested(depth), math.MaxInt); (err == nil) != ok || (rejection == nil) != ok {
+			t.Errorf("at depth %d decoding gives %v, and the check %v", depth, err, rejection)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Renumber int64
 // Result is the outcome of one command.
 type Result struct {
 	Revision int64 // of the store afterwards
-	Err      error // why the command was refused, or ErrOutcomeUnknown for a duplicate
+	Err      error // why the command was rejected, or ErrOutcomeUnknown for a duplicate
 
 	// Changed means that the command has made Revision. An advance of the clock may make several.
 	Changed bool

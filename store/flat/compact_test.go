@@ -1,36 +1,23 @@
 package flat
 
 import (
-	"math"
 	"os"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/internal/stall"
 )
 
 // The compactor reads no versions, so it must not keep those from the time when it began its step.
 func TestReclaimBesideSlowCompactor(t *testing.T) {
 	t.Parallel()
 	o := small
-	// The compactor asks first, and stands still until Reclaim, which has then decided what to keep, asks too.
-	var calls atomic.Int64
-	stalled, resumed := make(chan struct{}), make(chan struct{})
-	resume := sync.OnceFunc(func() { close(resumed) })
-	defer resume()
-	o.Headroom = func() int64 {
-		if calls.Add(1) == 1 {
-			close(stalled)
-			<-resumed
-		}
-		resume()
-		return math.MaxInt64
-	}
+	headroom, stalled := stall.Compactor(t.Context())
+	o.Headroom = headroom
 	r := newReplica(t, o, defaultLimits)
 	<-stalled
 	for range 10 {

@@ -1,6 +1,10 @@
 package flat
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/witan-kv/witan/internal/keyrange"
+)
 
 // countCache remembers how many keys were left after the last pages that clients have read. Each page
 // must count the whole rest of its range, so without the cache a paged list would take quadratic time.
@@ -12,26 +16,26 @@ type countCache struct {
 }
 
 type rememberedCount struct {
-	span  span
-	at    uint64
-	count int64
+	records keyrange.Range
+	at      uint64
+	count   int64
 }
 
 // leastRemembered is the count from which counting again costs more than the cache.
 const leastRemembered = 64
 
-func (c *countCache) get(s span, at uint64) (count int64, ok bool) {
+func (c *countCache) get(s keyrange.Range, at uint64) (count int64, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range c.entries {
-		if e := &c.entries[i]; e.at == at && e.span == s {
+		if e := &c.entries[i]; e.at == at && e.records == s {
 			return e.count, true
 		}
 	}
 	return 0, false
 }
 
-func (c *countCache) put(s span, at uint64, count int64) {
+func (c *countCache) put(s keyrange.Range, at uint64, count int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.entries[c.next], c.next = rememberedCount{s, at, count}, (c.next+1)%len(c.entries)

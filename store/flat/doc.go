@@ -1,4 +1,4 @@
-// Package flat is one replica of the flat key space that etcd's v3 API serves: keys, revisions and leases.
+// Package flat is one replica of the v3 key space that etcd's v3 API serves: keys, revisions and leases.
 //
 // It is a deterministic state machine. A [Command] is encoded by [Codec], goes through a raft log, and is
 // applied on every member by [Store.ApplyEntry]. Requests, responses and events are etcd's own messages,

@@ -147,7 +147,7 @@ func (p *eventPage) addLongRevision(revision uint64, record *historyRecord) erro
 	if err != nil {
 		return err
 	}
-	from := p.span.from[len(recordSpace):]
+	from := p.records.Start[len(recordSpace):]
 	changes := sorted.changes
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].key >= from }):]
 	changes = slices.Clone(changes[:sort.Search(len(changes), func(i int) bool { return !p.matches(changes[i].key, false) })])

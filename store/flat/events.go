@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -43,7 +44,7 @@ func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err er
 
 // read fills the page, and returns the first revision that it does not cover.
 func (p *eventPage) read(q EventQuery) (next int64, err error) {
-	p.span, p.previous = spanOf(q.Key, q.RangeEnd), q.PrevKV
+	p.records, p.previous = recordsOf(q.Key, q.RangeEnd), q.PrevKV
 	last := min(cmp.Or(q.To, p.head.revision()), p.head.revision())
 	if compacted := p.head.compacted(); q.From < compacted {
 		return min(compacted, max(q.From, last)+1), p.resume(q)
@@ -52,9 +53,9 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 	if p.head.Events == 0 || next > last {
 		return max(q.From, last+1), nil
 	}
-	if p.span.single() {
+	if p.records.Single() {
 		var e entry
-		if found, err := p.get(&e, p.span.from[len(recordSpace):], uint64(last)); err != nil || found && e.mod < next {
+		if found, err := p.get(&e, p.records.Start[len(recordSpace):], uint64(last)); err != nil || found && e.mod < next {
 			return last + 1, err
 		}
 	}
@@ -97,7 +98,7 @@ func (p *eventPage) addRevisions(next, last int64) (int64, error) {
 // eventPage is the state of one call of Events.
 type eventPage struct {
 	view
-	span     span
+	records  keyrange.Range
 	previous bool
 	maxBytes int
 	discard  bool // the events are only read, for Verify
@@ -109,9 +110,9 @@ type eventPage struct {
 
 // matches reports whether the query selects a key, or with prefix set any key that begins with it.
 func (p *eventPage) matches(key string, prefix bool) bool {
-	from := p.span.from[len(recordSpace):]
+	from := p.records.Start[len(recordSpace):]
 	return (key >= from || prefix && strings.HasPrefix(from, key)) &&
-		(p.span.to == recordEnd || key < p.span.to[len(recordSpace):])
+		(p.records.End == recordEnd || key < p.records.End[len(recordSpace):])
 }
 
 func (p *eventPage) addRevision(revision uint64, encoded string) error {

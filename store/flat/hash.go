@@ -60,6 +60,6 @@ func (v *view) walk(at uint64, stop <-chan struct{}, each func(*entry) error) er
 		if err != nil || len(page) < walkPage {
 			return err
 		}
-		rest.from = recordSpace + page[walkPage-1].key + "\x00"
+		rest.Start = recordSpace + page[walkPage-1].key + "\x00"
 	}
 }

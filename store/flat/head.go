@@ -58,7 +58,7 @@ type checkpoint = replicated.Checkpoint[head]
 
 func encodeCheckpoint(c *checkpoint) []byte {
 	h := &c.Head
-	b := append(make([]byte, 0, 192), formats.CheckpointFlat, flags(h.Truncated, h.overdue))
+	b := append(make([]byte, 0, 192), formats.CheckpointV3, flags(h.Truncated, h.overdue))
 	if h.resumable != 0 {
 		b[0] = formats.CheckpointTrimmed
 		b = wire.AppendText(binary.AppendVarint(b, h.resumable), string(h.deleted))
@@ -76,7 +76,7 @@ func encodeCheckpoint(c *checkpoint) []byte {
 func decodeCheckpoint(s string) (checkpoint, error) {
 	in := wire.NewReader(s)
 	format := in.Byte()
-	if in.Err() == nil && format != formats.CheckpointFlat && format != formats.CheckpointTrimmed {
+	if in.Err() == nil && format != formats.CheckpointV3 && format != formats.CheckpointTrimmed {
 		return checkpoint{}, fmt.Errorf("checkpoint format %d is not one of the flat key space", format)
 	}
 	c := checkpoint{Groups: 1}

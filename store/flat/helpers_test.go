@@ -101,7 +101,7 @@ func (r *replica) propose(c Command) (Result, error) {
 	return r.last, nil
 }
 
-// do applies an operation, which must not be refused.
+// do applies an operation, which must not be rejected.
 func (r *replica) do(op any) Result {
 	r.t.Helper()
 	result, _ := r.propose(Command{Op: op})

@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -41,6 +42,15 @@ const (
 	entryOverhead = 32
 )
 
+// allRecords is the records of all keys. No range of keys in mvcc is without an End.
+var allRecords = keyrange.Range{Start: recordSpace, End: recordEnd}
+
+// recordsOf returns the records of a request's range.
+func recordsOf(key, end []byte) keyrange.Range {
+	// No key is longer than MaxKeyBytes, so further bytes of a bound decide nothing.
+	return keyrange.Under(allRecords, key[:min(len(key), MaxKeyBytes+1)], end[:min(len(end), MaxKeyBytes+1)])
+}
+
 func recordKey(key []byte) string { return recordSpace + string(key) }
 
 func appendValueKey(b []byte, key string, piece int) []byte {
@@ -60,12 +70,12 @@ func leaseKey(lease int64, key string) string {
 	return asString(append(binary.BigEndian.AppendUint64(b, uint64(lease)), key...))
 }
 
-// leaseSpan returns the part of the index that has the keys of a lease.
-func leaseSpan(lease int64) span {
+// leaseRange returns the part of the index that has the keys of a lease.
+func leaseRange(lease int64) keyrange.Range {
 	if lease == -1 { // all bits are set
-		return span{leaseKey(lease, ""), leaseEnd}
+		return keyrange.Range{Start: leaseKey(lease, ""), End: leaseEnd}
 	}
-	return span{leaseKey(lease, ""), leaseKey(lease+1, "")}
+	return keyrange.Range{Start: leaseKey(lease, ""), End: leaseKey(lease+1, "")}
 }
 
 // entry is a key at one revision. Its record is a sequence of varints, followed by a short value:

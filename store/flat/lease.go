@@ -157,7 +157,7 @@ func (s *Store) FirstLeaseKey(id int64, from []byte) (key []byte, _ error) {
 		return nil, err
 	}
 	defer v.Release()
-	err := v.Scan(leaseKey(id, string(from)), leaseSpan(id).to, v.head.Frontier, 0, func(indexKey string, _ mvcc.Version) bool {
+	err := v.Scan(leaseKey(id, string(from)), leaseRange(id).End, v.head.Frontier, 0, func(indexKey string, _ mvcc.Version) bool {
 		key = []byte(indexKey[leasePrefixBytes:])
 		return false
 	})

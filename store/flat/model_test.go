@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/internal/envelope"
 )
 
-// model is the flat key space in its simplest form: a copy of all keys for each revision.
+// model is the v3 key space in its simplest form: a copy of all keys for each revision.
 type model struct {
 	states    []state           // by revision
 	events    [][]*mvccpb.Event // by revision

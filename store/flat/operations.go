@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// This file has the operations on keys (docs/internals/v3-contract.md §2). They return a refusal, and
+// This file has the operations on keys (docs/internals/v3-contract.md §2). They return a rejection, and
 // leave the error of a read in txn.failure.
 
 func (tx *txn) put(r *pb.PutRequest) error {
@@ -81,7 +81,7 @@ func (tx *txn) retire(e *entry) {
 
 func (tx *txn) deleteRange(r *pb.DeleteRangeRequest) {
 	var d deletion
-	whole := spanOf(r.Key, r.RangeEnd)
+	whole := recordsOf(r.Key, r.RangeEnd)
 	for part, gone := range tx.deleted.split(whole) {
 		if gone {
 			continue
@@ -195,7 +195,7 @@ func (tx *txn) holds(c *pb.Compare) bool {
 		return holds || !hasKeys && holdsWithoutKeys(c)
 	}
 	empty, holds := true, true
-	tx.check(tx.scan(spanOf(c.Key, c.RangeEnd), tx.head.Frontier, func(e entry) error {
+	tx.check(tx.scan(recordsOf(c.Key, c.RangeEnd), tx.head.Frontier, func(e entry) error {
 		if !known(c) { // every key gives the same result
 			empty, holds = false, satisfies(&e, c)
 			return errStop

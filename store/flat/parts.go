@@ -13,7 +13,7 @@ import (
 // RangeInParts is Range in bounded memory, for a request in key order. begin gets the response without its
 // keys, and the bytes that those add to its protocol buffer. Then send gets the keys in chunks.
 //
-// The revision is pinned throughout, because a response that has begun cannot be refused any more. So the
+// The revision is pinned throughout, because a response that has begun cannot be rejected any more. So the
 // caller must not let the functions block for long.
 func (s *Store) RangeInParts(r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error) error {
 	return s.RangeInPartsContext(context.Background(), r, begin, send)
@@ -42,7 +42,7 @@ func (s *Store) RangeInPartsContext(
 	if err := begin(rest, kvBytes); err != nil || kvBytes == 0 {
 		return err
 	}
-	st := stream{request: proto.CloneOf(r), rest: spanOf(r.Key, r.RangeEnd), counted: true}
+	st := stream{request: proto.CloneOf(r), rest: recordsOf(r.Key, r.RangeEnd), counted: true}
 	for {
 		chunk, err := st.read(&rd, at)
 		if err != nil {
@@ -59,7 +59,7 @@ func (v *view) measure(r *pb.RangeRequest, at uint64) (rest *pb.RangeResponse, k
 	rest = &pb.RangeResponse{Header: header(v.head.revision())}
 	left := cmp.Or(max(r.Limit, 0), -1)
 	var kv mvccpb.KeyValue
-	err = v.scan(spanOf(r.Key, r.RangeEnd), at, func(e entry) error {
+	err = v.scan(recordsOf(r.Key, r.RangeEnd), at, func(e entry) error {
 		switch rest.Count++; {
 		case r.CountOnly || !passes(&e, r):
 		case left == 0:

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
@@ -92,16 +93,16 @@ type candidate struct {
 	at uint64
 }
 
-// read answers a range at a revision. The keys in written are read at the next one: a transaction has
+// read serves a range at a revision. The keys in written are read at the next one: a transaction has
 // changed them before this range. The header of the response is empty.
-func (rd *reader) read(r *pb.RangeRequest, at uint64, written spanSet) (*pb.RangeResponse, error) {
+func (rd *reader) read(r *pb.RangeRequest, at uint64, written rangeSet) (*pb.RangeResponse, error) {
 	room := new(struct {
 		resp   pb.RangeResponse
 		header pb.ResponseHeader
 	})
 	room.resp.Header = &room.header
 	sel := selection{reader: rd, request: r, resp: &room.resp, complete: r.CountOnly}
-	whole := spanOf(r.Key, r.RangeEnd)
+	whole := recordsOf(r.Key, r.RangeEnd)
 	paging := r.Limit > 0 && len(written) == 0 && !r.CountOnly && !sorts(r) && !filters(r)
 	var count int64
 	if paging && r.Revision > 0 {
@@ -125,7 +126,7 @@ func (rd *reader) read(r *pb.RangeRequest, at uint64, written spanSet) (*pb.Rang
 	}
 	resp := sel.resp
 	if resp.Count = max(resp.Count, count); paging && resp.Count-r.Limit >= leastRemembered {
-		rest := span{recordKey(resp.Kvs[r.Limit-1].Key) + "\x00", whole.to}
+		rest := keyrange.Range{Start: recordKey(resp.Kvs[r.Limit-1].Key) + "\x00", End: whole.End}
 		rd.store.counts.put(rest, at, resp.Count-r.Limit)
 	}
 	return resp, rd.budget.settle()

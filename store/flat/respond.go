@@ -3,67 +3,89 @@ package flat
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// Propose puts a command into the log, and returns its Result once this store has applied it.
-type Propose = func(Command) (Result, error)
+// Responder builds the response to a write after it was applied. It follows the command's trace, and
+// reads the revisions before and after it. So no member reads for a response while it applies the log.
+type Responder struct {
+	reader   reader
+	request  any
+	pinned   bool // the reader's view is valid
+	changed  bool // the command has made a revision
+	before   uint64
+	revision int64 // before until the first change, and then the next one
+	trace    trace
+	written  rangeSet // by the operations so far
+}
 
-// Put checks a put, proposes it, and returns its response.
-func (s *Store) Put(r *pb.PutRequest, propose Propose) (*pb.PutResponse, error) {
-	if err := checkPut(r); err != nil {
-		return nil, err
+// NewResponder is called before a request that has passed CheckWrite is proposed. If the response has keys, it
+// pins the history, which a compaction right behind the command could take away. Unless there is an error, the
+// caller must call Respond once. See Range for reserve. A transaction stops reading when ctx ends.
+func (s *Store) NewResponder(ctx context.Context, request any, reserve func(bytes int) error) (Responder, error) {
+	rp := Responder{request: request, reader: reader{budget: budget{reserve: reserve}}}
+	switch r := request.(type) {
+	case *pb.PutRequest:
+		rp.pinned = r.PrevKv
+	case *pb.DeleteRangeRequest:
+		rp.pinned = r.PrevKv
+	case *pb.TxnRequest:
+		rp.pinned, rp.reader.ctx = anyOp(r, reads), ctx
 	}
-	var rp responder
-	if err := rp.propose(s, r, r.PrevKv, propose); err != nil {
-		return nil, err
+	if rp.pinned {
+		if err := s.viewHistory(&rp.reader.view); err != nil {
+			return Responder{}, err
+		}
 	}
-	resp, err := rp.put(r)
+	return rp, nil
+}
+
+// Respond takes the outcome of the proposal: the Result of this store, or why there is none. It releases the
+// history, and returns a *PutResponse, a *DeleteRangeResponse or a *TxnResponse. An error that comes after a
+// change is wrapped together with ErrOutcomeUnknown.
+func (rp *Responder) Respond(result Result, err error) (any, error) {
+	if err = cmp.Or(err, result.Err); err == nil && rp.pinned && rp.reader.DB() != rp.reader.store.engine.DB() {
+		err = rp.repin(result.compacted)
+	}
+	if err != nil {
+		return nil, rp.finish(err)
+	}
+	if rp.revision, rp.trace = result.Revision, result.trace; result.Changed {
+		rp.revision--
+	}
+	rp.before, rp.changed = uint64(rp.revision), result.Changed
+	var resp any
+	switch r := rp.request.(type) {
+	case *pb.PutRequest:
+		resp, err = rp.put(r)
+	case *pb.DeleteRangeRequest:
+		resp, err = rp.deleteRange(r)
+	case *pb.TxnRequest:
+		resp, err = rp.outerTxn(r)
+	}
 	return resp, rp.finish(err)
 }
 
-// DeleteRange checks a deletion, proposes it, and returns its response. See Range for reserve. Its error
-// comes after the deletion, and is wrapped together with ErrOutcomeUnknown.
-func (s *Store) DeleteRange(r *pb.DeleteRangeRequest, propose Propose, reserve func(bytes int) error) (*pb.DeleteRangeResponse, error) {
-	if err := checkDelete(r); err != nil {
+// ReadTxn returns the response to a transaction that has passed CheckTxn and is ReadOnly. It is like RangeContext.
+func (s *Store) ReadTxn(ctx context.Context, r *pb.TxnRequest, reserve func(bytes int) error) (*pb.TxnResponse, error) {
+	if readOnly, _ := ReadOnly(r); !readOnly {
+		return nil, errors.New("flat: the transaction writes")
+	}
+	rp := Responder{pinned: true, reader: reader{view: view{ctx: ctx}, budget: budget{reserve: reserve}}}
+	if err := s.viewHistory(&rp.reader.view); err != nil {
 		return nil, err
 	}
-	rp := responder{reader: reader{budget: budget{reserve: reserve}}}
-	if err := rp.propose(s, r, r.PrevKv, propose); err != nil {
-		return nil, err
+	tx := txn{view: rp.reader.view, request: r}
+	rejection := tx.txn(r)
+	if err := cmp.Or(tx.failure, rejection); err != nil {
+		return nil, rp.finish(err)
 	}
-	resp, err := rp.deleteRange(r)
-	return resp, rp.finish(err)
-}
-
-// Txn checks a transaction, proposes it unless it is ReadOnly, and returns its response. See DeleteRange
-// for reserve.
-func (s *Store) Txn(r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes int) error) (*pb.TxnResponse, error) {
-	return s.TxnContext(context.Background(), r, maxOps, propose, reserve)
-}
-
-// TxnContext is Txn that stops reading when ctx ends.
-func (s *Store) TxnContext(ctx context.Context, r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes int) error) (*pb.TxnResponse, error) {
-	err := CheckTxn(r, maxOps)
-	if err != nil {
-		return nil, err
-	}
-	rp := responder{reader: reader{view: view{ctx: ctx}, budget: budget{reserve: reserve}}}
-	if readOnly, _ := ReadOnly(r); readOnly {
-		err = rp.evaluate(s, r)
-	} else {
-		err = rp.propose(s, r, anyOp(r, reads), propose)
-	}
-	if err != nil {
-		return nil, err
-	}
-	resp, err := rp.txn(r)
-	if err == nil {
-		resp.Header.Revision = rp.revision
-	}
+	rp.before, rp.revision, rp.trace = rp.reader.head.Frontier, rp.reader.head.revision(), tx.trace
+	resp, err := rp.outerTxn(r)
 	return resp, rp.finish(err)
 }
 
@@ -72,75 +94,26 @@ func reads(op *pb.RequestOp) bool {
 	return op.GetRequestRange() != nil || op.GetRequestPut().GetPrevKv() || op.GetRequestDeleteRange().GetPrevKv()
 }
 
-// responder builds the response to a command after it was applied. It follows the command's trace, and
-// reads the revisions before and after it. So no member reads for a response while it applies the log.
-type responder struct {
-	reader
-	pinned   bool // the view is valid
-	changed  bool // the command has made a revision
-	before   uint64
-	revision int64 // before until the first change, and then the next one
-	trace    trace
-	written  spanSet // by the operations so far
-}
-
-// propose runs a command. If its response reads, it first pins the history, which a compaction right behind
-// the command could take away. Unless there is an error, the caller must call finish.
-func (rp *responder) propose(s *Store, op any, reads bool, propose Propose) error {
-	if reads {
-		if err := s.viewHistory(&rp.view); err != nil {
-			return err
-		}
-		rp.pinned = true
-	}
-	result, err := propose(Command{Op: op})
-	if err = cmp.Or(err, result.Err); err == nil && reads && rp.DB() != s.engine.DB() {
-		err = rp.repin(result.compacted)
-	}
-	if err != nil {
-		return rp.finish(err)
-	}
-	if rp.revision, rp.trace = result.Revision, result.trace; result.Changed {
-		rp.revision--
-	}
-	rp.before, rp.changed = uint64(rp.revision), result.Changed
-	return nil
-}
-
 // repin moves to the database that a snapshot has put in the place of the pinned one.
-func (rp *responder) repin(compacted int64) error {
-	rp.Release()
-	err := rp.store.viewHistory(&rp.view)
-	if rp.pinned = err == nil; err != nil || rp.head.compacted() != compacted {
+func (rp *Responder) repin(compacted int64) error {
+	rp.reader.Release()
+	err := rp.reader.store.viewHistory(&rp.reader.view)
+	if rp.pinned = err == nil; err != nil || rp.reader.head.compacted() != compacted {
 		return ErrOutcomeUnknown
 	}
 	return nil
 }
 
-// evaluate is propose for a transaction that only reads.
-func (rp *responder) evaluate(s *Store, r *pb.TxnRequest) error {
-	if err := s.viewHistory(&rp.view); err != nil {
-		return err
-	}
-	tx := txn{view: rp.view, request: r}
-	refusal := tx.txn(r)
-	rp.pinned, rp.before, rp.revision, rp.trace = true, rp.head.Frontier, rp.head.revision(), tx.trace
-	if err := cmp.Or(tx.failure, refusal); err != nil {
-		return rp.finish(err)
-	}
-	return nil
-}
-
 // finish releases the view, and returns the error of the request.
-func (rp *responder) finish(err error) error {
+func (rp *Responder) finish(err error) error {
 	if !rp.pinned {
 		return err
 	}
-	rp.Release()
+	rp.reader.Release()
 	if err == nil {
 		return nil
 	}
-	err = rp.store.base.FailIfDamaged(err)
+	err = rp.reader.store.base.FailIfDamaged(err)
 	if rp.changed {
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}
@@ -148,13 +121,13 @@ func (rp *responder) finish(err error) error {
 }
 
 // wrote records that an operation has changed the keys of a range.
-func (rp *responder) wrote(key, end []byte) {
+func (rp *Responder) wrote(key, end []byte) {
 	if rp.revision = int64(rp.before) + 1; rp.pinned {
-		rp.written = rp.written.with(spanOf(key, end))
+		rp.written = rp.written.with(recordsOf(key, end))
 	}
 }
 
-func (rp *responder) put(r *pb.PutRequest) (*pb.PutResponse, error) {
+func (rp *Responder) put(r *pb.PutRequest) (*pb.PutResponse, error) {
 	room := new(struct {
 		resp   pb.PutResponse
 		header pb.ResponseHeader
@@ -173,7 +146,7 @@ func (rp *responder) put(r *pb.PutRequest) (*pb.PutResponse, error) {
 	return &room.resp, nil
 }
 
-func (rp *responder) deleteRange(r *pb.DeleteRangeRequest) (_ *pb.DeleteRangeResponse, err error) {
+func (rp *Responder) deleteRange(r *pb.DeleteRangeRequest) (_ *pb.DeleteRangeResponse, err error) {
 	resp := &pb.DeleteRangeResponse{Deleted: rp.trace.next()}
 	if resp.Deleted > 0 {
 		if r.PrevKv {
@@ -188,17 +161,17 @@ func (rp *responder) deleteRange(r *pb.DeleteRangeRequest) (_ *pb.DeleteRangeRes
 }
 
 // previous returns the keys of a range as the next operation found them.
-func (rp *responder) previous(key, end []byte) ([]*mvccpb.KeyValue, error) {
-	resp, err := rp.read(&pb.RangeRequest{Key: key, RangeEnd: end}, rp.before, rp.written)
+func (rp *Responder) previous(key, end []byte) ([]*mvccpb.KeyValue, error) {
+	resp, err := rp.reader.read(&pb.RangeRequest{Key: key, RangeEnd: end}, rp.before, rp.written)
 	return resp.GetKvs(), err
 }
 
-func (rp *responder) rangeOf(r *pb.RangeRequest) (*pb.RangeResponse, error) {
+func (rp *Responder) rangeOf(r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	at, written := rp.before, rp.written
 	if r.Revision > 0 {
 		at, written = uint64(r.Revision), nil
 	}
-	resp, err := rp.read(r, at, written)
+	resp, err := rp.reader.read(r, at, written)
 	if err != nil {
 		return nil, err
 	}
@@ -206,8 +179,17 @@ func (rp *responder) rangeOf(r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	return resp, nil
 }
 
+// outerTxn is txn for the request itself, whose header has the revision.
+func (rp *Responder) outerTxn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
+	resp, err := rp.txn(r)
+	if err == nil {
+		resp.Header.Revision = rp.revision
+	}
+	return resp, err
+}
+
 // txn returns the response to a transaction, with an empty header.
-func (rp *responder) txn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
+func (rp *Responder) txn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	resp, ops := &pb.TxnResponse{Header: header(0), Succeeded: rp.trace.next() == 1}, r.GetFailure()
 	if resp.Succeeded {
 		ops = r.GetSuccess()
@@ -222,7 +204,7 @@ func (rp *responder) txn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	return resp, nil
 }
 
-func (rp *responder) op(op *pb.RequestOp) (*pb.ResponseOp, error) {
+func (rp *Responder) op(op *pb.RequestOp) (*pb.ResponseOp, error) {
 	switch op := op.Request.(type) {
 	case *pb.RequestOp_RequestRange:
 		resp, err := rp.rangeOf(op.RequestRange)

@@ -9,6 +9,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // This file takes a query across the revisions that a Trim has dropped. Each change of those has left a
@@ -45,20 +47,20 @@ func (p *eventPage) resume(q EventQuery) error {
 
 // resumeDeletions adds the deletions of the revision from, and fails if there may be others since.
 func (p *eventPage) resumeDeletions(from int64) error {
-	if p.span.single() { // a key that has lived throughout needs no cover, which may be coarse
+	if p.records.Single() { // a key that has lived throughout needs no cover, which may be coarse
 		var e entry
-		if found, err := p.get(&e, p.span.from[len(recordSpace):], uint64(p.head.compacted())); err != nil || found && e.create <= from {
+		if found, err := p.get(&e, p.records.Start[len(recordSpace):], uint64(p.head.compacted())); err != nil || found && e.create <= from {
 			return err
 		}
 	}
 	list, _ := p.head.deleted.decode()
 	for _, d := range list {
 		switch {
-		case d.revision < from || max(d.from, p.span.from) >= min(d.to, p.span.to):
-		case d.revision > from || !d.single():
+		case d.revision < from || !d.Overlaps(p.records):
+		case d.revision > from || !d.Single():
 			return rpctypes.ErrGRPCCompacted
 		default:
-			p.events = append(p.events, newEvent(mvccpb.Event_DELETE, &entry{key: d.from[len(recordSpace):], mod: from}, nil))
+			p.events = append(p.events, newEvent(mvccpb.Event_DELETE, &entry{key: d.Start[len(recordSpace):], mod: from}, nil))
 		}
 	}
 	return nil
@@ -73,12 +75,12 @@ type puts struct {
 // newestPuts looks at the query's range as of the compacted revision. That costs as much as counting it.
 func (p *eventPage) newestPuts() (puts, error) {
 	at, cache := p.head.compacted(), &p.store.events.newest
-	newest, ok := cache.get(p.span, at)
+	newest, ok := cache.get(p.records, at)
 	if ok {
 		return newest, nil
 	}
 	keys := 0
-	err := p.scan(p.span, uint64(at), func(e entry) error {
+	err := p.scan(p.records, uint64(at), func(e entry) error {
 		if keys++; e.mod > newest.revision {
 			newest = puts{e.mod, newest.keys[:0]}
 		}
@@ -88,7 +90,7 @@ func (p *eventPage) newestPuts() (puts, error) {
 		return nil
 	})
 	if err == nil && keys >= leastRemembered {
-		cache.put(p.span, at, newest)
+		cache.put(p.records, at, newest)
 	}
 	return newest, err
 }
@@ -101,18 +103,18 @@ type putsCache struct {
 }
 
 type rangeAt struct {
-	span span
-	at   int64
+	records keyrange.Range
+	at      int64
 }
 
-func (c *putsCache) get(s span, at int64) (puts, bool) {
+func (c *putsCache) get(s keyrange.Range, at int64) (puts, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	newest, ok := c.entries[rangeAt{s, at}]
 	return newest, ok
 }
 
-func (c *putsCache) put(s span, at int64, newest puts) {
+func (c *putsCache) put(s keyrange.Range, at int64, newest puts) {
 	const most = 64
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -135,7 +135,7 @@ func TestQuietRangesResumeAmongManyDeletions(t *testing.T) {
 	expect("/k/", "/k0", nil)
 	expect("/locks/1-1", "", rpctypes.ErrGRPCCompacted)
 	expect(long, "", rpctypes.ErrGRPCCompacted)
-	if _, ok := r.events.newest.get(spanOf(filled, filledEnd), r.Compacted()); !ok {
+	if _, ok := r.events.newest.get(recordsOf(filled, filledEnd), r.Compacted()); !ok {
 		t.Error("each watcher of a large range would read it again")
 	}
 	r.put(string(numbered(7)), "v", 0)

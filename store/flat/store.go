@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
-// Store is one replica of the flat key space. Only one goroutine at a time may apply commands. All other
+// Store is one replica of the v3 key space. Only one goroutine at a time may apply commands. All other
 // methods are safe for concurrent use, also after Close. Those that store.Store has too mean the same.
 //
 // Lock order: base.WriteLock, leases.mu, the engine's other locks.

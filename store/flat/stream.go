@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
@@ -37,7 +38,7 @@ func (s *Store) RangeStreamContext(ctx context.Context, r *pb.RangeRequest, send
 	}
 	st := stream{
 		request: &pb.RangeRequest{RangeEnd: r.RangeEnd, Limit: r.Limit, KeysOnly: r.KeysOnly, CountOnly: r.CountOnly},
-		rest:    spanOf(r.Key, r.RangeEnd), revision: r.Revision,
+		rest:    recordsOf(r.Key, r.RangeEnd), revision: r.Revision,
 	}
 	for {
 		chunk, err := st.next(ctx, s)
@@ -54,7 +55,7 @@ func (s *Store) RangeStreamContext(ctx context.Context, r *pb.RangeRequest, send
 // stream is the state of a RangeStream between its chunks.
 type stream struct {
 	request  *pb.RangeRequest // its Limit is what remains
-	rest     span
+	rest     keyrange.Range
 	revision int64 // at which it reads
 	present  int64 // the store's revision at the start
 	sent     int64 // keys
@@ -81,7 +82,7 @@ func (st *stream) read(rd *reader, at uint64) (*pb.RangeResponse, error) {
 	err := rd.scanRecords(st.rest, at, func(stored string, record mvcc.Version) bool {
 		// Without a reserve function the budget only adds up.
 		if full = rd.budget.owed >= chunkBytes && !sel.complete && int64(len(chunk.Kvs)) != r.Limit; full {
-			st.rest.from = stored
+			st.rest.Start = stored
 			return false
 		}
 		return sel.visit(stored, record)

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // This file evaluates all compares of a transaction in one pass over their keys. They all look at the state
@@ -104,12 +106,12 @@ type boundary struct {
 // unknown targets and results.
 func appendBoundaries(list []boundary, r *pb.TxnRequest) []boundary {
 	for _, c := range r.GetCompare() {
-		if s := spanOf(c.Key, c.RangeEnd); s.from < s.to && known(c) {
+		if s := recordsOf(c.Key, c.RangeEnd); !s.Empty() && known(c) {
 			v := &verdict{Compare: c, operand: quantity{number: operand(c)}}
 			if c.Target == pb.Compare_VALUE {
 				v.operand.value = asString(c.GetValue())
 			}
-			list = append(list, boundary{s.from, v, true}, boundary{s.to, v, false})
+			list = append(list, boundary{s.Start, v, true}, boundary{s.End, v, false})
 		}
 	}
 	for _, ops := range branches(r) {
@@ -165,7 +167,7 @@ func (v *view) sweep(r *pb.TxnRequest) (map[*pb.Compare]bool, error) {
 			x.close(b.verdict)
 		}
 		if anyOpen() && b.key < boundaries[i+1].key { // an open compare has its end still to come
-			if err := v.scan(span{b.key, boundaries[i+1].key}, v.head.Frontier, visit); err != nil {
+			if err := v.scan(keyrange.Range{Start: b.key, End: boundaries[i+1].key}, v.head.Frontier, visit); err != nil {
 				return nil, err
 			}
 		}

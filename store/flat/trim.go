@@ -37,7 +37,7 @@ func (s *Store) PlanTrim(revision int64, reason string, stop <-chan struct{}) (T
 }
 
 // deletionsUntil summarizes the head's deletions with those of the history up to and including a revision.
-func (v *view) deletionsUntil(last int64, interrupted func() error) ([]deletedSpan, error) {
+func (v *view) deletionsUntil(last int64, interrupted func() error) ([]deletedRange, error) {
 	const batch = 4096 // deletions that are held before they are summarized
 	list, _ := v.head.deleted.decode()
 	add := func(revision uint64, encoded string) error {

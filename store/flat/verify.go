@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
@@ -69,13 +70,13 @@ func (v *view) verifyKeys() error {
 		return fmt.Errorf("there are %d keys of %d bytes, and the checkpoint says %d of %d", keys, live, v.head.keys, v.head.live)
 	}
 	return errors.Join(
-		v.verifyCount("pieces of values", span{valueSpace, listSpace}, pieces),
-		v.verifyCount("keys in the index of leases", span{leaseSpace, leaseEnd}, leased))
+		v.verifyCount("pieces of values", keyrange.Range{Start: valueSpace, End: listSpace}, pieces),
+		v.verifyCount("keys in the index of leases", keyrange.Range{Start: leaseSpace, End: leaseEnd}, leased))
 }
 
-func (v *view) verifyCount(what string, s span, want int64) error {
+func (v *view) verifyCount(what string, s keyrange.Range, want int64) error {
 	var n int64
-	err := v.Scan(s.from, s.to, v.head.Frontier, 0, func(string, mvcc.Version) bool {
+	err := v.Scan(s.Start, s.End, v.head.Frontier, 0, func(string, mvcc.Version) bool {
 		n++
 		return true
 	})

@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -76,21 +77,21 @@ func (v *view) get(e *entry, key string, at uint64) (found bool, err error) {
 }
 
 // scanRecords calls each for the records in s, in key order, until it returns false.
-func (v *view) scanRecords(s span, at uint64, each func(stored string, record mvcc.Version) bool) error {
+func (v *view) scanRecords(s keyrange.Range, at uint64, each func(stored string, record mvcc.Version) bool) error {
 	gone := v.abandoned()
 	if gone != nil {
 		return gone
 	}
-	if !s.single() {
-		err := v.Scan(s.from, s.to, at, 0, func(stored string, record mvcc.Version) bool {
+	if !s.Single() {
+		err := v.Scan(s.Start, s.End, at, 0, func(stored string, record mvcc.Version) bool {
 			gone = v.abandoned()
 			return gone == nil && each(stored, record)
 		})
 		return cmp.Or(err, gone)
 	}
-	record, found, err := v.Get(asBytes(s.from), at)
+	record, found, err := v.Get(asBytes(s.Start), at)
 	if found {
-		each(s.from, record)
+		each(s.Start, record)
 	}
 	return err
 }
@@ -99,7 +100,7 @@ func (v *view) scanRecords(s span, at uint64, each func(stored string, record mv
 var errStop = errors.New("the scan is complete")
 
 // scan calls each for the keys in s, in key order, until it returns an error.
-func (v *view) scan(s span, at uint64, each func(entry) error) error {
+func (v *view) scan(s keyrange.Range, at uint64, each func(entry) error) error {
 	var failed error
 	err := v.scanRecords(s, at, func(stored string, record mvcc.Version) bool {
 		var e entry
@@ -162,8 +163,8 @@ func (v *view) getLoaded(e *entry, key string, at uint64) (found bool, err error
 // the key's value.
 func (v *view) scanLease(lease int64, each func(indexKey string, size int) bool) error {
 	var failed error
-	s := leaseSpan(lease)
-	err := v.Scan(s.from, s.to, v.head.Frontier, 0, func(indexKey string, version mvcc.Version) bool {
+	s := leaseRange(lease)
+	err := v.Scan(s.Start, s.End, v.head.Frontier, 0, func(indexKey string, version mvcc.Version) bool {
 		in := wire.NewReader(version.Value)
 		size := in.Uvarint()
 		if in.End() != nil || size > maxValueBytes {

@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
@@ -59,7 +60,7 @@ func (s *Store) Walk(r *pb.RangeRequest, visit func(*Cursor) bool) (revision int
 		return 0, err
 	}
 	defer c.view.Release()
-	for rest, seek := spanOf(r.Key, r.RangeEnd), true; seek && rest.from < rest.to; rest.from = pastPrefix(c.skipped) {
+	for rest, seek := recordsOf(r.Key, r.RangeEnd), true; seek && !rest.Empty(); rest.Start = keyrange.Prefix(c.skipped).End {
 		if seek, err = c.scan(rest, visit); err != nil {
 			return 0, s.base.FailIfDamaged(err)
 		}
@@ -68,7 +69,7 @@ func (s *Store) Walk(r *pb.RangeRequest, visit func(*Cursor) bool) (revision int
 }
 
 // scan visits the keys in s, and reports whether the walk must go on past the skipped prefix.
-func (c *Cursor) scan(s span, visit func(*Cursor) bool) (seek bool, err error) {
+func (c *Cursor) scan(s keyrange.Range, visit func(*Cursor) bool) (seek bool, err error) {
 	var failed error
 	steps := 0
 	err = c.view.scanRecords(s, c.at, func(stored string, record mvcc.Version) bool {
@@ -82,14 +83,4 @@ func (c *Cursor) scan(s span, visit func(*Cursor) bool) (seek bool, err error) {
 		return failed == nil && visit(c)
 	})
 	return seek, cmp.Or(err, failed)
-}
-
-// pastPrefix returns the lowest string above all that begin with prefix, or "" if there is none.
-func pastPrefix(prefix string) string {
-	for i := len(prefix) - 1; i >= 0; i-- {
-		if prefix[i] < 0xff {
-			return prefix[:i] + string([]byte{prefix[i] + 1})
-		}
-	}
-	return ""
 }

@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -84,7 +84,7 @@ func numbered(prefix string, n int) []string {
 	return keys
 }
 
-func (r *replica) mustWatch(t testing.TB, request *pb.WatchCreateRequest) flatapi.Watcher {
+func (r *replica) mustWatch(t testing.TB, request *pb.WatchCreateRequest) v3kv.Watcher {
 	t.Helper()
 	w, err := r.Watch(request)
 	if err != nil {
@@ -100,7 +100,7 @@ type wakeFlag struct{ atomic.Bool }
 func (f *wakeFlag) Wake() { f.Store(true) }
 
 // drain polls w for as long as it asks for that.
-func drain(w flatapi.Watcher) (events []*mvccpb.Event, err error) {
+func drain(w v3kv.Watcher) (events []*mvccpb.Event, err error) {
 	for {
 		var again wakeFlag
 		if events, err = w.Poll(events, math.MaxInt64, &again); err != nil || !again.Load() {
@@ -118,7 +118,7 @@ func show(e *mvccpb.Event) string {
 	return text
 }
 
-func expect(t *testing.T, w flatapi.Watcher, want ...string) {
+func expect(t *testing.T, w v3kv.Watcher, want ...string) {
 	t.Helper()
 	events, err := drain(w)
 	var got []string

@@ -8,7 +8,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
@@ -19,10 +19,10 @@ const (
 	shareFor  = 2 * time.Second
 )
 
-// history is the hub.Source of the flat key space.
+// history is the hub.Source of the v3 key space.
 type history struct{ store *flat.Store }
 
-// page is the events of a span in the revisions from one up to, but without, next.
+// page is the events of a range in the revisions from one up to, but without, next.
 type page struct {
 	events     []event
 	from, next uint64
@@ -50,7 +50,7 @@ func (h history) Read(f *filter, q hub.Query) ([]event, uint64, error) {
 	return events, p.next, nil
 }
 
-// page returns the group's shared page if that answers q, and else reads one.
+// page returns the group's shared page if that serves q, and else reads one.
 func (h history) page(f *filter, q hub.Query) (*page, error) {
 	shared := &f.group.page
 	shared.mu.Lock()
@@ -76,16 +76,12 @@ func (s *sharedPage) drop() {
 
 // read reads a page from the store.
 func (h history) read(f *filter, q hub.Query) (*page, error) {
-	query := flat.EventQuery{Key: []byte(f.group.start), From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
+	query := flat.EventQuery{From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
 	query.NoPut = f.noPut // a page that lacks puts has only a few deletions, so it is never shared
-	if f.group.end == "" {
-		query.RangeEnd = []byte{0}
-	} else if !f.group.single() {
-		query.RangeEnd = []byte(f.group.end)
-	}
+	query.Key, query.RangeEnd = f.group.Request()
 	stored, next, err := h.store.Events(query)
 	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
-		return nil, &flatapi.CompactedError{Revision: h.store.Compacted()}
+		return nil, &v3kv.CompactedError{Revision: h.store.Compacted()}
 	} else if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// The store skips blocks of revisions that have no key of a span, and searches huge revisions by key.
+// The store skips blocks of revisions that have no key of a range, and searches huge revisions by key.
 func TestLongHistory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 20,000 revisions")

@@ -1,4 +1,4 @@
-// Package flatwatch delivers the events of the flat key space to watchers of keys and ranges.
+// Package flatwatch delivers the events of the v3 key space to watchers of keys and ranges.
 // watch/DESIGN.md explains how.
 package flatwatch
 
@@ -7,12 +7,13 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
-// Hub implements flatapi.Watches for one replica. It is safe for concurrent use, but calls of
+// Hub implements v3kv.Watches for one replica. It is safe for concurrent use, but calls of
 // Publish and Skip must not overlap.
 type Hub struct {
 	store     *flat.Store
@@ -36,10 +37,10 @@ func New(s *flat.Store, tailBytes int) *Hub {
 	return h
 }
 
-// Watch implements flatapi.Watches.
-func (h *Hub) Watch(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
+// Watch implements v3kv.Watches.
+func (h *Hub) Watch(r *pb.WatchCreateRequest) (v3kv.Watcher, error) {
 	f := newFilter(r)
-	f.group = h.registry.acquire(spanOf(r.Key, r.RangeEnd))
+	f.group = h.registry.acquire(keyrange.Of(keyrange.KeyOrLowest(r.Key), r.RangeEnd))
 	if err := h.checkStart(&f, r.StartRevision); err != nil {
 		h.registry.release(f.group)
 		return nil, err
@@ -55,13 +56,13 @@ func (h *Hub) Watch(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
 	w, err := h.hub.Watch(f, uint64(from), true)
 	if err != nil {
 		h.forget(&f)
-		return nil, flatapi.ErrWatchEnded
+		return nil, v3kv.ErrWatchEnded
 	}
 	return &watcher{hub: h, inner: w, revision: revision}, nil
 }
 
 // checkStart returns an error if a watcher cannot start at a revision. It asks the store even if the tail
-// reaches back that far, so that all members give the same answer.
+// reaches back that far, so that all members give the same response.
 func (h *Hub) checkStart(f *filter, start int64) (err error) {
 	compacted := h.store.Compacted()
 	if start <= 0 || start > compacted {
@@ -93,7 +94,7 @@ func (h *Hub) forget(f *filter) {
 	h.registry.release(f.group)
 }
 
-// Published implements flatapi.Watches.
+// Published implements v3kv.Watches.
 func (h *Hub) Published() int64 { return int64(h.hub.Last()) }
 
 // Publish delivers the events of an applied log entry, which must be readable from the store. It

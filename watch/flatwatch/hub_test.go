@@ -12,7 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 func prefix(p string) *pb.WatchCreateRequest {
@@ -52,7 +52,7 @@ func TestManyWatchersStayLiveThroughAHugeRevision(t *testing.T) {
 	r, keys := newReplica(t, 1<<20), numbered("k", replayWatchers+1)
 	r.commit(putAll("v", keys...))
 	wide := r.mustWatch(t, prefix("k"))
-	var narrow []flatapi.Watcher
+	var narrow []v3kv.Watcher
 	for i, key := range keys {
 		narrow = append(narrow, r.mustWatch(t, &pb.WatchCreateRequest{Key: []byte(key), PrevKv: i%2 == 1}))
 	}
@@ -113,7 +113,7 @@ func TestOnePollTakesAQuietWatcherLive(t *testing.T) {
 		r.commit(putAll("v", numbered("k", 500)...))
 	}
 	inTail := r.mustWatch(t, &pb.WatchCreateRequest{Key: []byte("q"), StartRevision: 3})
-	for _, w := range []flatapi.Watcher{skipped, inTail} {
+	for _, w := range []v3kv.Watcher{skipped, inTail} {
 		var again wakeFlag
 		if _, err := w.Poll(nil, math.MaxInt64, &again); err != nil || again.Load() || w.Position() != 6 {
 			t.Errorf("at %d, with the error %v; due again: %v", w.Position(), err, again.Load())
@@ -160,10 +160,10 @@ func TestCloseEndsWatchers(t *testing.T) {
 	r := newReplica(t, 0)
 	w := r.mustWatch(t, prefix("k"))
 	go r.Close()
-	if _, err := w.Next(t.Context()); !errors.Is(err, flatapi.ErrWatchEnded) {
+	if _, err := w.Next(t.Context()); !errors.Is(err, v3kv.ErrWatchEnded) {
 		t.Errorf("Next: %v", err)
 	}
-	if _, err := r.Watch(prefix("k")); !errors.Is(err, flatapi.ErrWatchEnded) {
+	if _, err := r.Watch(prefix("k")); !errors.Is(err, v3kv.ErrWatchEnded) {
 		t.Errorf("Watch: %v", err)
 	}
 }
@@ -173,7 +173,7 @@ func BenchmarkManyWatchers(b *testing.B) {
 	for name, end := range map[string]string{"keys": "", "prefixes": "\xff"} {
 		r := newReplica(b, 1<<20)
 		keys := numbered("k", 100_000)
-		var all []flatapi.Watcher
+		var all []v3kv.Watcher
 		for _, key := range keys {
 			request := &pb.WatchCreateRequest{Key: []byte(key)}
 			if end != "" {

@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"pgregory.net/rapid"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
 )
 
@@ -65,7 +65,7 @@ type model struct {
 }
 
 type modelWatcher struct {
-	flatapi.Watcher
+	v3kv.Watcher
 	request *pb.WatchCreateRequest
 	next    int64 // the first revision that it has not got
 	bareAt  int64
@@ -155,7 +155,7 @@ func (m *model) watch(t *rapid.T) {
 func (m *model) lost(w *modelWatcher) bool { return w.next < m.store.Compacted() }
 
 func (m *model) isCompacted(err error) bool {
-	e, ok := errors.AsType[*flatapi.CompactedError](err)
+	e, ok := errors.AsType[*v3kv.CompactedError](err)
 	return ok && e.Revision <= m.store.Compacted()
 }
 
@@ -224,7 +224,7 @@ func hasPrevious(events []*mvccpb.Event, revision int64) bool {
 	return slices.ContainsFunc(events, func(e *mvccpb.Event) bool { return e.Kv.ModRevision == revision && e.PrevKv != nil })
 }
 
-// TestRegistryFindsEverySpan compares the interval tree with a search of all spans.
+// TestRegistryFindsEverySpan compares the interval tree with a search of all ranges.
 func TestRegistryFindsEverySpan(t *testing.T) {
 	r := newReplica(t, 0)
 	key := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a', 'b', 'c'}), 0, 3)
@@ -243,7 +243,7 @@ func TestRegistryFindsEverySpan(t *testing.T) {
 			for _, w := range open {
 				i := slices.Index(found, w.inner)
 				if matches := (rules{}).Matches(w.inner.Filter(), e); matches != (i >= 0) {
-					t.Fatalf("the key %q and the span %q: matches is %v", e.bare.Kv.Key, w.inner.Filter().group.span, matches)
+					t.Fatalf("the key %q and the span %q: matches is %v", e.bare.Kv.Key, w.inner.Filter().group.Range, matches)
 				} else if matches {
 					found = slices.Delete(found, i, i+1)
 				}

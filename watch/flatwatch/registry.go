@@ -4,19 +4,20 @@ import (
 	"hash/maphash"
 	"sync"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
-// group is the open watchers of one span.
+// group is the open watchers of one range.
 type group struct {
-	span
+	keyrange.Range
 	open int                           // live or not
 	live []*hub.Watcher[event, filter] // in no order
-	node                               // unless the span is a single key
+	node                               // unless the range is a single key
 	page sharedPage
 }
 
-// registry is the hub.Registry of the flat key space. A group stays in it while it has open
+// registry is the hub.Registry of the v3 key space. A group stays in it while it has open
 // watchers. So a watcher falls behind and goes live again in constant time, which all do after a
 // huge revision.
 type registry struct {
@@ -24,26 +25,26 @@ type registry struct {
 
 	mu     sync.Mutex // guards the maps, the tree and group.open; taken after the hub's lock, which guards group.live
 	keys   map[string]*group
-	ranges map[span]*group
+	ranges map[keyrange.Range]*group
 	root   *group // of the tree of ranges
 }
 
 func newRegistry() *registry {
-	return &registry{seed: maphash.MakeSeed(), keys: map[string]*group{}, ranges: map[span]*group{}}
+	return &registry{seed: maphash.MakeSeed(), keys: map[string]*group{}, ranges: map[keyrange.Range]*group{}}
 }
 
 // acquire returns the group of s, and counts one more watcher in it.
-func (r *registry) acquire(s span) *group {
+func (r *registry) acquire(s keyrange.Range) *group {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var g *group
-	if s.single() {
-		if g = r.keys[s.start]; g == nil {
-			g = &group{span: s}
-			r.keys[s.start] = g
+	if s.Single() {
+		if g = r.keys[s.Start]; g == nil {
+			g = &group{Range: s}
+			r.keys[s.Start] = g
 		}
 	} else if g = r.ranges[s]; g == nil {
-		g = &group{span: s, node: node{priority: maphash.Comparable(r.seed, s)}}
+		g = &group{Range: s, node: node{priority: maphash.Comparable(r.seed, s)}}
 		r.ranges[s] = g
 		r.root = r.root.insert(g)
 	}
@@ -57,10 +58,10 @@ func (r *registry) release(g *group) {
 	defer r.mu.Unlock()
 	switch g.open--; {
 	case g.open > 0:
-	case g.single():
-		delete(r.keys, g.start)
+	case g.Single():
+		delete(r.keys, g.Start)
 	default:
-		delete(r.ranges, g.span)
+		delete(r.ranges, g.Range)
 		r.root = r.root.remove(g)
 		g.node = node{}
 	}
@@ -90,7 +91,7 @@ func (r *registry) AppendMatching(dst []*hub.Watcher[event, filter], e event) []
 	return r.root.appendCovering(dst, e)
 }
 
-// appendLive appends the live watchers of g that want e, which is in g's span.
+// appendLive appends the live watchers of g that want e, which is in g's range.
 func (g *group) appendLive(dst []*hub.Watcher[event, filter], e event) []*hub.Watcher[event, filter] {
 	for _, w := range g.live {
 		if w.Filter().wantsType(e) {

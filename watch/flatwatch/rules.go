@@ -27,38 +27,9 @@ func newEvent(e *mvccpb.Event) event {
 
 func (e event) revision() uint64 { return uint64(e.bare.Kv.ModRevision) }
 
-// span is the keys from start up to, but without, end.
-type span struct {
-	start, end string // an empty end means no bound
-}
-
-// spanOf reads a key and a range's end as etcd does (docs/internals/v3-contract.md §1 and §6).
-func spanOf(key, rangeEnd []byte) span {
-	if len(key) == 0 {
-		key = []byte{0}
-	}
-	switch string(rangeEnd) {
-	case "":
-		end := string(key) + "\x00"
-		return span{end[:len(key)], end}
-	case "\x00":
-		return span{start: string(key)}
-	}
-	return span{string(key), string(rangeEnd)}
-}
-
-// single reports whether s has one key only.
-func (s span) single() bool {
-	n := len(s.start)
-	return len(s.end) == n+1 && s.end[n] == 0 && s.end[:n] == s.start
-}
-
-// before reports whether key is below the end of a span.
-func before(key []byte, end string) bool { return end == "" || string(key) < end }
-
 // filter says which events a watcher wants, and in which form.
 type filter struct {
-	group *group // of its span
+	group *group // of its range
 	slot  int    // its place in the group while it is live; the registry's own
 
 	// bareAt is the watcher's start if the history was compacted there or later, or 0. As in etcd, the events of
@@ -86,7 +57,7 @@ func (f *filter) wantsType(e event) bool {
 	return !f.noPut
 }
 
-// rules are the hub.Rules of the flat key space.
+// rules are the hub.Rules of the v3 key space.
 type rules struct{}
 
 // eventOverhead is about the memory of an event's messages, without keys and values.
@@ -99,8 +70,7 @@ func (rules) Size(e event) int {
 }
 
 func (rules) Matches(f *filter, e event) bool {
-	key := e.bare.Kv.Key
-	return f.group.start <= string(key) && before(key, f.group.end) && f.wantsType(e)
+	return f.group.Contains(e.bare.Kv.Key) && f.wantsType(e)
 }
 
 func (rules) Access(*filter) hub.Access       { return hub.Allowed }

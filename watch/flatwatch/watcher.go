@@ -9,7 +9,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
@@ -17,7 +18,7 @@ import (
 // below the 4 MiB that gRPC's clients accept by default.
 const batchBytes = 512 << 10
 
-// watcher implements flatapi.Watcher.
+// watcher implements v3kv.Watcher.
 type watcher struct {
 	hub      *Hub
 	inner    *hub.Watcher[event, filter]
@@ -25,19 +26,9 @@ type watcher struct {
 	closed   atomic.Bool
 
 	// Owned by the reader.
-	ahead event  // if set, the first event of a revision that inner has begun and Poll has held back
-	err   error  // why it has ended
-	wake  wakeup // created by the first Next
-}
-
-// wakeup is the Waker of Next.
-type wakeup chan struct{}
-
-func (w wakeup) Wake() {
-	select {
-	case w <- struct{}{}:
-	default:
-	}
+	ahead event         // if set, the first event of a revision that inner has begun and Poll has held back
+	err   error         // why it has ended
+	wake  wakeup.Signal // the Waker of Next, created by its first call
 }
 
 func (w *watcher) Revision() int64 { return w.revision }
@@ -60,7 +51,7 @@ func (w *watcher) Close() {
 
 func (w *watcher) Next(ctx context.Context) ([]*mvccpb.Event, error) {
 	if w.wake == nil {
-		w.wake = make(wakeup, 1)
+		w.wake = wakeup.New()
 	}
 	for {
 		if events, err := w.Poll(nil, math.MaxInt64, w.wake); len(events) > 0 || err != nil {
@@ -76,7 +67,7 @@ func (w *watcher) Next(ctx context.Context) ([]*mvccpb.Event, error) {
 
 // Poll reads one page of the stored history at most, so that watchers take turns. But it goes through the
 // tail to the end. A watcher that stopped short of going live would be behind again at its next turn.
-func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker flatapi.Waker) ([]*mvccpb.Event, error) {
+func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker v3kv.Waker) ([]*mvccpb.Event, error) {
 	had, f := len(dst), w.inner.Filter()
 	f.hasRead = false
 	for bytes := 0; w.err == nil; {
@@ -122,7 +113,7 @@ func (w *watcher) fail(err error) bool {
 		return false
 	}
 	if w.err = err; errors.Is(err, hub.ErrEnded) {
-		w.err = flatapi.ErrWatchEnded
+		w.err = v3kv.ErrWatchEnded
 	}
 	return true
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// answerMargin is how long before a caller's deadline it is told who has not confirmed enabling.
-const answerMargin = 500 * time.Millisecond
+// responseMargin is how long before a caller's deadline it is told who has not confirmed enabling.
+const responseMargin = 500 * time.Millisecond
 
 // change is a command for the table of one API.
 type change struct {
-	// try applies the command to its table in t, or refuses it.
+	// try applies the command to its table in t, or rejects it.
 	try func(t *membership.AuthTables) error
 	// propose commits the command if the tables still have a version.
 	propose func(ctx context.Context, version uint64) error
@@ -32,7 +32,7 @@ type change struct {
 
 // Change applies cmd to v2's table and returns that table before and after. allow may be nil, and
 // otherwise must agree; neither API's table changes between that and the command. Once Change
-// has returned without an error, no member authorizes from an older table. A refusal is an *auth.Error.
+// has returned without an error, no member authorizes from an older table. A rejection is an *auth.Error.
 func (l *Lease) Change(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error) {
 	from, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {
@@ -62,15 +62,15 @@ func tryTree(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.T
 	return after, nil
 }
 
-// ChangeFlat is Change for v3's table. A refusal is a gRPC status. The caller must have seen cluster
+// ChangeV3 is Change for v3's table. A rejection is a gRPC status. The caller must have seen cluster
 // version 2.
-func (l *Lease) ChangeFlat(ctx context.Context, cmd *flatauth.Command, allow func(*flatauth.Table) error) (*flatauth.Table, error) {
-	if cmd.Op == flatauth.OpEnable {
-		cmd = &flatauth.Command{Op: cmd.Op, TokenKey: NewTokenKey()}
+func (l *Lease) ChangeV3(ctx context.Context, cmd *v3auth.Command, allow func(*v3auth.Table) error) (*v3auth.Table, error) {
+	if cmd.Op == v3auth.OpEnable {
+		cmd = &v3auth.Command{Op: cmd.Op, TokenKey: NewTokenKey()}
 	}
 	_, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {
-			t.Flat, err = tryFlat(t.Flat, cmd, allow)
+			t.Flat, err = tryV3(t.Flat, cmd, allow)
 			return err
 		},
 		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeFlatAuth(ctx, version, cmd) },
@@ -79,7 +79,7 @@ func (l *Lease) ChangeFlat(ctx context.Context, cmd *flatauth.Command, allow fun
 	return to.Flat, err
 }
 
-func tryFlat(before *flatauth.Table, cmd *flatauth.Command, allow func(*flatauth.Table) error) (*flatauth.Table, error) {
+func tryV3(before *v3auth.Table, cmd *v3auth.Command, allow func(*v3auth.Table) error) (*v3auth.Table, error) {
 	if allow != nil {
 		if err := allow(before); err != nil {
 			return nil, err
@@ -95,7 +95,7 @@ func tryFlat(before *flatauth.Table, cmd *flatauth.Command, allow func(*flatauth
 	return after, nil
 }
 
-// NewTokenKey returns a random flatauth.Table.TokenKey.
+// NewTokenKey returns a random v3auth.Table.TokenKey.
 func NewTokenKey() []byte {
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // it never fails
@@ -112,7 +112,7 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 	enabling := after.Tree.Enabled && !before.Tree.Enabled || after.Flat.Enabled && !before.Flat.Enabled
 	limit := duration + clockMargin
 	if deadline, ok := ctx.Deadline(); enabling && ok {
-		limit = min(l.timeout, max(limit, time.Until(deadline)-answerMargin))
+		limit = min(l.timeout, max(limit, time.Until(deadline)-responseMargin))
 	} else if enabling {
 		limit = l.timeout
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 const requestTimeout = 5 * time.Second
@@ -34,7 +34,7 @@ type member struct {
 	id    int
 
 	cut      bool
-	delay    time.Duration // of the answer to a ReadIndex
+	delay    time.Duration // of the response to a ReadIndex
 	table    membership.AuthTables
 	seen     [3]uint64
 	changed  chan struct{}
@@ -48,7 +48,7 @@ func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &group{table: membership.AuthTables{
 			Tree: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}},
-			Flat: &flatauth.Table{Users: map[string]flatauth.User{flatauth.Root: {Roles: []string{flatauth.Root}}}},
+			Flat: &v3auth.Table{Users: map[string]v3auth.User{v3auth.Root: {Roles: []string{v3auth.Root}}}},
 		}}
 		for id := range g.seen {
 			m := &member{group: g, id: id, table: g.table, changed: make(chan struct{})}
@@ -134,7 +134,7 @@ func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Comma
 	})
 }
 
-func (m *member) ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error {
+func (m *member) ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
 	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
 		t.Flat, err = t.Flat.Apply(cmd)
 		return err

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 // A member that lags completes no ReadIndex. It then asks the leader to do one in its place, and keeps its
@@ -99,7 +99,7 @@ func (l *Lease) receiveVersion(leader uint64, post []byte) {
 	}
 	l.extend(time.Duration(asked))
 	if _, current := l.Local(); !current {
-		return // the answer took too long
+		return // the response took too long
 	}
 	for cancel := range l.extensions.Range {
 		(*cancel.(*context.CancelFunc))()
@@ -109,7 +109,7 @@ func (l *Lease) receiveVersion(leader uint64, post []byte) {
 // receiveTables puts another member's tables in force, if they are newer. That extends no lease.
 func (l *Lease) receiveTables(text []byte) error {
 	var t membership.AuthTables
-	if err := stored.Decode(text, &t); err != nil || t.Tree == nil || t.Flat == nil {
+	if err := strictjson.Decode(text, &t); err != nil || t.Tree == nil || t.Flat == nil {
 		return errors.Join(errPost, err)
 	}
 	l.enforceMu.Lock()

@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // These times are constants because all members must agree on them. While a member is down, a change
@@ -38,7 +38,7 @@ type state interface {
 // manager proposes to the meta group: a *membership.Manager.
 type manager interface {
 	ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error
-	ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error
+	ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error
 	ConfirmAuth(ctx context.Context, version uint64) error
 }
 

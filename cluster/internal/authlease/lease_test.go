@@ -15,10 +15,10 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// The promise of the package, while members are cut off and answers are slow at random.
+// The promise of the package, while members are cut off and responses are slow at random.
 func TestNoMemberTrustsATableOlderThanAnAcknowledgedChange(t *testing.T) {
 	for seed := range uint64(10) {
 		simulate(t, true, func(t *testing.T, g *group) {
@@ -46,7 +46,7 @@ func TestLeaseRunsFromTheStartOfTheRead(t *testing.T) {
 	simulate(t, true, func(t *testing.T, g *group) {
 		m := g.members[0]
 		g.update(func() { m.delay = time.Second })
-		advance(renewInterval) // a read starts, and its answer is on the way
+		advance(renewInterval) // a read starts, and its response is on the way
 		m.cutOff(true)
 		advance(duration - 1)
 		if _, current := m.Local(); !current {
@@ -92,7 +92,7 @@ func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
 		enabled, cut bool
 		cmd          *auth.Command
 		wait         time.Duration
-		refusal      string
+		rejection    string
 	}{
 		"all confirm":               {true, false, createRole("r"), 0, ""},
 		"one lease must run out":    {true, true, createRole("r"), duration + clockMargin, ""},
@@ -106,14 +106,14 @@ func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
 			if before.Version != 0 || after.Version != 1 || time.Since(start) != c.wait {
 				t.Errorf("%s: from version %d to %d in %v, want %v", name, before.Version, after.Version, time.Since(start), c.wait)
 			}
-			if c.refusal == "" && err != nil || c.refusal != "" && !isRefusal(err, auth.Conflict, c.refusal) {
+			if c.rejection == "" && err != nil || c.rejection != "" && !isRejection(err, auth.Conflict, c.rejection) {
 				t.Errorf("%s: %v", name, err)
 			}
 		})
 	}
 }
 
-func isRefusal(err error, kind auth.Kind, start string) bool {
+func isRejection(err error, kind auth.Kind, start string) bool {
 	e, ok := errors.AsType[*auth.Error](err)
 	return ok && e.Kind == kind && strings.HasPrefix(e.Text, start)
 }
@@ -151,7 +151,7 @@ func TestOvertakenChangeIsTriedOnTheNewTable(t *testing.T) {
 			t.Errorf("from %+v to %+v: %v", before, after, err)
 		}
 		overtake("c")
-		if _, _, err := m.Change(t.Context(), createRole("c"), nil); !isRefusal(err, auth.Conflict, "Role c already exists") {
+		if _, _, err := m.Change(t.Context(), createRole("c"), nil); !isRejection(err, auth.Conflict, "Role c already exists") {
 			t.Errorf("the same role twice: %v", err)
 		}
 	})
@@ -179,7 +179,7 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 func TestOversizedTableMayOnlyShrink(t *testing.T) {
 	simulate(t, true, func(t *testing.T, g *group) {
 		m, huge := g.members[0], strings.Repeat("/", auth.MaxTableBytes)
-		if _, _, err := m.Change(t.Context(), createRole("huge", huge), nil); !isRefusal(err, auth.Invalid, "Users and roles would take more") {
+		if _, _, err := m.Change(t.Context(), createRole("huge", huge), nil); !isRejection(err, auth.Invalid, "Users and roles would take more") {
 			t.Errorf("a huge role: %v", err)
 		}
 		g.update(func() {
@@ -191,12 +191,12 @@ func TestOversizedTableMayOnlyShrink(t *testing.T) {
 	})
 }
 
-var enableFlat = &flatauth.Command{Op: flatauth.OpEnable}
+var enableV3 = &v3auth.Command{Op: v3auth.OpEnable}
 
 func TestLeaseRunsForTheV3APIAlone(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
 		m, cut := g.members[0], g.members[2]
-		if table, err := m.ChangeFlat(t.Context(), enableFlat, nil); err != nil || len(table.TokenKey) != 32 {
+		if table, err := m.ChangeV3(t.Context(), enableV3, nil); err != nil || len(table.TokenKey) != 32 {
 			t.Fatalf("enabling: %v", err)
 		}
 		advance(2 * duration)
@@ -204,7 +204,7 @@ func TestLeaseRunsForTheV3APIAlone(t *testing.T) {
 			t.Error("the lease is not renewed")
 		}
 		cut.cutOff(true)
-		if _, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: "r"}, nil); err != nil {
+		if _, err := m.ChangeV3(t.Context(), &v3auth.Command{Op: v3auth.OpAddRole, Role: "r"}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if _, current := cut.Local(); current {
@@ -218,7 +218,7 @@ func TestCallerLearnsWhoHasNotConfirmedBeforeItsDeadline(t *testing.T) {
 		g.members[2].cutOff(true)
 		ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)
 		defer cancel()
-		_, err := g.members[0].ChangeFlat(ctx, enableFlat, nil)
+		_, err := g.members[0].ChangeV3(ctx, enableV3, nil)
 		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "auth is enabled, but not confirmed by m2.") || ctx.Err() != nil {
 			t.Errorf("got %v, with a context that has %v", err, ctx.Err())
 		}
@@ -239,7 +239,7 @@ func TestOnlyOneAPIIsEnabledFirst(t *testing.T) {
 			return err
 		},
 		func(ctx context.Context, m *member) error {
-			_, err := m.ChangeFlat(ctx, enableFlat, func(*flatauth.Table) error { return first(m) })
+			_, err := m.ChangeV3(ctx, enableV3, func(*v3auth.Table) error { return first(m) })
 			return err
 		},
 	}
@@ -254,17 +254,17 @@ func TestOnlyOneAPIIsEnabledFirst(t *testing.T) {
 	}
 }
 
-func TestOversizedFlatTableMayOnlyShrink(t *testing.T) {
+func TestOversizedV3TableMayOnlyShrink(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
-		m, huge := g.members[0], flatauth.Role{Permissions: []flatauth.Permission{{Key: make([]byte, flatauth.MaxTableBytes*3/4)}}}
+		m, huge := g.members[0], v3auth.Role{Permissions: []v3auth.Permission{{Key: make([]byte, v3auth.MaxTableBytes*3/4)}}}
 		g.update(func() {
-			g.table.Flat = &flatauth.Table{Version: 1, Roles: map[string]flatauth.Role{"huge": huge, "small": {}}}
+			g.table.Flat = &v3auth.Table{Version: 1, Roles: map[string]v3auth.Role{"huge": huge, "small": {}}}
 		})
-		_, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: "more"}, nil)
+		_, err := m.ChangeV3(t.Context(), &v3auth.Command{Op: v3auth.OpAddRole, Role: "more"}, nil)
 		if status.Code(err) != codes.InvalidArgument {
 			t.Errorf("growing: %v", err)
 		}
-		if _, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpDeleteRole, Role: "small"}, nil); err != nil {
+		if _, err := m.ChangeV3(t.Context(), &v3auth.Command{Op: v3auth.OpDeleteRole, Role: "small"}, nil); err != nil {
 			t.Errorf("shrinking: %v", err)
 		}
 	})

@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	startFoundersAdvice = "start every member of --initial-cluster, with its data if it has any; " +
+	startInitialMembersAdvice = "start every member of --initial-cluster, with its data if it has any; " +
 		"only if this cluster has never run and a founder will not come, start the others with --initial-cluster-state=new"
 	noQuorumAdvice = "start the missing members with their data; if most members have lost it for good, stop the others and " +
 		"run witan recover on their data directories, or restore a backup (witan restore); this member then joins by itself"
 )
 
-// JoinOrFound joins the cluster if another member reports one. It returns the identity of a founder
-// only when all other founders have said, in one round, that they are empty: a silent one may hold
-// the last copy of the data. It waits for either until it is refused or ctx ends.
-func (c *Config) JoinOrFound(ctx context.Context) (*datadir.Identity, error) {
-	id, err := c.FounderIdentity()
+// JoinOrBootstrap joins the cluster if another member reports one. It returns the identity of an initial member
+// only when all other initial members have said, in one round, that they are empty: a silent one may hold
+// the last copy of the data. It waits for either until it is rejected or ctx ends.
+func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error) {
+	id, err := c.InitialMemberIdentity()
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (c *Config) JoinOrFound(ctx context.Context) (*datadir.Identity, error) {
 	}
 }
 
-// sayEmpty tells the other founders on the peer port that this one is empty. The port is free again
+// sayEmpty tells the other initial members on the peer port that this one is empty. The port is free again
 // when stop returns.
 func (c *Config) sayEmpty(id *datadir.Identity) (stop func(), err error) {
 	listeners, err := c.Listen()
@@ -67,12 +67,12 @@ func (c *Config) sayEmpty(id *datadir.Identity) (stop func(), err error) {
 	server := peer.NewWaitingServer(id.ClusterID, id.MemberID, id.Groups)
 	var wg sync.WaitGroup
 	for _, l := range listeners {
-		wg.Go(func() { _ = server.Serve(l) }) // if it fails, the others report this founder as missing
+		wg.Go(func() { _ = server.Serve(l) }) // if it fails, the others report this initial member as missing
 	}
 	return func() { _ = server.Close(); wg.Wait() }, nil
 }
 
-// waiter reports what JoinOrFound waits for: to clients at once, and in the log when the wait has
+// waiter reports what JoinOrBootstrap waits for: to clients at once, and in the log when the wait has
 // lasted for a while and whenever its reason changes.
 type waiter struct {
 	*Config
@@ -90,7 +90,7 @@ func (w *waiter) report(reason, help string) bool {
 	return true
 }
 
-// allEmpty reports whether all other founders have said that they are empty, and else whom it waits
+// allEmpty reports whether all other initial members have said that they are empty, and else whom it waits
 // for.
 func (w *waiter) allEmpty(id *datadir.Identity, others []peer.Member, responses []response) bool {
 	var missing, advice []string
@@ -106,7 +106,7 @@ func (w *waiter) allEmpty(id *datadir.Identity, others []peer.Member, responses 
 		return true
 	}
 	if slices.Contains(advice, healthlog.RestoredAdvice) {
-		advice = []string{healthlog.RestoredAdvice} // founding a new cluster would ignore the backup
+		advice = []string{healthlog.RestoredAdvice} // bootstrap a new cluster would ignore the backup
 	}
 	slices.Sort(missing)
 	help := strings.Join(advice, "; ")
@@ -116,24 +116,24 @@ func (w *waiter) allEmpty(id *datadir.Identity, others []peer.Member, responses 
 	return false
 }
 
-// whyNotEmpty returns why a response, which shows no established cluster, is not a founder's word
+// whyNotEmpty returns why a response, which shows no established cluster, is not an initial member's word
 // that it is empty, and what to do. Both are "" if it is.
 func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help string) {
 	switch {
 	case errors.Is(r.err, peer.ErrScheme):
 		return healthlog.ShortReason(r.err), "give each member the same scheme in --listen-peer-urls and in --initial-cluster"
 	case r.err != nil:
-		return healthlog.ShortReason(r.err), startFoundersAdvice
+		return healthlog.ShortReason(r.err), startInitialMembersAdvice
 	case r.Data == peer.DataRestored:
 		return "it holds a restored backup", healthlog.RestoredAdvice
 	case r.Data == peer.DataUnread:
-		return "it is opening its data", startFoundersAdvice
+		return "it is opening its data", startInitialMembersAdvice
 	case r.Data != peer.DataNone && r.Data != "": // earlier releases do not say, and show only that no cluster has run
 		return "it holds data", noQuorumAdvice
 	case r.foreignTo(id) && r.Data == "":
-		return "it has other settings, or holds a restored backup", healthlog.FoundersAdvice
+		return "it has other settings, or holds a restored backup", healthlog.InitialMembersAdvice
 	case r.foreignTo(id):
-		return "it has other settings", healthlog.FoundersAdvice
+		return "it has other settings", healthlog.InitialMembersAdvice
 	case r.Data != "" && r.Member != founder:
 		return "another member answers there", "give each member its own address in --initial-cluster"
 	}
@@ -154,9 +154,9 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		missing = w.absent(members, responses)
 	}
 	running := slices.DeleteFunc(responses, func(r response) bool { return !r.established() })
-	if err := checkOneFounding(running); err != nil {
-		if w.report(err.Error(), healthlog.OtherFoundingAdvice) {
-			w.Log.Warn().Err(err).Str("help", healthlog.OtherFoundingAdvice).Msg("this member does not join, because the others are of different foundings")
+	if err := checkOneBootstrap(running); err != nil {
+		if w.report(err.Error(), healthlog.OtherBootstrapAdvice) {
+			w.Log.Warn().Err(err).Str("help", healthlog.OtherBootstrapAdvice).Msg("this member does not join, because the others are of different foundings")
 		}
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 	return joined, err
 }
 
-// absent describes the members of a running cluster that do not answer with their data.
+// absent describes the members of a running cluster that do not respond with their data.
 func (w *waiter) absent(members []peer.Member, responses []response) (missing []string) {
 	for _, m := range members {
 		switch r := responseOf(m, responses); {

@@ -1,7 +1,7 @@
-// Package bootstrap decides which member a starting process is: a founder of a new cluster, or a
+// Package bootstrap decides which member a starting process is: an initial member of a new cluster, or a
 // member that joins a running one (docs/internals/v2-contract.md §5.3).
 //
-// It also detects the mistakes that are possible in this: a founder that has lost its data, founders
+// It also detects the mistakes that are possible in this: an initial member that has lost its data, initial members
 // with different settings, and a copy of a running member's data directory.
 package bootstrap
 
@@ -25,17 +25,17 @@ type Peer struct {
 	URLs []string // peer URLs
 }
 
-// Config describes the starting process. FounderIdentity and CheckOwnURLs need only the first group
+// Config describes the starting process. InitialMemberIdentity and CheckOwnURLs need only the first group
 // of fields.
 type Config struct {
 	Name           string   // of this member
 	PeerURLs       []string // that this member advertises
 	InitialCluster []Peer
-	Token          string // part of the founders' ids
+	Token          string // part of the initial members' ids
 	Groups         int    // number of key groups of a new cluster
 
 	DataDir         string
-	ReplaceLostSelf bool // JoinOrFound may replace this member if it has lost its data
+	ReplaceLostSelf bool // JoinOrBootstrap may replace this member if it has lost its data
 	ElectionTimeout time.Duration
 	Dialer          peer.Dialer
 	Listen          func() ([]net.Listener, error) // opens the peer ports
@@ -49,17 +49,17 @@ type Config struct {
 func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity) error {
 	ctx, cancel := context.WithTimeout(ctx, c.queryTimeout())
 	defer cancel()
-	refusals := make([]error, len(id.PeerURLs))
+	rejections := make([]error, len(id.PeerURLs))
 	var wg sync.WaitGroup
 	for i, u := range id.PeerURLs {
 		wg.Go(func() {
 			cluster, member, err := c.Dialer.Identify(ctx, u)
 			if err == nil && cluster == peer.Target(id.ClusterID) && member == peer.Target(id.MemberID) {
-				refusals[i] = fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
+				rejections[i] = fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
 					"to move the member, stop it first; to start another one, use an empty data directory", member, u, c.DataDir)
 			}
 		})
 	}
 	wg.Wait()
-	return cmp.Or(refusals...)
+	return cmp.Or(rejections...)
 }

@@ -16,8 +16,8 @@ const joinAdvice = "to join that one add this member to it (etcdctl member add N
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
 	"move their data directories away and restore it on each with the same settings; to join them instead, move this directory away"
 
-// foreignMember is an expected member whose URL answers with another cluster id or number of groups.
-// This happens when founders are started with different settings.
+// foreignMember is an expected member whose URL responds with another cluster id or number of groups.
+// This happens when initial members are started with different settings.
 type foreignMember struct {
 	member peer.Member // as this member knows it
 	response
@@ -38,12 +38,12 @@ func findForeign(id *datadir.Identity, members []peer.Member, responses []respon
 // checkForeign returns an error if this member must stop because of foreign members. all is the
 // size of its own cluster.
 //
-// In general only the operator can tell whose settings are wrong, so a founder continues without
+// In general only the operator can tell whose settings are wrong, so an initial member continues without
 // the foreign members. It stops if an established cluster expects it as a member, or if the members
 // of established clusters leave too few for its own quorum.
 func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMember) error {
 	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() })
-	refuse := func(s *foreignMember, advice string) error {
+	reject := func(s *foreignMember, advice string) error {
 		if id.Lineage != "" {
 			advice = keptAdvice
 		} else if s.Groups != 0 && s.Groups != id.Groups {
@@ -55,18 +55,18 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	for i := range running {
 		expected := func(m peer.Member) bool { return membership.SameURLs(m.PeerURLs, c.PeerURLs) }
 		if slices.ContainsFunc(running[i].Members, expected) {
-			return refuse(&running[i], "it expects this member; "+healthlog.FoundersAdvice)
+			return reject(&running[i], "it expects this member; "+healthlog.InitialMembersAdvice)
 		}
 	}
 	if left := all - len(running); left < all/2+1 {
-		return refuse(&running[0], joinAdvice)
+		return reject(&running[0], joinAdvice)
 	}
 	return nil
 }
 
-// checkOneFounding returns an error if members of one cluster id are of different foundings. Only the
+// checkOneBootstrap returns an error if members of one cluster id are of different bootstraps. Only the
 // operator can tell which of them a new member should join.
-func checkOneFounding(responses []response) error {
+func checkOneBootstrap(responses []response) error {
 	for i, a := range responses {
 		for _, b := range responses[:i] {
 			if a.Cluster == b.Cluster && a.Founding != 0 && b.Founding != 0 && a.Founding != b.Founding {

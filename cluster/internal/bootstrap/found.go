@@ -13,10 +13,10 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// Found returns the identity of a founder of a new cluster, after checking it against the other
+// Found returns the identity of an initial member of a new cluster, after checking it against the other
 // members that are running.
 func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
-	id, err := c.FounderIdentity()
+	id, err := c.InitialMemberIdentity()
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +44,9 @@ func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
 	return id, c.checkForeign(id, len(members), findForeign(id, members, responses))
 }
 
-// FounderIdentity computes the identity of a founder from the configuration, with a new instance
+// InitialMemberIdentity computes the identity of an initial member from the configuration, with a new instance
 // number.
-func (c *Config) FounderIdentity() (*datadir.Identity, error) {
+func (c *Config) InitialMemberIdentity() (*datadir.Identity, error) {
 	id := datadir.NewIdentity(datadir.NewInstance())
 	id.Groups = c.Groups
 	var ids []uint64
@@ -94,7 +94,7 @@ func (c *Config) checkNeverStarted(id *datadir.Identity, r response) error {
 	return nil
 }
 
-// founders lists the members with which the cluster began.
+// initial members lists the members with which the cluster began.
 func founders(id *datadir.Identity) []peer.Member {
 	members := make([]peer.Member, len(id.Members))
 	for i, m := range id.Members {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -22,8 +22,8 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
 			"--initial-cluster-state=existing needs a running member in --initial-cluster")
 	}
-	if err := checkOneFounding(responses); err != nil {
-		return nil, fmt.Errorf("%w; %s", err, healthlog.OtherFoundingAdvice)
+	if err := checkOneBootstrap(responses); err != nil {
+		return nil, fmt.Errorf("%w; %s", err, healthlog.OtherBootstrapAdvice)
 	}
 	// One match is enough, because the others may not have applied the addition yet.
 	first := responses[0]
@@ -67,7 +67,7 @@ func (c *Config) checkMembers(members []peer.Member) error {
 }
 
 // requestJoin sends req to the members that responded, one after the other, until one of them
-// accepts or refuses it. There must be at least one.
+// accepts or rejects it. There must be at least one.
 func (c *Config) requestJoin(ctx context.Context, responses []response, req peer.JoinRequest) (*datadir.Identity, error) {
 	instance, err := datadir.LoadInstance(c.DataDir)
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *Config) requestJoin(ctx context.Context, responses []response, req peer
 	return nil, errors.Join(failures...)
 }
 
-// joinedIdentity builds the identity of an accepted process. A founder that starts late does not
+// joinedIdentity builds the identity of an accepted process. An initial member that starts late does not
 // count as joined, because its replicas are voters from the beginning.
 func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	c := &r.Cluster
@@ -98,7 +98,7 @@ func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	id.Ancestors, id.FirstVersion, id.ClaimsV3 = c.Ancestors, c.FirstVersion, c.ClaimsV3
 	id.Require(r.Version)
 	for _, kind := range c.Inherited {
-		id.Inherited = append(id.Inherited, catalog.Kind(kind))
+		id.Inherited = append(id.Inherited, groupid.Kind(kind))
 	}
 	for _, f := range c.Founders {
 		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})

@@ -38,7 +38,7 @@ func (r response) namesMembers() bool {
 	return slices.ContainsFunc(r.Members, func(m peer.Member) bool { return m.Name != "" })
 }
 
-// foreignTo reports whether the responding member was founded with other settings than id.
+// foreignTo reports whether the responding member was bootstrapped with other settings than id.
 func (r response) foreignTo(id *datadir.Identity) bool {
 	return r.Cluster != peer.Target(id.ClusterID) || r.Groups != 0 && r.Groups != id.Groups
 }

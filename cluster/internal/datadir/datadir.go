@@ -16,7 +16,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/writable"
@@ -31,17 +31,17 @@ const (
 	CertificatesDir  = "fixtures"           // self-signed certificates; the name is etcd's
 
 	instanceFile = "instance" // see LoadInstance
-	reserveFile  = "reserve"  // see Space
+	reserveFile  = "reserve"  // see DiskSpace
 )
 
 // RaftDir returns the directory of the raft log, which all groups share.
 func RaftDir(dir string) string { return filepath.Join(dir, "raft") }
 
 // GroupDir returns the directory of a key group's store.
-func GroupDir(dir string, group int) string { return StoreDir(dir, catalog.Key(group)) }
+func GroupDir(dir string, group int) string { return StoreDir(dir, groupid.Key(group)) }
 
 // StoreDir returns the directory of the store of any group.
-func StoreDir(dir string, group catalog.Entry) string {
+func StoreDir(dir string, group groupid.Entry) string {
 	return filepath.Join(dir, "group-"+group.Name())
 }
 
@@ -90,7 +90,7 @@ func WarnIfReadable(dir string, log zerolog.Logger) {
 }
 
 // CheckNoData returns an error if dir, which has no identity, holds a raft log or a store. A new
-// member that started there would be refused by its cluster or, if alone, serve an empty store.
+// member that started there would be rejected by its cluster or, if alone, serve an empty store.
 func CheckNoData(dir string) error {
 	for _, pattern := range []string{"raft", "group-*"} {
 		found, err := dirglob.Glob(dir, pattern)
@@ -127,7 +127,7 @@ func CheckUnused(dir string) error {
 
 // Discard removes the raft log, the stores and the identity of a member from the locked directory
 // dir, and nothing else. The caller must have checked that they hold no keys. The identity is
-// removed last, so a half-emptied directory is still refused.
+// removed last, so a half-emptied directory is still rejected.
 func Discard(dir string, id *Identity) error {
 	paths := []string{RaftDir(dir)}
 	for _, r := range id.StoreReplicas() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 func mkdirs(t *testing.T, dir string, names ...string) {
@@ -41,7 +41,7 @@ func TestDiscardLeavesOtherFiles(t *testing.T) {
 	}
 }
 
-func TestLoadIdentityRefuses(t *testing.T) {
+func TestLoadIdentityRejects(t *testing.T) {
 	const valid = `{"format":1,"clusterID":"1","memberID":"2","groups":1,"members":[{"id":"2"}],"logStore":"pebble","logShards":1,"execShards":1}`
 	for _, tc := range []struct {
 		old, new, want string
@@ -63,7 +63,7 @@ func TestLoadIdentityRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := LoadIdentity(dir)
-		if (err == nil) != (tc.want == "") || err != nil && (!strings.Contains(err.Error(), tc.want) || errors.Is(err, stored.ErrNotUnderstood) != tc.intact) {
+		if (err == nil) != (tc.want == "") || err != nil && (!strings.Contains(err.Error(), tc.want) || errors.Is(err, strictjson.ErrNotUnderstood) != tc.intact) {
 			t.Errorf("%s: %v, want %q", tc.new, err, tc.want)
 		}
 	}

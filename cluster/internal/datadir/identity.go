@@ -12,11 +12,11 @@ import (
 	"path/filepath"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // Identity says whose data a data directory holds. It is synced before the first replica starts,
@@ -32,7 +32,7 @@ type Identity struct {
 	// FirstIndex is the index a fresh key store starts from: etcd spends 2M+1
 	// indexes on bootstrapping M members (docs/internals/v2-contract.md §1.13).
 	FirstIndex uint64 `json:"firstIndex"`
-	// Members are the founders: the initial voters of every group.
+	// Members are the initial members: the initial voters of every group.
 	Members []Member `json:"members"`
 	// The layout of the raft log, which Dragonboat fixes at the first start.
 	LogStore   string `json:"logStore"`
@@ -44,10 +44,10 @@ type Identity struct {
 	// Published says that the cluster has accepted the member with this directory.
 	Published bool `json:"published,omitempty"`
 
-	// Founding tells this cluster from others that were founded with the same flags, and so have the
+	// Founding tells this cluster from others that were bootstrapped with the same flags, and so have the
 	// same ids. It is 0 until the member has learned it (membership.Directory.Founding).
 	Founding uint64 `json:"founding,omitempty,string"`
-	// Ancestors are the foundings that the cluster was recovered from, with 0 for an unknown one.
+	// Ancestors are the bootstraps that the cluster was recovered from, with 0 for an unknown one.
 	Ancestors []uint64 `json:"ancestors,omitempty"`
 
 	// Joined says that the member was added to a running cluster. Its replicas
@@ -72,7 +72,7 @@ type Identity struct {
 	// Auth holds the users and roles of that initial state, until they are in the log.
 	Auth *auth.Table `json:"auth,omitempty"`
 	// FlatAuth is the same for the v3 API. It needs a FirstVersion of 2.
-	FlatAuth *flatauth.Table `json:"flatAuth,omitempty"`
+	FlatAuth *v3auth.Table `json:"flatAuth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.
 	Removed []uint64 `json:"removed,omitempty"`
 	// Rebuilt maps the number of each group whose store was fetched from another member to the raft index of that
@@ -94,7 +94,7 @@ type Identity struct {
 	// Added are the groups that the cluster has gained, in that order, as far as this member has got.
 	Added []AddedGroup `json:"added,omitempty"`
 	// Inherited are the kinds of those that a recovery has taken over. The meta group's log begins with them.
-	Inherited []catalog.Kind `json:"inherited,omitempty"`
+	Inherited []groupid.Kind `json:"inherited,omitempty"`
 
 	// Checksum is the CRC-32C of the file with noChecksum in its place, in hex.
 	Checksum string `json:"checksum,omitempty"`
@@ -133,15 +133,15 @@ type Member struct {
 	PeerURLs []string `json:"peerURLs"`
 }
 
-// The layout of the raft log. A directory with another layout is refused.
+// The layout of the raft log. A directory with another layout is rejected.
 const (
 	logStore   = "pebble"
 	LogShards  = 1 // Pebble databases
 	ExecShards = 1 // goroutines that step replicas and write the log
 )
 
-// Require makes binaries that do not support a cluster version refuse the directory, once the identity
-// is saved. e413b1c knows no versions, but refuses every format but the first.
+// Require makes binaries that do not support a cluster version reject the directory, once the identity
+// is saved. e413b1c knows no versions, but rejects every format but the first.
 func (id *Identity) Require(version int) {
 	id.Format, id.Version = formats.IdentityPlain, 0
 	if version > formats.ClusterInitial {
@@ -177,7 +177,7 @@ func loadIdentityFrom(dir, name string) (*Identity, error) {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
 	id, err := decodeIdentity(b)
-	if errors.Is(err, stored.ErrNotUnderstood) {
+	if errors.Is(err, strictjson.ErrNotUnderstood) {
 		return nil, fmt.Errorf("cluster: %s in %s: %w", name, dir, err)
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func loadIdentityFrom(dir, name string) (*Identity, error) {
 }
 
 // decodeIdentity tells a damaged file from an intact one of another version, for which the error
-// wraps stored.ErrNotUnderstood.
+// wraps strictjson.ErrNotUnderstood.
 func decodeIdentity(b []byte) (*Identity, error) {
 	var head struct {
 		Format   int    `json:"format"`
@@ -203,16 +203,16 @@ func decodeIdentity(b []byte) (*Identity, error) {
 	case head.Format == 0:
 		return nil, errors.New("it does not say whose data this is")
 	case head.Format != formats.IdentityPlain && head.Format != formats.IdentityVersioned: // another format may have another checksum
-		return nil, stored.NotUnderstood(fmt.Errorf("format %d is unknown (the newest known is %d)", head.Format, formats.IdentityVersioned))
+		return nil, strictjson.NotUnderstood(fmt.Errorf("format %d is unknown (the newest known is %d)", head.Format, formats.IdentityVersioned))
 	case !checksumMatches(b, head.Checksum):
 		return nil, errors.New("its checksum is wrong")
 	}
 	id := new(Identity)
-	if err := stored.Decode(b, id); err != nil {
+	if err := strictjson.Decode(b, id); err != nil {
 		return nil, err
 	}
 	if err := formats.CheckCluster(id.Version); err != nil {
-		return nil, stored.NotUnderstood(err)
+		return nil, strictjson.NotUnderstood(err)
 	}
 	if id.ClusterID == 0 || id.MemberID == 0 || id.Groups < 1 || len(id.Members) == 0 {
 		return nil, errors.New("it lacks the cluster, the member, the groups or the founders")

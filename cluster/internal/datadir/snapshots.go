@@ -51,13 +51,13 @@ func RemovePartialSnapshots(dir string) error {
 }
 
 // StoreRoom returns the size of the largest snapshot from which a new database can be built now.
-func (s *Space) StoreRoom() int64 {
+func (s *DiskSpace) StoreRoom() int64 {
 	_, low := s.Free()
 	return s.Room() - low/criticalDivisor // for the logs and compactions of that database
 }
 
 // SnapshotRoom returns how many more bytes of snapshots may be received, so that they and those that
 // are already there can be installed.
-func (s *Space) SnapshotRoom() int64 {
+func (s *DiskSpace) SnapshotRoom() int64 {
 	return max(s.StoreRoom()-snapshotBytes(s.lock.dir, allSnapshotDirs), 0) / 2
 }

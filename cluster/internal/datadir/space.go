@@ -30,21 +30,21 @@ const (
 	ampleDivisor = 4
 )
 
-// LowWater returns the free bytes below which writes are refused, on a disk of size bytes. On a
+// LowWater returns the free bytes below which writes are rejected, on a disk of size bytes. On a
 // small disk that is a whole quarter, because compactions do not shrink with the disk.
 func LowWater(groups int, size uint64) uint64 {
 	return min(uint64(lowWaterBase+groups*lowWaterPerGroup), size/4)
 }
 
-// Space monitors the free space of a data directory. It is safe for concurrent use.
+// DiskSpace monitors the free space of a data directory. It is safe for concurrent use.
 //
-// A store or a raft log that runs out of space crashes the process (docs/internals/libraries.md §0.3). Space prevents
-// that in three stages. Below the low-water mark the member refuses writes, except deletes. Below a
+// A store or a raft log that runs out of space crashes the process (docs/internals/libraries.md §0.3). DiskSpace prevents
+// that in three stages. Below the low-water mark the member rejects writes, except deletes. Below a
 // quarter of the mark it deletes a reserve file. If that is not enough, it stops.
 //
 // The check runs periodically and before every write to the log or a store. Its result is not
 // cached: it costs two system calls, and one allocation can fill the disk.
-type Space struct {
+type DiskSpace struct {
 	lock   *Lock
 	groups int
 	halt   func(error)
@@ -56,20 +56,32 @@ type Space struct {
 	lastLow  time.Time  // when a check last found the free space below the mark
 }
 
-// NewSpace returns a monitor for a locked directory with the given number of stores.
+// NewDiskSpace returns a monitor for a locked directory with the given number of stores.
 // BeforeWrite calls halt if the directory is lost.
-func NewSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *Space {
+func NewDiskSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *DiskSpace {
 	var st unix.Stat_t
 	err := unix.Stat(filepath.Join(lock.dir, reserveFile), &st)
 	reserved := err == nil && st.Blocks > 0 // a copy of the file has no blocks
-	return &Space{lock: lock, groups: groups, halt: halt, log: log, reserved: reserved}
+	return &DiskSpace{lock: lock, groups: groups, halt: halt, log: log, reserved: reserved}
 }
 
 // Low reports whether the free space is below the low-water mark, or has just been.
-func (s *Space) Low() bool { return s.low.Load() }
+func (s *DiskSpace) Low() bool { return s.low.Load() }
+
+// CheckBackupDir returns an error if the disk of dir has less than twice the low-water mark free.
+func (s *DiskSpace) CheckBackupDir(dir string) error {
+	free, size, err := FreeSpace(dir)
+	if err != nil {
+		return err
+	}
+	if need := 2 * LowWater(s.groups, size); free < need {
+		return fmt.Errorf("cluster: %d bytes are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", free, dir, need)
+	}
+	return nil
+}
 
 // Run calls Check periodically. It returns the first error, or nil when ctx ends.
-func (s *Space) Run(ctx context.Context) error {
+func (s *DiskSpace) Run(ctx context.Context) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
@@ -86,14 +98,14 @@ func (s *Space) Run(ctx context.Context) error {
 
 // BeforeWrite runs Check, and calls halt if the directory is lost. It ignores a lack of space,
 // which the write itself will report.
-func (s *Space) BeforeWrite() {
+func (s *DiskSpace) BeforeWrite() {
 	if err := s.Check(); errors.Is(err, errLost) {
 		s.halt(err)
 	}
 }
 
 // Check releases or renews the reserve, and updates Low. An error means that the member must stop.
-func (s *Space) Check() error {
+func (s *DiskSpace) Check() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.lock.Check(); err != nil {
@@ -128,14 +140,14 @@ func (s *Space) Check() error {
 
 // Free returns the free bytes, and the low-water mark. Both are 0 if the disk cannot be examined,
 // which Check reports.
-func (s *Space) Free() (free, lowWater int64) {
+func (s *DiskSpace) Free() (free, lowWater int64) {
 	available, size, _ := FreeSpace(s.lock.dir)
 	return int64(available), int64(LowWater(s.groups, size))
 }
 
 // Room returns how many bytes may be written without stopping the member. A part of them comes from
 // the reserve.
-func (s *Space) Room() int64 {
+func (s *DiskSpace) Room() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	free, low := s.Free()
@@ -156,7 +168,7 @@ func FreeSpace(dir string) (free, size uint64, err error) {
 }
 
 // releaseLocked removes the reserve file and returns the free bytes afterwards.
-func (s *Space) releaseLocked(before uint64) (free uint64, err error) {
+func (s *DiskSpace) releaseLocked(before uint64) (free uint64, err error) {
 	if err := os.Remove(filepath.Join(s.lock.dir, reserveFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, fmt.Errorf("cluster: give back the reserve of space: %w", err)
 	}
@@ -167,7 +179,7 @@ func (s *Space) releaseLocked(before uint64) (free uint64, err error) {
 }
 
 // reserveLocked creates the reserve file. If that fails, the member runs without a reserve.
-func (s *Space) reserveLocked(size uint64) {
+func (s *DiskSpace) reserveLocked(size uint64) {
 	path := filepath.Join(s.lock.dir, reserveFile)
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -59,7 +59,7 @@ func TestSpace(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lock.Close()
-	s := NewSpace(lock, 1, nil, zerolog.Nop())
+	s := NewDiskSpace(lock, 1, nil, zerolog.Nop())
 	check := func(what string, wantFull, wantHeld bool) {
 		t.Helper()
 		if err := s.Check(); err != nil {
@@ -80,7 +80,7 @@ func TestSpace(t *testing.T) {
 	if free, _, _ := FreeSpace(dir); free != 2<<20 {
 		t.Errorf("%d bytes are free after the reserve was given back", free)
 	}
-	s = NewSpace(lock, 1, nil, zerolog.Nop())
+	s = NewDiskSpace(lock, 1, nil, zerolog.Nop())
 	check("full after a restart", true, false)
 	fillDisk(t, dir, 4<<20+512<<10)
 	s.lastLow = time.Now().Add(time.Hour)
@@ -93,7 +93,7 @@ func TestSpace(t *testing.T) {
 	check("enough, but not for a reserve", false, false)
 	fillDisk(t, dir, 10<<20)
 	check("enough", false, true)
-	s = NewSpace(lock, 1, nil, zerolog.Nop())
+	s = NewDiskSpace(lock, 1, nil, zerolog.Nop())
 	check("enough after a restart", false, true)
 	fillDisk(t, dir, 0)
 	check("full again", true, false)

@@ -13,14 +13,14 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 )
 
-// founder returns the settings of one of two members, which are never started.
+// initial member returns the settings of one of two members, which are never started.
 func founder(i int, dir string) offline.Config {
 	peers := []bootstrap.Peer{{Name: "a", URLs: []string{"http://127.0.0.1:1"}}, {Name: "b", URLs: []string{"http://127.0.0.1:2"}}}
 	return offline.Config{DataDir: dir, Name: peers[i].Name, PeerURLs: peers[i].URLs, InitialCluster: peers}
 }
 
-// One founder reads the snapshot in place, and the other gets the database alone through a pipe.
-func TestFoundersGetTheSameState(t *testing.T) {
+// One initial member reads the snapshot in place, and the other gets the database alone through a pipe.
+func TestInitialMembersGetTheSameState(t *testing.T) {
 	t.Parallel()
 	file := filledDatabase().file(t)
 	var reports [2]offline.DirReport

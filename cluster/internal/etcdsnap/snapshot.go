@@ -25,7 +25,7 @@ const (
 // Snapshot is an open snapshot of etcd. It is not safe for concurrent use.
 type Snapshot struct {
 	Revision    int64  // that etcd would have after a restore
-	Users       string // an encoded flatauth.Table; "" if there are neither users nor roles
+	Users       string // an encoded v3auth.Table; "" if there are neither users nor roles
 	SHA256      string // of the database, in hexadecimal
 	Checksummed bool   // the file ends with that
 

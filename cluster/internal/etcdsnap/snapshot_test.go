@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/etcd/api/v3/authpb"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -87,10 +87,10 @@ func TestUsers(t *testing.T) {
 		{Key: []byte("a"), RangeEnd: []byte("b"), PermType: authpb.Permission_READ},
 		{Key: []byte("b"), PermType: authpb.Permission_WRITE},
 	}})
-	want := &flatauth.Table{
+	want := &v3auth.Table{
 		Version: 17, Enabled: true,
-		Users: map[string]flatauth.User{"root": {Hash: "$2a$hash", Roles: []string{"app", "root"}, Since: 17}, "cert": {NoPassword: true, Since: 17}},
-		Roles: map[string]flatauth.Role{"app": {Permissions: []flatauth.Permission{
+		Users: map[string]v3auth.User{"root": {Hash: "$2a$hash", Roles: []string{"app", "root"}, Since: 17}, "cert": {NoPassword: true, Since: 17}},
+		Roles: map[string]v3auth.Role{"app": {Permissions: []v3auth.Permission{
 			{Key: []byte("a"), RangeEnd: []byte("b"), Read: true}, {Key: []byte("b"), Write: true}, {Key: []byte("c"), Read: true, Write: true},
 		}}},
 	}
@@ -99,7 +99,7 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-func TestRefusedContent(t *testing.T) {
+func TestRejectedContent(t *testing.T) {
 	for want, change := range map[string]func(database){
 		"has 32769 bytes":          func(d database) { d.create(2, strings.Repeat("k", 32769), "", 0) },
 		"not one of etcd 3":        func(d database) { clear(d); d["other"] = nil },

@@ -9,21 +9,21 @@ import (
 
 	"go.etcd.io/etcd/api/v3/authpb"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 var errTooManyUsers = fmt.Errorf("the users and roles of the snapshot take more than witan's %d bytes; remove some in etcd, and save a new snapshot",
-	flatauth.MaxTableBytes)
+	v3auth.MaxTableBytes)
 
 // userReader builds a table from the three buckets of auth.
 type userReader struct {
-	table flatauth.Table
+	table v3auth.Table
 	bytes int // of the records so far
 }
 
 // readUsers returns the users and roles as Table.Encode does, or "" if there are none.
 func readUsers(ctx context.Context, db database) (string, error) {
-	r := userReader{table: flatauth.Table{Version: 1, Users: map[string]flatauth.User{}, Roles: map[string]flatauth.Role{}}}
+	r := userReader{table: v3auth.Table{Version: 1, Users: map[string]v3auth.User{}, Roles: map[string]v3auth.Role{}}}
 	if err := db.scan(ctx, authBucket, r.setting); err != nil {
 		return "", err
 	}
@@ -42,7 +42,7 @@ func readUsers(ctx context.Context, db database) (string, error) {
 	return r.table.Encode(), nil
 }
 
-// setting reads a record of the auth bucket. It refuses unknown ones, so that damage does not turn auth off.
+// setting reads a record of the auth bucket. It rejects unknown ones, so that damage does not turn auth off.
 func (r *userReader) setting(name, value []byte) error {
 	switch {
 	case string(name) == "authEnabled" && len(value) == 1 && value[0] <= 1:
@@ -67,9 +67,9 @@ func (r *userReader) user(name, value []byte) error {
 		u.Password = nil
 	}
 	slices.Sort(u.Roles)
-	r.table.Users[string(name)] = flatauth.User{
+	r.table.Users[string(name)] = v3auth.User{
 		Hash: string(u.Password), Roles: slices.Compact(u.Roles), NoPassword: u.Options.GetNoPassword(),
-		Since: r.table.Version, // etcd refuses every token below its revision, and does not record when a password was set
+		Since: r.table.Version, // etcd rejects every token below its revision, and does not record when a password was set
 	}
 	return nil
 }
@@ -82,22 +82,22 @@ func (r *userReader) role(name, value []byte) error {
 	if !decode(value, &stored) || !bytes.Equal(stored.Name, name) {
 		return damaged("the role %.100q cannot be read", name)
 	}
-	var role flatauth.Role
+	var role v3auth.Role
 	for _, p := range stored.KeyPermission {
 		both := p.PermType == authpb.Permission_READWRITE
-		role.Permissions = append(role.Permissions, flatauth.Permission{
+		role.Permissions = append(role.Permissions, v3auth.Permission{
 			Key: p.Key, RangeEnd: p.RangeEnd,
 			Read: both || p.PermType == authpb.Permission_READ, Write: both || p.PermType == authpb.Permission_WRITE,
 		})
 	}
-	slices.SortStableFunc(role.Permissions, func(a, b flatauth.Permission) int { return bytes.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(role.Permissions, func(a, b v3auth.Permission) int { return bytes.Compare(a.Key, b.Key) })
 	r.table.Roles[string(name)] = role
 	return nil
 }
 
 // count returns an error once the records are more than a table holds, so that they need not all be in memory.
 func (r *userReader) count(record []byte) error {
-	if r.bytes += len(record); r.bytes > flatauth.MaxTableBytes {
+	if r.bytes += len(record); r.bytes > v3auth.MaxTableBytes {
 		return errTooManyUsers
 	}
 	return nil

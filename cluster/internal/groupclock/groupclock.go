@@ -112,7 +112,7 @@ func (d *driver) endStep(now time.Time) {
 	}
 }
 
-// propose sends one advance. It returns false if no time has passed or raft refuses the proposal.
+// propose sends one advance. It returns false if no time has passed or raft rejects the proposal.
 func (d *driver) propose(now time.Time, clock int64) bool {
 	from := clock
 	if n := len(d.sent); n > 0 {
@@ -120,7 +120,7 @@ func (d *driver) propose(now time.Time, clock int64) bool {
 	}
 	elapsed := now.Sub(d.last)
 	if elapsed <= 0 {
-		return false // the local clock went back; the store refuses a negative step
+		return false // the local clock went back; the store rejects a negative step
 	}
 	if elapsed > maxAdvance {
 		// Avoid a round number. If the advances of two leaders led to the same clock value, one

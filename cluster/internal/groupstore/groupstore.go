@@ -9,8 +9,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
@@ -31,9 +31,9 @@ type Config struct {
 	Identity     *datadir.Identity
 	EventHistory int          // events kept per group
 	MemoryLimit  int64        // bytes for the whole process; 0 means no limit
-	BeforeWrite  func()       // see datadir.Space; may be nil
-	Headroom     func() int64 // see datadir.Space.Room; may be nil
-	StoreRoom    func() int64 // see datadir.Space; may be nil
+	BeforeWrite  func()       // see datadir.DiskSpace; may be nil
+	Headroom     func() int64 // see datadir.DiskSpace.Room; may be nil
+	StoreRoom    func() int64 // see datadir.DiskSpace; may be nil
 	Logger       zerolog.Logger
 
 	// ReplaceOutdated makes OpenOrRebuild look for a newer and smaller store. It needs StoreRoom.
@@ -42,7 +42,7 @@ type Config struct {
 
 // Options returns the options of a group's store. That of an added group is alone in its key space.
 // Each key space gets half of the memory.
-func (c *Config) Options(group catalog.Entry) store.Options {
+func (c *Config) Options(group groupid.Entry) store.Options {
 	o := store.Options{
 		Dir:         datadir.StoreDir(c.DataDir, group),
 		Groups:      1,
@@ -52,7 +52,7 @@ func (c *Config) Options(group catalog.Entry) store.Options {
 		Headroom:    c.Headroom,
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
 	}
-	if group.Kind == catalog.TreeKind {
+	if group.Kind == groupid.TreeKind {
 		o.MemoryBytes /= int64(c.Identity.Groups)
 		o.Group, o.Groups, o.FirstIndex = group.Number(), c.Identity.Groups, c.Identity.FirstIndex
 	} else if id := c.Identity; id.Lineage != "" && !slices.Contains(id.Inherited, group.Kind) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -87,7 +87,7 @@ func TestCheckLog(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 		// Only a store that is too old is given up, since only then can another member's help.
-		_, statErr := os.Stat(cfg.Options(catalog.Key(group)).Dir)
+		_, statErr := os.Stat(cfg.Options(groupid.Key(group)).Dir)
 		if marked := statErr == nil; marked != (c.want == gap) || st.cleared != (!marked && !c.noLog) {
 			t.Errorf("%s: marked as corrupt %v, cleared %v", name, marked, st.cleared)
 		}
@@ -108,10 +108,10 @@ func TestStoreIsCreatedOnlyBeforeTheFirstStart(t *testing.T) {
 
 func TestGroupsShareTheMemory(t *testing.T) {
 	cfg := newConfig(t)
-	if got := cfg.Options(catalog.Key(group)).MemoryBytes; got != cfg.MemoryLimit/4 {
+	if got := cfg.Options(groupid.Key(group)).MemoryBytes; got != cfg.MemoryLimit/4 {
 		t.Errorf("one of two key groups gets %d of %d bytes", got, cfg.MemoryLimit)
 	}
-	if got := cfg.Options(catalog.Added(catalog.FlatKind, 0)).MemoryBytes; got != cfg.MemoryLimit/2 {
+	if got := cfg.Options(groupid.Added(groupid.V3Kind, 0)).MemoryBytes; got != cfg.MemoryLimit/2 {
 		t.Errorf("the flat group gets %d of %d bytes", got, cfg.MemoryLimit)
 	}
 }

@@ -108,7 +108,7 @@ func (c *Config) fetch(ctx context.Context, r datadir.Replica, from Peers, st St
 }
 
 // fetch fills st from the first member that supplies its store. It retries until fetchTimeout,
-// except with members that have refused or whose store is too large. A transfer that has begun by then may take any time.
+// except with members that have rejected or whose store is too large. A transfer that has begun by then may take any time.
 func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 	deadline := time.Now().Add(fetchTimeout)
 	retrying, cancel := context.WithDeadlineCause(ctx, deadline, errNoneReady)
@@ -139,7 +139,7 @@ func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 	}
 }
 
-// fetchFrom fills st from one member, which must answer by deadline and must not stall afterwards.
+// fetchFrom fills st from one member, which must respond by deadline and must not stall afterwards.
 func (p Peers) fetchFrom(ctx context.Context, deadline time.Time, url string, group int, st Store) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
 )
@@ -128,10 +128,10 @@ func TestOpenOrRebuild(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := newConfig(t)
 			cfg.Identity.Started = !c.neverRan
-			dir := cfg.Options(catalog.Key(group)).Dir
+			dir := cfg.Options(groupid.Key(group)).Dir
 			must(t, os.MkdirAll(filepath.Join(dir, "evidence"), 0o700))
 			if c.compacted {
-				snapshot := fmt.Sprintf("host/cluster/snapshot-part-1/snapshot-%d-%d/snapshot-1", catalog.Key(group).Shard, cfg.Identity.MemberID)
+				snapshot := fmt.Sprintf("host/cluster/snapshot-part-1/snapshot-%d-%d/snapshot-1", groupid.Key(group).Shard, cfg.Identity.MemberID)
 				must(t, os.MkdirAll(filepath.Join(datadir.RaftDir(cfg.DataDir), snapshot), 0o700))
 			}
 			st, err := OpenOrRebuild(t.Context(), cfg, replicaOf(cfg), Peers{members{}, strings.Fields(c.urls)}, func(o store.Options) (*fakeStore, error) {

@@ -12,7 +12,7 @@ import (
 // return, because it connects only when it has something to send.
 const peerProbeInterval = time.Second
 
-// apartAdvice is OtherFoundingAdvice for a member that serves.
+// apartAdvice is OtherBootstrapAdvice for a member that serves.
 const apartAdvice = "that member was recovered, forced or founded again, and has other keys; this member's data is intact; " +
 	"stop that member and check which keys you need from it, then remove it, move its data directory aside and add it again"
 
@@ -45,8 +45,8 @@ type outageKind int
 const (
 	notReported outageKind = iota
 	otherCluster
-	otherFounding
-	refused
+	otherBootstrap
+	rejected
 	unreachable
 )
 
@@ -55,9 +55,9 @@ func kindOf(err error) outageKind {
 	case errors.Is(err, peer.ErrOtherCluster):
 		return otherCluster
 	case errors.Is(err, peer.ErrOtherFounding):
-		return otherFounding
+		return otherBootstrap
 	case errors.Is(err, peer.ErrExpelled), errors.Is(err, peer.ErrForeignData):
-		return refused
+		return rejected
 	}
 	return unreachable
 }
@@ -110,10 +110,10 @@ func (m *Monitor) checkOutage(ctx context.Context, id uint64, o *outage) bool {
 	}
 	o.reported = kind
 	switch kind {
-	case otherCluster: // logged with more detail where the refusal is handled
-	case otherFounding:
+	case otherCluster: // logged with more detail where the rejection is handled
+	case otherBootstrap:
 		log.Warn().Err(err).Str("help", apartAdvice).Msg("a member is of another founding of the cluster; this one goes on without it")
-	case refused:
+	case rejected:
 		log.Warn().Err(err).Msg("a member refuses to talk to this one")
 	default:
 		if help := m.urlProblem(id, member.PeerURLs, err); help != "" {

@@ -27,16 +27,16 @@ const (
 const LostQuorumAdvice = "start the missing members; only if most members have lost their data for good, stop the others and run witan recover " +
 	"on their data directories (or start one with --force-new-cluster), or restore a backup (witan restore)"
 
-// FoundersAdvice tells the operator what to do when founders have different settings.
-const FoundersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
+// InitialMembersAdvice tells the operator what to do when initial members have different settings.
+const InitialMembersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
 	"correct those of the member that is wrong and start it again with an empty data directory; move the old directory aside, because it may hold keys"
 
 // RestoredAdvice is what to do when too few members were restored from a backup.
 const RestoredAdvice = "stop the members without data, run witan restore on them with the same backup and settings, and start them again; " +
 	"or restore one member with an --initial-cluster of itself alone, and let the others join it"
 
-// OtherFoundingAdvice is what to do when members have the same cluster id but different data.
-const OtherFoundingAdvice = "the cluster was founded again with the same flags or by a recovery, and the two foundings have different keys; nothing is deleted or merged; " +
+// OtherBootstrapAdvice is what to do when members have the same cluster id but different data.
+const OtherBootstrapAdvice = "the cluster was founded again with the same flags or by a recovery, and the two foundings have different keys; nothing is deleted or merged; " +
 	"stop all members, see what each data directory holds with witan recover DIR, and move those of the unwanted founding away"
 
 // quorumState is the memory of checkQuorum during one leaderless period.
@@ -112,13 +112,13 @@ func (m *Monitor) quorumAdvice(absences []absence, enough bool) string {
 	}
 	switch starting := m.starting(); {
 	case failedWith(absences, peer.ErrOtherFounding):
-		return OtherFoundingAdvice
+		return OtherBootstrapAdvice
 	case urls != "":
 		return urls + "; start any member that is down"
 	case starting && m.Restored && (failedWith(absences, peer.ErrNoData) || failedWith(absences, peer.ErrOtherCluster)):
 		return "this member holds a restored backup; " + RestoredAdvice
 	case starting && failedWith(absences, peer.ErrOtherCluster):
-		return FoundersAdvice
+		return InitialMembersAdvice
 	}
 	return LostQuorumAdvice
 }

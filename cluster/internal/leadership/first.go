@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// CampaignFirst spares a group that was just added the election timeout. One of its founders calls it.
+// CampaignFirst spares a group that was just added the election timeout. One of its initial members calls it.
 // It waits until the others run so many added groups, because a request for a vote is lost on a member
 // without the replica, and is not repeated. It does nothing if an election has begun by then.
 func CampaignFirst(ctx context.Context, r *replica.Replica, founders []uint64, added int, transport *peer.Transport) {

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
-// followPatience is how many election timeouts a learner waits for its leader's answer.
+// followPatience is how many election timeouts a learner waits for its leader's response.
 const followPatience = 2
 
 // Follow makes a learner notice that it has lost the leader of r, until ctx ends. A voter notices when it

@@ -3,19 +3,80 @@ package leadership
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // movePause is the time between two attempts to transfer a group.
 const movePause = 20 * time.Millisecond
 
-// Move transfers main to target, and before it each of others that this member leads. In that order a
+// restTime is how long balancers give no group to a member after Move, unless it restarts.
+const restTime = time.Hour
+
+// Reasons for which Move rejects.
+var (
+	ErrNotLeader     = errors.New("cluster: this member is not the leader")
+	ErrBadTransferee = errors.New("cluster: the leadership can only go to a voting member that runs")
+)
+
+// Mover gives this member's leaderships away on request. All fields are required. It is safe for
+// concurrent use.
+type Mover struct {
+	Main     func() *replica.Replica // the group whose leader clients see
+	Replicas func() []*replica.Replica
+	Members  *membership.Manager
+
+	movedAway atomic.Pointer[time.Time] // when Move last began; nil if it has failed
+}
+
+// Move makes target the leader of the main group, which this member must lead, and of the other groups
+// that it leads. It returns when all have moved.
+func (m *Mover) Move(ctx context.Context, target uint64) error {
+	main := m.Main()
+	if !main.IsLeader() {
+		return ErrNotLeader
+	}
+	if target == m.Members.Identity.MemberID {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, m.Members.MetaGroup.Timeout, replica.ErrTimeout)
+	defer cancel()
+	if err := m.Members.MetaGroup.ReadIndex(ctx); err != nil {
+		return err
+	}
+	// A leader takes no writes while it tries to transfer, so it does not try in vain.
+	if r, _ := m.Members.State.Record(target); !r.Started() || r.IsLearner || r.Leaving || m.Members.Transport.Probe(ctx, target) != nil {
+		return ErrBadTransferee
+	}
+	m.movedAway.Store(new(time.Now()))
+	if err := transferAll(ctx, main, m.Replicas(), target); err != nil {
+		m.movedAway.Store(nil)
+		return err
+	}
+	m.Members.Log.Info().Str("to", m.Members.Directory.NameOf(target)).Msg("leadership given away on request")
+	return nil
+}
+
+// Resting reports whether this member declines the groups that a balancer would give it. That ends early
+// when it leads the main group again.
+func (m *Mover) Resting() bool {
+	moved := m.movedAway.Load()
+	if moved == nil {
+		return false
+	}
+	main := m.Main().LeaderInfo()
+	return time.Since(*moved) < restTime && (main.ID != m.Members.Identity.MemberID || main.Since.Before(*moved))
+}
+
+// transferAll transfers main to target, and before it each of others that this member leads. In that order a
 // failure leaves main here, so the operator can repeat the request. It returns when the new leaders are
 // known, or with the cause of ctx.
-func Move(ctx context.Context, main *replica.Replica, others []*replica.Replica, target uint64) error {
+func transferAll(ctx context.Context, main *replica.Replica, others []*replica.Replica, target uint64) error {
 	errs := make([]error, len(others))
 	var wg sync.WaitGroup
 	for i, r := range others {

@@ -18,7 +18,7 @@ const (
 	StartingReplicas
 	// CatchingUp waits for a quorum and applies the entries that were committed before the start.
 	CatchingUp
-	// Serving answers clients.
+	// Serving responds to clients.
 	Serving
 	// Closing fails all waiting requests, stops raft and flushes the stores.
 	Closing
@@ -98,6 +98,24 @@ func (s *State) HaltErr() error {
 	return s.haltErr
 }
 
+// UnlessHalted runs one part of the start or the stop. If the member has halted, or halts meanwhile,
+// it returns the reason and does not wait for that part, which may be blocked.
+func (s *State) UnlessHalted(part func() error) error {
+	if err := s.HaltErr(); err != nil {
+		return err
+	}
+	done := make(chan error, 1)
+	go func() { done <- part() }()
+	select {
+	case err := <-done:
+		if s.HaltErr() == nil {
+			return err
+		}
+	case <-s.Entered(Halted):
+	}
+	return s.HaltErr()
+}
+
 // Fail reports an error after which the member must be closed. The phase does not change.
 // Fail never blocks: it drops err if an earlier error has not been received yet.
 func (s *State) Fail(err error) {
@@ -122,6 +140,9 @@ func (s *State) MarkRemoved() {
 
 // Removed returns a channel that is closed by the first call of MarkRemoved.
 func (s *State) Removed() <-chan struct{} { return s.removed }
+
+// IsRemoved reports whether MarkRemoved was called.
+func (s *State) IsRemoved() bool { return isClosed(s.removed) }
 
 func isClosed(c <-chan struct{}) bool {
 	select {

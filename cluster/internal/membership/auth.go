@@ -10,8 +10,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // keptAuthNonces is the number of auth changes for which a repeated proposal is recognized. An
@@ -20,12 +20,12 @@ const keptAuthNonces = 256
 
 // AuthTables holds the users and roles of both APIs at one point of the log. Neither table is nil.
 type AuthTables struct {
-	Tree *auth.Table     // of the v2 API
-	Flat *flatauth.Table // of the v3 API
+	Tree *auth.Table   // of the v2 API
+	Flat *v3auth.Table // of the v3 API
 }
 
 // noAuth is the AuthTables of a cluster that has never had users or roles.
-var noAuth = AuthTables{new(auth.Table), new(flatauth.Table)}
+var noAuth = AuthTables{new(auth.Table), new(v3auth.Table)}
 
 // Version rises with each change of either table, so one compare-and-swap and one confirmation cover
 // both. Below cluster version 2 it is the version of Tree.
@@ -56,7 +56,7 @@ func (t *Table) changeAuth(cmd *command) result {
 
 // applyAuth applies a change to the table of its API.
 func (t *Table) applyAuth(cmd *command) error {
-	if cmd.Op == opFlatAuthChange {
+	if cmd.Op == opV3AuthChange {
 		next, err := t.auth().Flat.Apply(cmd.FlatAuth)
 		t.FlatAuth = cmp.Or(next, t.FlatAuth)
 		return err
@@ -74,7 +74,7 @@ func (t *Table) confirmAuth(cmd *command) result {
 	return result{status: done}
 }
 
-// seedAuth installs the first seed and ignores the rest. All founders propose the same one.
+// seedAuth installs the first seed and ignores the rest. All initial members propose the same one.
 func (t *Table) seedAuth(cmd *command) result {
 	if t.Auth == nil {
 		t.Auth = cmd.AuthSeed
@@ -82,16 +82,16 @@ func (t *Table) seedAuth(cmd *command) result {
 	return result{status: done}
 }
 
-// applyFlatAuth changes or seeds the table of the v3 API. The founders' seeds differ in the key for
+// applyV3Auth changes or seeds the table of the v3 API. The initial members' seeds differ in the key for
 // tokens, and the first one counts.
-func (t *Table) applyFlatAuth(cmd *command) result {
+func (t *Table) applyV3Auth(cmd *command) result {
 	switch {
 	case t.ClusterVersion() < formats.ClusterGroups:
 		return result{status: versionTooLow, reason: fmt.Sprintf("users of the v3 API need cluster version %d", formats.ClusterGroups)}
-	case cmd.Op == opFlatAuthChange:
+	case cmd.Op == opV3AuthChange:
 		return t.changeAuth(cmd)
 	}
-	t.FlatAuth = cmp.Or(t.FlatAuth, cmd.FlatAuthSeed)
+	t.FlatAuth = cmp.Or(t.FlatAuth, cmd.V3AuthSeed)
 	return result{status: done}
 }
 
@@ -121,8 +121,8 @@ func (m *Manager) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Comm
 
 // ChangeFlatAuth is ChangeAuth for the v3 API. The caller must have seen cluster version 2, because
 // older members do not know the command.
-func (m *Manager) ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error {
-	_, err := m.propose(ctx, &command{Op: opFlatAuthChange, Nonce: rand.Uint64(), AuthVersion: version, FlatAuth: cmd})
+func (m *Manager) ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
+	_, err := m.propose(ctx, &command{Op: opV3AuthChange, Nonce: rand.Uint64(), AuthVersion: version, FlatAuth: cmd})
 	return err
 }
 
@@ -138,16 +138,16 @@ func (m *Manager) SeedAuth(ctx context.Context, seed *auth.Table) error {
 	return err
 }
 
-// SeedFlatAuth is SeedAuth for the v3 API. The cluster must have begun at version 2. A seed may have
-// megabytes, and each copy would delay the first. So it is sent once, and any founder's seed ends the wait.
-func (m *Manager) SeedFlatAuth(ctx context.Context, seed *flatauth.Table) error {
+// SeedV3Auth is SeedAuth for the v3 API. The cluster must have begun at version 2. A seed may have
+// megabytes, and each copy would delay the first. So it is sent once, and any initial member's seed ends the wait.
+func (m *Manager) SeedV3Auth(ctx context.Context, seed *v3auth.Table) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.MetaGroup.Timeout, replica.ErrTimeout)
 	defer cancel()
 	seeded := func() bool { return m.State.Auth().Flat != noAuth.Flat }
 	if seeded() {
 		return nil
 	}
-	data, err := (&command{Op: opFlatAuthSeed, FlatAuthSeed: seed}).encode()
+	data, err := (&command{Op: opV3AuthSeed, V3AuthSeed: seed}).encode()
 	if err != nil {
 		return err
 	}

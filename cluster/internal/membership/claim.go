@@ -17,7 +17,7 @@ func (t *Table) noteStart(cmd *command) {
 	}
 }
 
-// ClaimsV3 reports whether the cluster says in /version that it is etcd 3. The answer is the cluster's
+// ClaimsV3 reports whether the cluster says in /version that it is etcd 3. The response is the cluster's
 // once this member has caught up.
 func (s *State) ClaimsV3() bool {
 	s.mu.RLock()

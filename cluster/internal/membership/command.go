@@ -5,15 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // newestFormat is the newest format of the meta group's log entries and snapshots, with the users and
@@ -24,7 +23,7 @@ const newestFormat = formats.MetaRenumbered
 // command is one entry of the meta group's log, encoded as JSON. Every command is idempotent, so a
 // proposal without a result can be sent again.
 type command struct {
-	stored.Format
+	strictjson.Format
 	Op         op       `json:"op"`
 	ID         uint64   `json:"id,string,omitempty"`    // of the member
 	Nonce      uint64   `json:"nonce,string,omitempty"` // equal in all copies of one request
@@ -41,12 +40,12 @@ type command struct {
 	AuthVersion uint64        `json:"authVersion,omitempty"`
 	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
 
-	FlatAuth     *flatauth.Command `json:"flatAuth,omitempty"`
-	FlatAuthSeed *flatauth.Table   `json:"flatAuthSeed,omitempty"`
+	FlatAuth   *v3auth.Command `json:"flatAuth,omitempty"`
+	V3AuthSeed *v3auth.Table   `json:"flatAuthSeed,omitempty"`
 
 	Version  int               `json:"version,omitempty"`  // of the cluster
 	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
-	Kind     catalog.Kind      `json:"kind,omitempty"`
+	Kind     groupid.Kind      `json:"kind,omitempty"`
 
 	FirstNumber uint64 `json:"firstNumber,omitempty"`
 
@@ -74,8 +73,8 @@ const (
 	opAddLearner op = "addLearner"     // like opAdd, for a member that stays a learner
 	opPromote    op = "promoteLearner" // let a learner become a voter
 
-	opFlatAuthChange op = "flatAuthChange" // like opAuthChange, for FlatAuth
-	opFlatAuthSeed   op = "flatAuthSeed"   // like opAuthSeed, for FlatAuthSeed
+	opV3AuthChange op = "flatAuthChange" // like opAuthChange, for FlatAuth
+	opV3AuthSeed   op = "flatAuthSeed"   // like opAuthSeed, for V3AuthSeed
 
 	opRenumber op = "renumber" // set FirstNumber, unless the table has one
 )
@@ -83,7 +82,7 @@ const (
 // format returns the format of an entry with this operation.
 func (o op) format() int {
 	switch o {
-	case opRaise, opAddGroup, opAddLearner, opPromote, opFlatAuthChange, opFlatAuthSeed:
+	case opRaise, opAddGroup, opAddLearner, opPromote, opV3AuthChange, opV3AuthSeed:
 		return formats.MetaVersioned
 	case opRenumber:
 		return formats.MetaRenumbered
@@ -101,21 +100,21 @@ func (c *command) encode() ([]byte, error) {
 	return data, nil
 }
 
-// decodeCommand reads a log entry. Its error wraps stored.ErrNotUnderstood.
+// decodeCommand reads a log entry. Its error wraps strictjson.ErrNotUnderstood.
 func decodeCommand(data []byte) (*command, error) {
 	cmd := new(command)
-	if err := stored.DecodeFormat(data, cmd, newestFormat); err != nil {
+	if err := strictjson.DecodeFormat(data, cmd, newestFormat); err != nil {
 		return nil, err
 	}
 	if err := cmd.checkOp(); err != nil {
-		return nil, stored.NotUnderstood(err)
+		return nil, strictjson.NotUnderstood(err)
 	}
 	return cmd, nil
 }
 
 func (c *command) checkOp() error {
 	switch c.Op {
-	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote, opFlatAuthSeed, opRenumber:
+	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote, opV3AuthSeed, opRenumber:
 		return nil
 	case opRaise, opAddGroup:
 		return formats.CheckCluster(c.Version)
@@ -129,7 +128,7 @@ func (c *command) checkOp() error {
 			return nil
 		}
 		return fmt.Errorf("the operation %q on users and roles is unknown", c.Auth.Op)
-	case opFlatAuthChange:
+	case opV3AuthChange:
 		if c.FlatAuth == nil {
 			return errors.New("a change of users and roles is empty")
 		}
@@ -142,20 +141,20 @@ func (c *command) checkOp() error {
 }
 
 // CheckCommand validates an entry that another member proposes to the meta group, before it enters
-// the log. There, an entry that cannot be decoded would stop every member. So would a group that is
-// not of one of the given kinds.
-func CheckCommand(data []byte, kinds ...catalog.Kind) error {
+// the log. There, an entry that cannot be decoded would stop every member. So would a group of an
+// unknown kind.
+func CheckCommand(data []byte) error {
 	cmd, err := decodeCommand(data)
 	if err == nil && (cmd.Op == opAdd || cmd.Op == opAddLearner || cmd.Op == opUpdate) {
 		_, err = ParsePeerURLs(cmd.PeerURLs)
 	}
-	if err == nil && cmd.Op == opAddGroup && !slices.Contains(kinds, cmd.Kind) {
+	if err == nil && cmd.Op == opAddGroup && cmd.Kind != groupid.V3Kind {
 		err = fmt.Errorf("the kind of group %q is unknown", cmd.Kind)
 	}
 	return err
 }
 
-// status says whether a command was applied, or why it was refused.
+// status says whether a command was applied, or why it was rejected.
 type status uint64
 
 const (
@@ -177,7 +176,7 @@ const (
 	learnerNotReady
 )
 
-// result is the state machine's answer to a command.
+// result is the state machine's response to a command.
 type result struct {
 	status status
 	change uint64 // the change to wait for, 0 if there is none

@@ -107,9 +107,9 @@ func (d *Directory) forgetRemoved() {
 // never started, or if this member's number is not in the table yet. The claim is then trusted.
 // In any case the member's binary must support the cluster's version.
 func (d *Directory) Admit(member uint64, c *peer.Claim) error {
-	// This comes first: the table says nothing about a member of another founding, which must not be
+	// This comes first: the table says nothing about a member of another bootstrap, which must not be
 	// told that it was removed or has the wrong data.
-	if err := d.checkFounding(member, c.Founding); err != nil {
+	if err := d.checkBootstrap(member, c.Founding); err != nil {
 		return err
 	}
 	if d.state.removed(member) {
@@ -124,8 +124,8 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return fmt.Errorf("%w: %w", peer.ErrForeignData, ErrRolledBack)
 	case !known && !isContact && (d.published.Load() || d.id.Joined) && !c.Knows(d.id.Instance):
 		return fmt.Errorf("cluster: %x is not a member of this cluster", member)
-	case r.Instance != 0: // it has proved that it runs from a directory of this founding
-		d.LearnFounding(c.Founding)
+	case r.Instance != 0: // it has proved that it runs from a directory of this bootstrap
+		d.LearnBootstrapID(c.Founding)
 	}
 	if err := d.state.checkSupport(c.Release.Supported); err != nil || !known {
 		return err

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
-// Reasons for which a membership change is refused.
+// Reasons for which a membership change is rejected.
 var (
 	ErrPeerURLExists = errors.New("membership: peerURL exists")
 	ErrIDExists      = errors.New("membership: ID exists")
@@ -17,7 +17,7 @@ var (
 	ErrChangePending = errors.New("membership: another change is in progress")
 )
 
-// Reasons for which the cluster refuses a member that starts.
+// Reasons for which the cluster rejects a member that starts.
 var (
 	ErrExpelled = errors.New("cluster: the member has been permanently removed from the cluster")
 
@@ -28,10 +28,10 @@ var (
 // ErrAuthOutdated means that another change of users and roles was committed first.
 var ErrAuthOutdated = errors.New("cluster: users and roles were changed meanwhile")
 
-// UnsafeChangeError refuses a membership change that would cost the cluster its quorum.
+// UnsafeChangeError rejects a membership change that would cost the cluster its quorum.
 type UnsafeChangeError struct {
 	Reason      string
-	Unreachable bool // too few members answer; otherwise too few have started
+	Unreachable bool // too few members respond; otherwise too few have started
 }
 
 func (e *UnsafeChangeError) Error() string {

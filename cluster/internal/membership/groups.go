@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/formats"
 )
 
@@ -14,14 +14,14 @@ import (
 
 // AddedGroup is a group that the cluster has gained.
 type AddedGroup struct {
-	catalog.Entry
+	groupid.Entry
 	Founders []uint64 `json:"founders"` // its initial voters; other members begin as learners
 	Replicas []uint64 `json:"replicas"` // as in Table.Replicas
 }
 
 // groups lists all groups of the cluster.
-func (t *Table) groups() []catalog.Entry {
-	list := catalog.Founded(len(t.Replicas))
+func (t *Table) groups() []groupid.Entry {
+	list := groupid.Bootstrapped(len(t.Replicas))
 	for _, g := range t.Added {
 		list = append(list, g.Entry)
 	}
@@ -29,18 +29,18 @@ func (t *Table) groups() []catalog.Entry {
 }
 
 // HasGroup reports whether the cluster has gained a group of a kind.
-func (t *Table) HasGroup(kind catalog.Kind) bool {
+func (t *Table) HasGroup(kind groupid.Kind) bool {
 	return slices.ContainsFunc(t.Added, func(g AddedGroup) bool { return g.Kind == kind })
 }
 
 // replicasOf lists the members that should hold a replica of a group. It is empty for an unknown one.
-func (t *Table) replicasOf(group catalog.Entry) (ids []uint64) {
+func (t *Table) replicasOf(group groupid.Entry) (ids []uint64) {
 	switch group.Kind {
-	case catalog.MetaKind:
+	case groupid.MetaKind:
 		for _, m := range t.members() {
 			ids = append(ids, m.ID)
 		}
-	case catalog.TreeKind:
+	case groupid.TreeKind:
 		ids = t.Replicas[group.Number()]
 	default:
 		if i := slices.IndexFunc(t.Added, func(g AddedGroup) bool { return g.Entry == group }); i >= 0 {
@@ -61,7 +61,7 @@ func (t *Table) editReplicas(edit func(ids []uint64) []uint64) {
 }
 
 // addGroup adds the group of a kind, unless the cluster has it. The voters that have started are its
-// founders, so it has a quorum whenever the other groups have one.
+// initial members, so it has a quorum whenever the other groups have one.
 func (t *Table) addGroup(cmd *command) result {
 	switch needed := max(cmd.Version, formats.ClusterGroups); {
 	case t.HasGroup(cmd.Kind):
@@ -71,7 +71,7 @@ func (t *Table) addGroup(cmd *command) result {
 	case t.Change != nil:
 		return result{status: changePending, reason: t.describeChange()}
 	}
-	g := AddedGroup{Entry: catalog.Added(cmd.Kind, len(t.Added)), Replicas: slices.Sorted(maps.Keys(t.Members))}
+	g := AddedGroup{Entry: groupid.Added(cmd.Kind, len(t.Added)), Replicas: slices.Sorted(maps.Keys(t.Members))}
 	for _, id := range g.Replicas {
 		if r := t.Members[id]; r.Started() && !r.IsLearner {
 			g.Founders = append(g.Founders, id)
@@ -83,7 +83,7 @@ func (t *Table) addGroup(cmd *command) result {
 
 // AddGroup adds the group of a kind that clusters have from version since on. The caller must have
 // seen that version, because older members do not know the command.
-func (m *Manager) AddGroup(ctx context.Context, kind catalog.Kind, since int) error {
+func (m *Manager) AddGroup(ctx context.Context, kind groupid.Kind, since int) error {
 	_, err := m.propose(ctx, &command{Op: opAddGroup, Kind: kind, Version: since})
 	return err
 }

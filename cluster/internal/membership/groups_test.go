@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 )
 
 func TestAddGroup(t *testing.T) {
@@ -40,8 +40,10 @@ func TestAddGroup(t *testing.T) {
 }
 
 func TestUnknownKindDoesNotEnterTheLog(t *testing.T) {
-	entry := []byte(`{"format":2,"op":"addGroup","kind":"flat"}`)
-	if known, unknown := CheckCommand(entry, "flat"), CheckCommand(entry, catalog.Kind("other")); known != nil || unknown == nil {
+	check := func(kind groupid.Kind) error {
+		return CheckCommand([]byte(`{"format":2,"op":"addGroup","kind":"` + kind + `"}`))
+	}
+	if known, unknown := check("flat"), check("other"); known != nil || unknown == nil {
 		t.Errorf("known: %v; unknown: %v", known, unknown)
 	}
 }

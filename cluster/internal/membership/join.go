@@ -12,8 +12,8 @@ import (
 
 // Join handles the request of a process without data to become a member. The process gets the id of
 // the member that has its peer URLs. With req.Add, that member is added if necessary. A member that
-// has used another data directory is refused or, with req.Replace, removed and added under a new
-// id. A binary that does not support the cluster's version is refused before anything changes.
+// has used another data directory is rejected or, with req.Replace, removed and added under a new
+// id. A binary that does not support the cluster's version is rejected before anything changes.
 //
 // The error is a *peer.RefusedError if asking again would not help.
 func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResponse, error) {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/formats"
 )
 
@@ -73,7 +73,7 @@ func TestLearnersInTheTable(t *testing.T) {
 		settle(t, s)
 		s = throughSnapshot(t, s)
 	}
-	if p := s.table.plan(catalog.Key(0)); !p.ready[2] || p.ready[3] {
+	if p := s.table.plan(groupid.Key(0)); !p.ready[2] || p.ready[3] {
 		t.Errorf("may vote: %v; want the promoted member 2, and not the learner 3", p.ready)
 	}
 	if g := s.table.Added[0]; len(g.Founders) != 2 || len(g.Replicas) != 4 {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -33,7 +33,7 @@ type Manager struct {
 	MetaGroup *replica.Replica
 	Transport *peer.Transport
 	Dialer    peer.Dialer
-	Strict    bool // refuse changes that put the quorum at risk
+	Strict    bool // reject changes that put the quorum at risk
 	Life      *lifecycle.State
 	Log       zerolog.Logger
 	// Barrier commits an entry without effect in a group with a store. See settle.
@@ -74,7 +74,7 @@ func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
 	if _, err := m.propose(ctx, &command{Op: opUpdate, ID: id, PeerURLs: urls}); err != nil {
 		return err
 	}
-	return m.settle(ctx, catalog.MetaShard)
+	return m.settle(ctx, groupid.MetaShard)
 }
 
 // settle makes what this member has applied of a group outlast a crash of all members. A replica
@@ -82,14 +82,14 @@ func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
 // vote of a member that is gone. But each entry is stored with the commit index of its time. So once
 // a later entry is committed, every replica that can win an election knows the change.
 func (m *Manager) settle(ctx context.Context, shard uint64) error {
-	if shard != catalog.MetaShard {
+	if shard != groupid.MetaShard {
 		return m.Barrier(ctx, shard)
 	}
 	_, err := m.propose(ctx, &command{Op: opReached}) // no change has the id 0
 	return err
 }
 
-// propose commits a command and waits until this member has applied it. A refusal is returned as an
+// propose commits a command and waits until this member has applied it. A rejection is returned as an
 // error. Commands are idempotent, so it retries until the request times out.
 func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
 	data, err := cmd.encode()
@@ -160,11 +160,11 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 	}
 }
 
-// checkReachable refuses a removal unless a quorum of the remaining voters is reachable. The table
+// checkReachable rejects a removal unless a quorum of the remaining voters is reachable. The table
 // alone would allow removing the second of three members while the third is down.
 func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
 	if r, ok := m.State.Record(leaving); !ok || r.IsLearner {
-		return nil // the state machine refuses an unknown member with the exact reason
+		return nil // the state machine rejects an unknown member with the exact reason
 	}
 	var rest []Member
 	for _, member := range m.State.Members() {
@@ -181,7 +181,7 @@ func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
 	return nil
 }
 
-// countReachable counts the members that answer on their peer port. This member always counts.
+// countReachable counts the members that respond on their peer port. This member always counts.
 func (m *Manager) countReachable(ctx context.Context, members []Member) int {
 	ctx, cancel := context.WithTimeout(ctx, max(probeTimeout, m.MetaGroup.ElectionTimeout))
 	defer cancel()
@@ -200,7 +200,7 @@ func (m *Manager) countReachable(ctx context.Context, members []Member) int {
 	return count
 }
 
-// isReachable reports whether a member answers at one of its peer URLs.
+// isReachable reports whether a member responds at one of its peer URLs.
 func (m *Manager) isReachable(ctx context.Context, member Member) bool {
 	for _, u := range member.PeerURLs {
 		d, err := m.Dialer.Describe(ctx, u)

@@ -44,7 +44,7 @@ func (r *Record) checkDataDir(instance, boots uint64) status {
 	return done
 }
 
-// MemberID computes the id of a founder as etcd does: the first eight bytes of SHA-1 over its sorted
+// MemberID computes the id of an initial member as etcd does: the first eight bytes of SHA-1 over its sorted
 // peer URLs and the cluster token (docs/internals/v2-contract.md §4.1).
 func MemberID(sortedURLs []string, token string) uint64 {
 	sum := sha1.Sum([]byte(strings.Join(sortedURLs, "") + token))
@@ -58,7 +58,7 @@ func addedMemberID(peerURLs PeerURLs, now time.Time) uint64 {
 	return MemberID(peerURLs, strconv.FormatInt(now.UnixNano(), 10))
 }
 
-// ClusterID computes the id of a cluster from the ids of its founders.
+// ClusterID computes the id of a cluster from the ids of its initial members.
 func ClusterID(members []uint64) uint64 {
 	var b []byte
 	for _, id := range slices.Sorted(slices.Values(members)) {

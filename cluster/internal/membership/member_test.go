@@ -29,7 +29,7 @@ func TestIDs(t *testing.T) {
 	}
 }
 
-// A removed id is refused for ever, so it must not come up again within the same second.
+// A removed id is rejected for ever, so it must not come up again within the same second.
 func TestAddedMemberIDWithinOneSecond(t *testing.T) {
 	urls, now := PeerURLs{"http://10.0.0.4:2380"}, time.Unix(1e9, 0)
 	if id := addedMemberID(urls, now); id == addedMemberID(urls, now.Add(time.Millisecond)) {

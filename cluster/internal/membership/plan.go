@@ -6,7 +6,7 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 )
 
 // stepKind names an action of a group's leader. The names appear in the log.
@@ -35,7 +35,7 @@ type plan struct {
 }
 
 // plan returns the desired membership of a group.
-func (t *Table) plan(group catalog.Entry) plan {
+func (t *Table) plan(group groupid.Entry) plan {
 	p := plan{shard: group.Shard, replicas: slices.Sorted(slices.Values(t.replicasOf(group))), ready: make(map[uint64]bool), change: t.Change}
 	for _, id := range p.replicas {
 		r := t.Members[id]
@@ -103,7 +103,7 @@ func (p *plan) leaving(have *dragonboat.Membership) (uint64, bool) {
 // group last, because it needs that group to follow its own removal.
 func (p *plan) mayLeave() bool {
 	c := p.change
-	return p.shard != catalog.MetaShard || c == nil || !c.Remove || c.onlyMetaPending()
+	return p.shard != groupid.MetaShard || c == nil || !c.Remove || c.onlyMetaPending()
 }
 
 func has[V any](m map[uint64]V, id uint64) bool {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 )
 
 // simGroup simulates the raft membership of one group.
@@ -61,7 +61,7 @@ type simulation struct {
 func newSimulation(m *State) *simulation {
 	s := &simulation{m: m}
 	for i := range len(m.table.Replicas) + 1 {
-		g := &simGroup{shard: uint64(catalog.MetaShard + i), voters: map[uint64]string{}, learners: map[uint64]string{}, gone: map[uint64]struct{}{}}
+		g := &simGroup{shard: uint64(groupid.MetaShard + i), voters: map[uint64]string{}, learners: map[uint64]string{}, gone: map[uint64]struct{}{}}
 		for _, mb := range m.table.members() {
 			g.voters[mb.ID] = ""
 		}
@@ -77,7 +77,7 @@ func (s *simulation) work(t *testing.T, r *rand.Rand, g *simGroup, what string) 
 		voters := slices.Sorted(maps.Keys(g.voters))
 		g.leader = voters[r.IntN(len(voters))]
 	}
-	p := s.m.table.plan(s.m.table.groups()[g.shard-catalog.MetaShard])
+	p := s.m.table.plan(s.m.table.groups()[g.shard-groupid.MetaShard])
 	have := g.membership()
 	switch st := p.next(have, g.leader); st.kind {
 	case stepAddLearner:
@@ -98,7 +98,7 @@ func (s *simulation) work(t *testing.T, r *rand.Rand, g *simGroup, what string) 
 		if len(g.voters) == 0 {
 			t.Fatalf("%s: group %d lost its last voter", what, g.shard)
 		}
-		if g.shard == catalog.MetaShard {
+		if g.shard == groupid.MetaShard {
 			for _, other := range s.groups {
 				if _, ok := other.gone[st.member]; !ok {
 					t.Fatalf("%s: the meta group let go of %x before group %d did", what, st.member, other.shard)

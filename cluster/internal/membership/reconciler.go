@@ -19,7 +19,7 @@ const (
 	reconcileRetry = 200 * time.Millisecond
 	// learnerRetry is the pause before an unreachable learner is probed again.
 	learnerRetry = time.Second
-	// stepTimeout limits a step, because a request that is lost in a leader change gets no answer.
+	// stepTimeout limits a step, because a request that is lost in a leader change gets no response.
 	// Two election timeouts apply if they are longer.
 	stepTimeout = 2 * time.Second
 )

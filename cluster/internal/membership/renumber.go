@@ -6,7 +6,7 @@ import (
 	"github.com/witan-kv/witan/internal/formats"
 )
 
-// renumber takes the first number that a founder proposes, and ends the tokens below it.
+// renumber takes the first number that an initial member proposes, and ends the tokens below it.
 func (t *Table) renumber(cmd *command) result {
 	if t.ClusterVersion() < formats.ClusterContinuity {
 		return result{status: versionTooLow, reason: "the cluster's version does not allow a first number"}

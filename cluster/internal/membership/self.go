@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // This file handles the member's own record: it publishes it at the start, and notices its removal.
@@ -56,6 +57,15 @@ func (m *Manager) WatchRemovals(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// CheckStaying declines a write once this member's removal has begun. A group may drop the member at any moment,
+// and it would never learn the outcome.
+func (m *Manager) CheckStaying() error {
+	if self, _ := m.State.Record(m.Identity.MemberID); self.Leaving || m.Life.IsRemoved() {
+		return v3kv.Declined("the member is leaving the cluster and has done nothing; send the request to another one", time.Second)
+	}
+	return nil
 }
 
 // AwaitRemoval waits until another member confirms that this one was removed, and then returns

@@ -11,11 +11,11 @@ import (
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 // State is the meta group's state machine on this member. The table is small, so it lives in memory
@@ -26,7 +26,7 @@ type State struct {
 	mu      sync.RWMutex // no other lock of the member is taken under it
 	table   Table
 	changed chan struct{} // closed and replaced when the table changes
-	// founding is derived from the log and is no part of the table: snapshots do not hold it.
+	// bootstrap is derived from the log and is no part of the table: snapshots do not hold it.
 	founding uint64
 
 	auth atomic.Pointer[AuthTables] // table.auth(), for requests to read without mu
@@ -43,10 +43,10 @@ func NewState(id *datadir.Identity) *State {
 		t.Members[im.ID] = Record{Member: Member{ID: im.ID, PeerURLs: im.PeerURLs}}
 	}
 	for range id.Groups {
-		t.Replicas = append(t.Replicas, id.FounderIDs())
+		t.Replicas = append(t.Replicas, id.InitialMemberIDs())
 	}
 	for i, kind := range id.Inherited {
-		t.Added = append(t.Added, AddedGroup{Entry: catalog.Added(kind, i), Founders: id.FounderIDs(), Replicas: id.FounderIDs()})
+		t.Added = append(t.Added, AddedGroup{Entry: groupid.Added(kind, i), Founders: id.InitialMemberIDs(), Replicas: id.InitialMemberIDs()})
 	}
 	s := &State{table: t, changed: make(chan struct{})}
 	s.auth.Store(&noAuth)
@@ -104,7 +104,7 @@ func (s *State) removed(id uint64) bool {
 }
 
 // Replicas lists the members that should hold a replica of a group.
-func (s *State) Replicas(group catalog.Entry) []uint64 {
+func (s *State) Replicas(group groupid.Entry) []uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.table.replicasOf(group)
@@ -119,7 +119,7 @@ func (s *State) Table() Table {
 	return t
 }
 
-// Founding returns the founding id that the log gives: the random nonce of the first member that
+// Founding returns the bootstrap id that the log gives: the random nonce of the first member that
 // published itself. It is 0 before that entry, and if a snapshot has replaced it. A started member
 // always remains in the table, so no later entry is taken for the first.
 func (s *State) Founding() uint64 {
@@ -195,7 +195,7 @@ func (s *State) Lookup(any) (any, error) { return nil, nil }
 
 // snapshot is the content of a snapshot of the meta group.
 type snapshot struct {
-	stored.Format
+	strictjson.Format
 	Table
 }
 
@@ -203,7 +203,7 @@ type snapshot struct {
 func (s *State) SaveSnapshot(w io.Writer, _ sm.ISnapshotFileCollection, _ <-chan struct{}) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if err := json.NewEncoder(w).Encode(snapshot{stored.Format{Format: s.table.metaFormat()}, s.table}); err != nil {
+	if err := json.NewEncoder(w).Encode(snapshot{strictjson.Format{Format: s.table.metaFormat()}, s.table}); err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
 	}
 	return nil
@@ -214,13 +214,13 @@ func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan s
 	var saved snapshot
 	data, err := io.ReadAll(r)
 	if err == nil {
-		err = stored.DecodeFormat(data, &saved, newestFormat)
+		err = strictjson.DecodeFormat(data, &saved, newestFormat)
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
 	}
 	if err := formats.CheckCluster(saved.Version); err != nil {
-		return fmt.Errorf("cluster: meta snapshot: %w", stored.NotUnderstood(err))
+		return fmt.Errorf("cluster: meta snapshot: %w", strictjson.NotUnderstood(err))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 func TestEntriesThatAreNotUnderstood(t *testing.T) {
@@ -28,7 +28,7 @@ func TestEntriesThatAreNotUnderstood(t *testing.T) {
 		`{"format":2,"op":"flatAuthChange","flatAuth":{"op":"lock"}}`: `"lock" on users and roles is unknown`,
 	} {
 		_, err := NewState(&datadir.Identity{}).Update(sm.Entry{Index: 7, Cmd: []byte(entry)})
-		if !errors.Is(err, stored.ErrNotUnderstood) || !strings.Contains(err.Error(), cause) {
+		if !errors.Is(err, strictjson.ErrNotUnderstood) || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%s: got %v, want the cause %q", entry, err, cause)
 		}
 		if CheckCommand([]byte(entry)) == nil {
@@ -52,13 +52,13 @@ func TestSnapshotFormats(t *testing.T) {
 		if cause == "" && (halted != nil || !s.Auth().Enabled()) {
 			t.Errorf("%s: got %v and %+v", text, halted, s.Auth())
 		}
-		if cause != "" && (!errors.Is(halted, stored.ErrNotUnderstood) || !strings.Contains(halted.Error(), cause)) {
+		if cause != "" && (!errors.Is(halted, strictjson.ErrNotUnderstood) || !strings.Contains(halted.Error(), cause)) {
 			t.Errorf("%s: got %v, want the cause %q", text, halted, cause)
 		}
 	}
 }
 
-func TestFlatAuthInLogAndSnapshot(t *testing.T) {
+func TestV3AuthInLogAndSnapshot(t *testing.T) {
 	const addRole = `{"format":2,"op":"flatAuthChange","flatAuth":{"op":"addRole","role":"r"},`
 	s := NewState(&datadir.Identity{})
 	for _, step := range []struct {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/internal/catalog"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // Table is the replicated state of the meta group. It describes the desired membership; the
@@ -27,7 +27,7 @@ type Table struct {
 	// Auth holds the users and roles of the v2 API. It is nil before their first change.
 	Auth *auth.Table `json:"auth,omitempty"`
 	// FlatAuth is the same for the v3 API. It is nil below cluster version 2.
-	FlatAuth *flatauth.Table `json:"flatAuth,omitempty"`
+	FlatAuth *v3auth.Table `json:"flatAuth,omitempty"`
 	// AuthNonces identifies the latest changes of both, newest first.
 	AuthNonces []uint64 `json:"authNonces,omitempty"`
 	// Version is 0 until the cluster's version first rises. Use ClusterVersion.
@@ -71,8 +71,8 @@ func (t *Table) apply(cmd *command, index uint64) result {
 		return t.confirmAuth(cmd)
 	case opAuthSeed:
 		return t.seedAuth(cmd)
-	case opFlatAuthChange, opFlatAuthSeed:
-		return t.applyFlatAuth(cmd)
+	case opV3AuthChange, opV3AuthSeed:
+		return t.applyV3Auth(cmd)
 	case opRenumber:
 		return t.renumber(cmd)
 	case opRaise:
@@ -95,7 +95,7 @@ func (t *Table) find(id uint64) (Record, status) {
 	return r, noMember
 }
 
-// publish records a start of a member. It refuses a data directory that was replaced or rolled
+// publish records a start of a member. It rejects a data directory that was replaced or rolled
 // back, because raft would rely on votes and entries that the member has lost.
 func (t *Table) publish(cmd *command) result {
 	r, st := t.find(cmd.ID)
@@ -303,4 +303,4 @@ func (t *Table) describeChange() string {
 }
 
 // onlyMetaPending reports whether all other groups have applied the change, but not the meta group.
-func (c *change) onlyMetaPending() bool { return slices.Equal(c.Pending, []uint64{catalog.MetaShard}) }
+func (c *change) onlyMetaPending() bool { return slices.Equal(c.Pending, []uint64{groupid.MetaShard}) }

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
-// founded returns the table of a cluster of founders 1…n that have all started.
+// bootstrapped returns the table of a cluster of initial members 1…n that have all started.
 func founded(t *testing.T, members, groups int) *State {
 	t.Helper()
 	id := &datadir.Identity{Groups: groups, Removed: []uint64{99}}

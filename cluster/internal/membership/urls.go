@@ -42,7 +42,7 @@ func ParsePeerURLs(raw []string) (PeerURLs, error) {
 }
 
 // parsePeerURL first makes etcd's checks, in etcd's order and words (docs/internals/v2-contract.md §4.1). It then
-// refuses the URLs that etcd accepts although no member can be reached there.
+// rejects the URLs that etcd accepts although no member can be reached there.
 func parsePeerURL(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
 	if err != nil {

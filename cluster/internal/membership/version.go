@@ -33,15 +33,15 @@ func (t *Table) metaFormat() int {
 }
 
 // MayHaveData reports whether the cluster has accepted a process as this member, so that the version
-// must wait for it. Others are checked when they come: an added member by Join, and a founder by
+// must wait for it. Others are checked when they come: an added member by Join, and an initial member by
 // Directory.Admit.
 func (r *Record) MayHaveData() bool { return r.Instance != 0 || r.Started() }
 
-// IsFounder reports whether the cluster began with this member. It can start without asking anybody.
-func (r *Record) IsFounder() bool { return r.AddNonce == 0 }
+// IsInitialMember reports whether the cluster began with this member. It can start without asking anybody.
+func (r *Record) IsInitialMember() bool { return r.AddNonce == 0 }
 
-// Promise makes Admit refuse a founder that has never started, unless its binary supports version. The
-// version does not wait for such a founder, so it must get no entry once this member has promised.
+// Promise makes Admit reject an initial member that has never started, unless its binary supports version. The
+// version does not wait for such an initial member, so it must get no entry once this member has promised.
 func (m *Manager) Promise(version int) {
 	m.Directory.promised.Store(int64(version))
 	m.Transport.Recheck()

@@ -44,7 +44,7 @@ func TestRaiseNeedsEveryPromise(t *testing.T) {
 	}
 }
 
-func TestFounderThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
+func TestInitialMemberThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
 	id := &datadir.Identity{MemberID: 1, Groups: 1, Members: []datadir.Member{{ID: 1}, {ID: 2}}}
 	id.Require(2)
 	m := NewState(id)

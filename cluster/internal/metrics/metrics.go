@@ -7,12 +7,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/cluster/internal/flatspace"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
 	"github.com/witan-kv/witan/watch/flatwatch"
@@ -59,8 +59,8 @@ type Source struct {
 	Name      string
 	Meta      *replica.Replica
 	Replicas  func() []*replica.Replica // of all groups
-	Keys      *keyspace.Keyspace
-	Flat      func() *flatspace.Space // nil while the member has none
+	Keys      *v2groups.Keyspace
+	Flat      func() *v3group.Group // nil while the member has none
 	Transport *peer.Transport
 	Latencies Latencies
 
@@ -94,7 +94,7 @@ func (m *Source) Collect(out chan<- prometheus.Metric) {
 	if space := m.Flat(); space != nil {
 		status := space.Status()
 		m.collectGroup(s.with("group", space.Group.Name()), space.Group, status.DbSize, space.Proposer.Stats())
-		collectFlat(s, space, status)
+		collectV3(s, space, status)
 	}
 	out <- m.Latencies.Proposal
 	out <- m.Latencies.Apply
@@ -185,7 +185,7 @@ func (m *Source) collectGroup(s samples, g *raftgroup.Group, diskBytes int64, pr
 	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(proposals.Pending))
 }
 
-func collectTree(s samples, g *keyspace.Group) {
+func collectTree(s samples, g *v2groups.Group) {
 	stats := g.Store.Stats()
 	for action, counts := range map[string][2]uint64{
 		"get":              {stats.GetsSuccess, stats.GetsFail},
@@ -210,7 +210,7 @@ func collectTree(s samples, g *keyspace.Group) {
 	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
 }
 
-func collectFlat(s samples, space *flatspace.Space, status *pb.StatusResponse) {
+func collectV3(s samples, space *v3group.Group, status *pb.StatusResponse) {
 	stats := space.Store.Stats()
 	s.gauge("witan_v3_revision", "The present revision of the v3 keys.", float64(stats.Revision))
 	s.gauge("witan_v3_compacted_revision", "The oldest revision that can be read.", float64(max(stats.Compacted, 0)))

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 // An entry of the log is a sequence of commands. Each is preceded by its length as a
@@ -50,17 +50,17 @@ func (e *entryBuffer) release() {
 var errEntry = errors.New("an entry with a broken length")
 
 // DecodeEntry appends the commands of an entry to commands. They may refer to entry, which must
-// not be changed afterwards. An error wraps stored.ErrNotUnderstood, and comes with the commands
+// not be changed afterwards. An error wraps strictjson.ErrNotUnderstood, and comes with the commands
 // decoded so far.
 func DecodeEntry[C any](codec Codec[C], entry []byte, commands []C) ([]C, error) {
 	for len(entry) > 0 {
 		size, n := binary.Uvarint(entry)
 		if n <= 0 || size > uint64(len(entry)-n) {
-			return commands, stored.NotUnderstood(errEntry)
+			return commands, strictjson.NotUnderstood(errEntry)
 		}
 		cmd, err := codec.Decode(entry[n : n+int(size)])
 		if err != nil {
-			return commands, stored.NotUnderstood(err)
+			return commands, strictjson.NotUnderstood(err)
 		}
 		commands = append(commands, cmd)
 		entry = entry[n+int(size):]

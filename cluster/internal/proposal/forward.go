@@ -130,7 +130,7 @@ func (p *Proposer[C, R]) lags(member uint64) bool {
 	return lags
 }
 
-// receiveOutcome answers the caller of a renewal that the leader has applied.
+// receiveOutcome responds to the caller of a renewal that the leader has applied.
 func (p *Proposer[C, R]) receiveOutcome(b []byte) error {
 	var boot, seq, raftIndex uint64
 	for _, field := range [...]*uint64{&boot, &seq, &raftIndex} {

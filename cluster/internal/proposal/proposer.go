@@ -20,10 +20,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/permit"
+	"github.com/witan-kv/witan/internal/reauth"
 )
 
-// maxPending limits the proposals that wait for a result, renewals apart. Dragonboat refuses more than 2,048
+// maxPending limits the proposals that wait for a result, renewals apart. Dragonboat rejects more than 2,048
 // between two of its steps (docs/internals/libraries.md §2.3).
 const maxPending = 1024
 
@@ -68,7 +68,7 @@ type proposal[R any] struct {
 	result Result[R]
 	err    error
 
-	permit    permit.Check // may be nil
+	permit    reauth.Check // may be nil
 	abandoned bool         // its caller has left; guarded by Proposer.mu
 }
 
@@ -78,7 +78,7 @@ type Config[C, R any] struct {
 	Codec     Codec[C]
 	Renewals  Renewals[C, R] // nil if no command is a renewal
 	Store     Backlog
-	Auth      Auth                // needed if a command has a permit.Check
+	Auth      Auth                // needed if a command has a reauth.Check
 	BootCount uint64              // the number of times this member has started (envelope.ID.Boot)
 	Latency   prometheus.Observer // receives the lifetime of each bundle in seconds
 }
@@ -103,7 +103,7 @@ func New[C, R any](c Config[C, R]) *Proposer[C, R] {
 }
 
 // Do proposes cmd and waits until this member has applied it, or for a renewal until the leader has. A
-// refusal by the store is part of the Result, not an error. Each attempt asks the permit.Check of ctx.
+// rejection by the store is part of the Result, not an error. Each attempt asks the reauth.Check of ctx.
 //
 // The replica's Timeout applies separately to the throttle for large commands, to the wait for a
 // slot, and to the proposal itself. Waiting in a queue that moves does not count. After an error, such
@@ -121,7 +121,7 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 			lane = nil
 		}
 	}
-	prop, first := p.enqueue(cmd, size, lane, permit.Of(ctx))
+	prop, first := p.enqueue(cmd, size, lane, reauth.Of(ctx))
 	if first {
 		prop.bundle.release = release
 		p.drive(ctx, prop.bundle)
@@ -195,7 +195,7 @@ func (p *Proposer[C, R]) acquireSlot(ctx context.Context) error {
 
 // enqueue numbers cmd and adds it to a bundle. If it is the first command of that bundle, the
 // caller must drive the bundle. Without a lane the command goes alone.
-func (p *Proposer[C, R]) enqueue(cmd *C, size int, lane *pipeline[R], check permit.Check) (prop *proposal[R], first bool) {
+func (p *Proposer[C, R]) enqueue(cmd *C, size int, lane *pipeline[R], check reauth.Check) (prop *proposal[R], first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	prop = &proposal[R]{seq: p.next, done: make(chan struct{}), permit: check}
@@ -249,7 +249,7 @@ func (p *Proposer[C, R]) Complete(commands []C, results []R, raftIndex uint64) {
 // completeLocked gives a pending proposal its result.
 func (p *Proposer[C, R]) completeLocked(prop *proposal[R], result Result[R]) {
 	prop.result = result
-	p.answerLocked(prop)
+	p.respondLocked(prop)
 	if b := prop.bundle; b.unanswered == 0 {
 		if p.progress = time.Now(); b.lane != nil {
 			b.lane.complete(b, p.progress)
@@ -265,11 +265,11 @@ func (p *Proposer[C, R]) failLocked(prop *proposal[R], err error) {
 	if prop.err = err; !prop.abandoned {
 		p.failed++
 	}
-	p.answerLocked(prop)
+	p.respondLocked(prop)
 }
 
-// answerLocked wakes the caller of Do.
-func (p *Proposer[C, R]) answerLocked(prop *proposal[R]) {
+// respondLocked wakes the caller of Do.
+func (p *Proposer[C, R]) respondLocked(prop *proposal[R]) {
 	delete(p.pending, prop.seq)
 	close(prop.done)
 	prop.bundle.unanswered--

@@ -61,7 +61,7 @@ func (p *Proposer[C, R]) prune(b *bundle[R]) bool {
 		if !settled(prop) {
 			unsettled, kept = append(unsettled, prop), append(kept, command...)
 		} else if p.pending[prop.seq] == prop {
-			p.answerLocked(prop)
+			p.respondLocked(prop)
 		}
 	}
 	b.unsettled, b.entry.bytes = unsettled, kept

@@ -13,18 +13,20 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
-	"github.com/witan-kv/witan/cluster/internal/raftgroup/counter"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/flat"
 )
 
 func must(t *testing.T, err error) {
@@ -34,28 +36,29 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// member is the only member of a group that holds a counter.
+// member is the only member of a group that holds a v3 store.
 type member struct {
 	*raftgroup.Group
-	counter  *counter.Store
-	proposer *proposal.Proposer[counter.Command, int64]
+	store    *v3group.Machine
+	proposer *proposal.Proposer[flat.Command, flat.Result]
 
-	published chan int64 // the last sum of each Publish, and -1 for each Restored
+	published chan int64 // the last revision of each Publish, and -1 for each Restored
 	halted    error
 }
 
-// newMember returns a member with an empty counter, whose replica has not started.
+// newMember returns a member with an empty store, whose replica has not started.
 func newMember(t *testing.T, boot uint64, lineage string) *member {
 	t.Helper()
-	st, err := counter.Open(store.Options{Dir: t.TempDir()})
+	st, err := v3group.Open(store.Options{Dir: t.TempDir(), Groups: 1, History: 100})
 	must(t, err)
-	m := &member{counter: st, published: make(chan int64, 1000)}
-	machine := counter.Machine(st)
-	machine.Publish = func(sums []int64) { m.published <- sums[len(sums)-1] }
+	t.Cleanup(func() { must(t, st.Close()) })
+	m := &member{store: st, published: make(chan int64, 1000)}
+	machine := raftgroup.Machine[flat.Command, flat.Result]{Store: st, Codec: flat.Codec{}, Apply: st.ApplyEntry}
+	machine.Publish = func(results []flat.Result) { m.published <- results[len(results)-1].Revision }
 	machine.Restored = func() { m.published <- -1 }
 	ignore := prometheus.ObserverFunc(func(float64) {})
 	m.Group, m.proposer = raftgroup.New(raftgroup.Config{
-		Replica:   replica.New(catalog.Key(0), replica.Config{Self: 1, Timeout: time.Minute, ElectionTimeout: time.Second, Tick: 5 * time.Millisecond}),
+		Replica:   replica.New(groupid.Key(0), replica.Config{Self: 1, Timeout: time.Minute, ElectionTimeout: time.Second, Tick: 5 * time.Millisecond}),
 		BootCount: boot,
 		Lineage:   lineage,
 		LogBytes:  1 << 20,
@@ -76,7 +79,7 @@ func (m *member) start(t *testing.T, dir string) (stop func()) {
 		Listener:      replica.LeaderListener(func(uint64) *replica.Replica { return m.Replica }),
 		Timing:        raftlog.NewTiming(10*time.Millisecond, 0),
 		MemtableBytes: 1 << 20,
-		Applied:       func(uint64) uint64 { return m.counter.Applied() },
+		Applied:       func(uint64) uint64 { return m.store.Applied() },
 		BeforeWrite:   func() {},
 		Halt:          func(err error) { t.Error(err) },
 		Logger:        zerolog.Nop(),
@@ -94,36 +97,39 @@ func (m *member) start(t *testing.T, dir string) (stop func()) {
 	}
 }
 
-func (m *member) do(t *testing.T, cmd counter.Command) (sum int64) {
-	applied, err := m.proposer.Do(t.Context(), &cmd)
-	if err != nil {
+func put(lease int64) *pb.PutRequest { return &pb.PutRequest{Key: []byte("k"), Lease: lease} }
+
+func (m *member) do(t *testing.T, op any) (revision int64) {
+	applied, err := m.proposer.Do(t.Context(), &flat.Command{Op: op})
+	if err = errors.Join(err, applied.Outcome.Err); err != nil {
 		t.Error(err)
 		return 0
 	}
-	return applied.Outcome
+	return applied.Outcome.Revision
 }
 
-func TestCounterUnderRaft(t *testing.T) {
+func TestStoreUnderRaft(t *testing.T) {
 	dir, m := t.TempDir(), newMember(t, 1, "")
 	stop := m.start(t, dir)
-	sums := make([]int64, 50)
+	revisions := make([]int64, 50)
 	var wg sync.WaitGroup
-	for i := range sums {
-		wg.Go(func() { sums[i] = m.do(t, counter.Command{Add: 1}) })
+	for i := range revisions {
+		wg.Go(func() { revisions[i] = m.do(t, put(0)) })
 	}
 	wg.Wait()
 	stop()
-	if slices.Sort(sums); sums[0] != 1 || sums[49] != 50 || len(slices.Compact(sums)) != 50 {
-		t.Fatalf("not every caller has its own result: %v", sums)
+	if slices.Sort(revisions); revisions[0] != 2 || revisions[49] != 51 || len(slices.Compact(revisions)) != 50 {
+		t.Fatalf("not every caller has its own result: %v", revisions)
 	}
 
-	m = newMember(t, 2, "") // nothing was flushed
+	m = newMember(t, 2, "") // with an empty store
 	defer m.start(t, dir)()
-	if sum := m.do(t, counter.Command{Add: 1, Reset: 1}); sum != 51 {
-		t.Errorf("after the replay of the log the sum is %d, want 51", sum)
+	m.do(t, &pb.LeaseGrantRequest{ID: 1, TTL: 1})
+	if revision := m.do(t, put(1)); revision != 52 {
+		t.Errorf("after the replay of the log the revision is %d, want 52", revision)
 	}
-	for sum := range m.published {
-		if sum == 0 { // the group clock has moved
+	for revision := range m.published {
+		if revision == 53 { // the group clock has ended the lease
 			break
 		}
 	}
@@ -131,31 +137,31 @@ func TestCounterUnderRaft(t *testing.T) {
 
 func TestRestoredGroupDropsLogStart(t *testing.T) {
 	m := newMember(t, 1, "backup")
-	must(t, m.counter.StartLineage("backup"))
+	must(t, m.store.StartLineage("backup"))
 	defer m.start(t, t.TempDir())()
 	must(t, m.DropLogStart(t.Context()))
-	if first, err := m.Host.FirstIndex(m.Shard); first <= 1 || m.counter.Applied() == 0 {
-		t.Errorf("the log begins at %d (%v), and the store is flushed up to %d", first, err, m.counter.Applied())
+	if first, err := m.Host.FirstIndex(m.Shard); first <= 1 || m.store.Applied() == 0 {
+		t.Errorf("the log begins at %d (%v), and the store is flushed up to %d", first, err, m.store.Applied())
 	}
 }
 
-// entry returns a log entry that adds n.
-func entry(index uint64, n int64) []sm.Entry {
-	cmd := counter.Codec{}.Append(nil, counter.Command{Add: n}, envelope.ID{Origin: 2, Boot: 1, Seq: index})
+// entry returns a log entry that puts a key.
+func entry(index uint64) []sm.Entry {
+	cmd := flat.Codec{}.Append(nil, flat.Command{Op: put(0)}, envelope.ID{Origin: 2, Boot: 1, Seq: index})
 	return []sm.Entry{{Index: index, Cmd: append(binary.AppendUvarint(nil, uint64(len(cmd))), cmd...)}}
 }
 
 func TestSnapshotReachesAnotherReplica(t *testing.T) {
 	from, to := newMember(t, 1, "").NewStateMachine(0, 0), newMember(t, 1, "")
-	_, err := from.Update(entry(3, 7))
+	_, err := from.Update(entry(3))
 	must(t, err)
 	prepared, err := from.PrepareSnapshot()
 	must(t, err)
 	var b bytes.Buffer
 	must(t, from.SaveSnapshot(prepared, &b, nil))
 	must(t, to.NewStateMachine(0, 0).RecoverFromSnapshot(&b, nil))
-	if to.counter.Sum() != 7 || to.counter.Applied() != 3 || len(to.published) != 1 || <-to.published != -1 {
-		t.Errorf("sum %d at entry %d, or the machine was not told", to.counter.Sum(), to.counter.Applied())
+	if to.store.Revision() != 2 || to.store.Applied() != 3 || len(to.published) != 1 || <-to.published != -1 {
+		t.Errorf("revision %d at entry %d, or the machine was not told", to.store.Revision(), to.store.Applied())
 	}
 }
 
@@ -165,13 +171,13 @@ func TestEntriesThatHalt(t *testing.T) {
 		entries []sm.Entry
 		want    error
 	}{
-		"of another lineage": {"backup", entry(1, 1), raftgroup.ErrOtherLineage},
-		"undecodable":        {"", []sm.Entry{{Index: 1, Cmd: []byte{1, 0}}}, stored.ErrNotUnderstood},
+		"of another lineage": {"backup", entry(1), raftgroup.ErrOtherLineage},
+		"undecodable":        {"", []sm.Entry{{Index: 1, Cmd: []byte{1, 0}}}, strictjson.ErrNotUnderstood},
 	} {
 		m := newMember(t, 1, c.lineage)
 		_, err := m.NewStateMachine(0, 0).Update(c.entries)
-		if !errors.Is(err, c.want) || !errors.Is(m.halted, c.want) || m.counter.Sum() != 0 || len(m.published) > 0 {
-			t.Errorf("%s: error %v, halted by %v, sum %d", name, err, m.halted, m.counter.Sum())
+		if !errors.Is(err, c.want) || !errors.Is(m.halted, c.want) || m.store.Revision() != 1 || len(m.published) > 0 {
+			t.Errorf("%s: error %v, halted by %v, revision %d", name, err, m.halted, m.store.Revision())
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 // A cluster that was restored from a backup, or recovered from one survivor, starts with filled
 // stores and empty logs. Its lineage names that initial state. Replaying such a log from its first
 // entry into an empty store would give a wrong state, so a member that joins must get a snapshot.
-// The founders ensure this by deleting the start of their logs. As a second defence, a replica
-// refuses entries if its store has another lineage.
+// The initial members ensure this by deleting the start of their logs. As a second defence, a replica
+// rejects entries if its store has another lineage.
 
 const compactionPoll = 10 * time.Millisecond
 

@@ -7,13 +7,13 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/store"
 )
 
 // Disk is the file system that the groups are stored on. All sizes are in bytes.
 type Disk interface {
-	// Free returns the free space, and the mark below which writes are refused.
+	// Free returns the free space, and the mark below which writes are rejected.
 	Free() (free, lowWater int64)
 	// Room returns how much may be written for a short time without stopping the member.
 	Room() int64
@@ -26,14 +26,14 @@ const (
 	// The histories of all groups together may keep the low-water mark divided by one of these, and so
 	// may their raft logs.
 	shortDivisor = 8  // while space is short
-	fullDivisor  = 64 // while writes are refused
+	fullDivisor  = 64 // while writes are rejected
 
 	// leastLogBytes of each raft log are always kept, and so are the entries of the last
 	// laggingTicks intervals. A follower that misses more needs a snapshot, and room for it.
 	leastLogBytes = 1 << 20
 	laggingTicks  = 12
 
-	// While writes are refused, the pause between two rounds is restFactor times the duration of the
+	// While writes are rejected, the pause between two rounds is restFactor times the duration of the
 	// last, within these bounds.
 	restFactor = 3
 	leastRest  = time.Second
@@ -90,7 +90,7 @@ func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog
 
 // due reports whether a round should start, and how many bytes each group may then keep.
 //
-// Rounds start before writes are refused, while the compactions of the stores still fit above the
+// Rounds start before writes are rejected, while the compactions of the stores still fit above the
 // mark. Then a round is only repeated after more space has been used.
 func (r *reclaimer) due() (keep int64, due bool) {
 	free, mark := r.disk.Free()
@@ -170,7 +170,7 @@ func (r *reclaimer) report() {
 	}
 	var oldest uint64
 	for _, g := range r.groups {
-		if g.Kind == catalog.TreeKind { // other groups count in their own way
+		if g.Kind == groupid.TreeKind { // other groups count in their own way
 			_, index := g.Store.HistorySize()
 			oldest = max(oldest, index)
 		}

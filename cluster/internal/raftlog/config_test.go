@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/sstable"
 	"github.com/lni/dragonboat/v4/raftpb"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -31,7 +31,7 @@ func writeTables(t *testing.T) (blocks uint64) {
 	h := mustOpen(t, c)
 	for i := range uint64(32) {
 		entries := []raftpb.Entry{{Term: 1, Index: i + 1, Cmd: make([]byte, c.MemtableBytes/10)}}
-		must(t, h.log.SaveRaftState([]raftpb.Update{{ShardID: catalog.MetaShard, ReplicaID: 1, EntriesToSave: entries}}, 1))
+		must(t, h.log.SaveRaftState([]raftpb.Update{{ShardID: groupid.MetaShard, ReplicaID: 1, EntriesToSave: entries}}, 1))
 	}
 	must(t, h.Close())
 	must(t, mustOpen(t, c).Close()) // a start flushes the write-ahead log

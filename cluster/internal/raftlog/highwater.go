@@ -9,8 +9,8 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/durable"
 )
@@ -162,7 +162,7 @@ func (h *Host) verifyLog(shard uint64) error {
 	if !l.Exists {
 		return nil // hasLog decides whether that is a loss
 	}
-	if shard == catalog.MetaShard && l.HasSnapshot() {
+	if shard == groupid.MetaShard && l.HasSnapshot() {
 		if err := l.verifySnapshot(); err != nil {
 			return err
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 )
 
 // lazyCommitLog is a log store that defers a write if only the commit index has changed. Raft does
@@ -192,7 +192,7 @@ func (l *lazyCommitLog) RemoveEntriesTo(shard, replica, index uint64) error {
 // raises the index to that of the group's store: applied entries are committed.
 func (l *lazyCommitLog) ReadRaftState(shard, replica, lastIndex uint64) (raftio.RaftState, error) {
 	s, err := l.ILogDB.ReadRaftState(shard, replica, lastIndex)
-	if err != nil || shard == catalog.MetaShard || raftpb.IsEmptyState(s.State) {
+	if err != nil || shard == groupid.MetaShard || raftpb.IsEmptyState(s.State) {
 		return s, err
 	}
 	// A log that ends before the store is left alone here; groupstore.CheckLog handles it.

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"errors"
 	"sync"
 	_ "unsafe" // for go:linkname
 
@@ -18,7 +19,7 @@ func newLogDB(config.NodeHostConfig, config.LogDBCallback, []string, []string) (
 
 // entrySliceSize is the capacity of the slice that Dragonboat allocates whenever all entries in
 // memory are applied. With a single client that is after every write. The default is 512 entries,
-// or 40 KB. minEntrySliceSize is how much of the capacity must be free.
+// or 40 KB. minEntrySliceSize is how much of the capacity must be free, and must be less.
 //
 // Few entries are in flight, because concurrent commands share one. So 8 are enough, and make such
 // a write a sixth cheaper without HTTP (BenchmarkPut).
@@ -31,7 +32,7 @@ var entrySliceSize uint64
 var minEntrySliceSize uint64
 
 // maxEntrySize limits the entries in one message to a follower; a longer entry goes alone. While a leader
-// probes a follower that lags, it reads and sends such a message for every answer to a heartbeat, and each
+// probes a follower that lags, it reads and sends such a message for every response to a heartbeat, and each
 // linearizable read causes a heartbeat. With the default of 64 MiB that keeps a leader busy for minutes, and
 // stalls all its groups.
 //
@@ -39,4 +40,11 @@ var minEntrySliceSize uint64
 var maxEntrySize uint64
 
 // shrinkBuffers must run before the first replica starts, because replicas read the variables.
-var shrinkBuffers = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize, maxEntrySize = 8, 2, 512<<10 })
+var shrinkBuffers = sync.OnceValue(func() error {
+	// The linker accepts the name of a variable that Dragonboat does not have. Ours is then zero.
+	if min(entrySliceSize, minEntrySliceSize, maxEntrySize) == 0 {
+		return errors.New("cluster: this program was built with a version of Dragonboat that it cannot use")
+	}
+	entrySliceSize, minEntrySliceSize, maxEntrySize = 8, 2, 512<<10
+	return nil
+})

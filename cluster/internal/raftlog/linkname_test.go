@@ -17,17 +17,17 @@ import (
 	"github.com/witan-kv/witan/internal/poll"
 )
 
-// laggard is a transport to a follower that acknowledges no entry. Once it is awake, it answers heartbeats and
+// laggard is a transport to a follower that acknowledges no entry. Once it is awake, it responds to heartbeats and
 // reports the size of a message with several entries.
 type laggard struct {
 	raftio.ITransport
-	answer raftio.MessageHandler
-	awake  atomic.Bool
-	sizes  chan int
+	respond raftio.MessageHandler
+	awake   atomic.Bool
+	sizes   chan int
 }
 
-func (l *laggard) Create(_ config.NodeHostConfig, answer raftio.MessageHandler, _ raftio.ChunkHandler) raftio.ITransport {
-	l.answer = answer
+func (l *laggard) Create(_ config.NodeHostConfig, respond raftio.MessageHandler, _ raftio.ChunkHandler) raftio.ITransport {
+	l.respond = respond
 	return l
 }
 
@@ -49,7 +49,7 @@ func (c laggardConnection) SendMessageBatch(batch raftpb.MessageBatch) error {
 		switch {
 		case !c.awake.Load():
 		case m.Type == raftpb.Heartbeat:
-			c.answer(raftpb.MessageBatch{DeploymentId: batch.DeploymentId, BinVer: batch.BinVer, Requests: []raftpb.Message{
+			c.respond(raftpb.MessageBatch{DeploymentId: batch.DeploymentId, BinVer: batch.BinVer, Requests: []raftpb.Message{
 				{Type: raftpb.HeartbeatResp, ShardID: m.ShardID, From: m.To, To: m.From, Term: m.Term},
 			}})
 		case len(m.Entries) > 2:
@@ -62,7 +62,7 @@ func (c laggardConnection) SendMessageBatch(batch raftpb.MessageBatch) error {
 	return nil
 }
 
-// A leader repeats this message for each answer to a heartbeat, so it must not grow with the follower's lag.
+// A leader repeats this message for each response to a heartbeat, so it must not grow with the follower's lag.
 func TestMessageToALaggingFollowerIsBounded(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -70,7 +70,7 @@ func TestMessageToALaggingFollowerIsBounded(t *testing.T) {
 	follower := &laggard{sizes: make(chan int, 1)}
 	hostConfig := c.nodeHostConfig(nil)
 	hostConfig.Expert.TransportFactory = follower
-	shrinkBuffers()
+	must(t, shrinkBuffers())
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	must(t, err)
 	defer host.Close()

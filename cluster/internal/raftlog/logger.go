@@ -66,7 +66,7 @@ type standardLog struct{ log zerolog.Logger }
 // Write implements io.Writer for one line.
 func (l standardLog) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
-	if caller := logCaller(); !strings.HasPrefix(caller, pebbleLogger) {
+	if caller := logCaller(); !strings.HasPrefix(caller, pebblePackage) {
 		l.log.Warn().Str("function", caller).Str("text", text).Msg("a library has logged a message")
 		return len(line), nil
 	}
@@ -78,8 +78,8 @@ func (l standardLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// pebbleLogger begins the names of the methods of pebble.DefaultLogger.
-const pebbleLogger = "github.com/cockroachdb/pebble.defaultLogger."
+// pebblePackage begins the names of all functions of package pebble.
+const pebblePackage = "github.com/cockroachdb/pebble."
 
 // logCaller returns the name of the function that has called package log. The text of a line cannot
 // tell its origin, because it may quote another server. Only standardLog.Write may call it.

@@ -22,7 +22,9 @@ import (
 func Open(c Config) (*Host, error) {
 	installLoggers(c.Logger)
 	installPebbleFS()
-	shrinkBuffers()
+	if err := shrinkBuffers(); err != nil {
+		return nil, err
+	}
 	dir, err := filepath.Abs(datadir.RaftDir(c.DataDir))
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
@@ -77,12 +79,6 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 	if err != nil {
 		return nil, err
 	}
-	// Dragonboat skips this check for a wrapped store.
-	if checker, ok := db.(interface{ SelfCheckFailed() (bool, error) }); ok {
-		if failed, err := checker.SelfCheckFailed(); err != nil || failed {
-			return nil, errors.Join(err, errors.New("the raft log is of another format"), db.Close())
-		}
-	}
 	db = newLazyCommitLog(relocatedLog{db, f.h.cfg.DataDir}, &f.h.cfg)
 	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Replicas()); err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -97,7 +93,7 @@ const settingsFile = "dragonboat.ds"
 const hostIDFile = "NODEHOST.ID"
 
 // adoptHostName makes a raft directory usable that was written under another host name. Dragonboat
-// names a subdirectory after the host and refuses to start on any other, but a container gets a new
+// names a subdirectory after the host and does not start on any other, but a container gets a new
 // name at every start. The identity has already established whose data this is.
 func adoptHostName(dir string) error {
 	host, err := os.Hostname()

@@ -15,8 +15,8 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/poll"
 )
@@ -75,13 +75,13 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 	propose := func(data string) {
 		var err error
 		poll.Until(t, "there is a leader", func() bool {
-			_, err = h.SyncPropose(ctx, h.GetNoOPSession(catalog.MetaShard), []byte(data))
+			_, err = h.SyncPropose(ctx, h.GetNoOPSession(groupid.MetaShard), []byte(data))
 			return !errors.Is(err, dragonboat.ErrShardNotReady)
 		})
 		must(t, err)
 	}
 	propose("before")
-	index, err := h.SyncRequestSnapshot(ctx, catalog.MetaShard, dragonboat.SnapshotOption{})
+	index, err := h.SyncRequestSnapshot(ctx, groupid.MetaShard, dragonboat.SnapshotOption{})
 	must(t, err)
 	want := []string{"a", "", "b"}
 	for _, data := range want {

@@ -45,7 +45,7 @@ func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.
 	})
 }
 
-// initialMembers returns how a replica starts: with the founders as members, by joining, or with
+// initialMembers returns how a replica starts: with the initial members as members, by joining, or with
 // neither if it has run before.
 func (h *Host) initialMembers(r datadir.Replica) (members map[uint64]dragonboat.Target, join bool, err error) {
 	if exists, err := h.hasLog(r); exists || err != nil {

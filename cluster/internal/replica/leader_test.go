@@ -7,11 +7,11 @@ import (
 
 	"github.com/lni/dragonboat/v4/raftio"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 )
 
 func TestLeaderChanges(t *testing.T) {
-	r, other := New(catalog.Meta(), Config{Self: 7}), New(catalog.Key(0), Config{Self: 7})
+	r, other := New(groupid.Meta(), Config{Self: 7}), New(groupid.Key(0), Config{Self: 7})
 	listener := LeaderListener(func(shard uint64) *Replica { return map[uint64]*Replica{r.Shard: r, other.Shard: other}[shard] })
 	for _, step := range []struct {
 		leader, term uint64
@@ -43,7 +43,7 @@ func TestLeaderChanges(t *testing.T) {
 
 func TestAnnouncementOutlastsRaftsLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := New(catalog.Meta(), Config{Self: 7, ElectionTimeout: time.Second})
+		r := New(groupid.Meta(), Config{Self: 7, ElectionTimeout: time.Second})
 		expiry := func() { <-time.After(r.ElectionTimeout); synctest.Wait() }
 		for i, step := range []struct {
 			do     func()

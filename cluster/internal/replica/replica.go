@@ -12,7 +12,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 
-	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
@@ -32,7 +32,7 @@ var (
 type Config struct {
 	Self            uint64          // id of this member
 	Timeout         time.Duration   // limit for a request with all its attempts
-	ElectionTimeout time.Duration   // also the longest time that a working member needs to answer
+	ElectionTimeout time.Duration   // also the longest time that a working member needs to respond
 	Tick            time.Duration   // Dragonboat's unit of time
 	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
 
@@ -45,7 +45,7 @@ type Config struct {
 // Callers must not change its fields.
 type Replica struct {
 	Config
-	catalog.Entry
+	groupid.Entry
 	Host *raftlog.Host // nil before Attach
 
 	session *client.Session
@@ -60,7 +60,7 @@ type Replica struct {
 }
 
 // New returns the handle for a replica that Dragonboat has not started yet.
-func New(group catalog.Entry, cfg Config) *Replica {
+func New(group groupid.Entry, cfg Config) *Replica {
 	return &Replica{Config: cfg, Entry: group, changed: make(chan struct{})}
 }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	// readAttempt and proposeAttempt limit one attempt. They are short because a request that was
-	// forwarded to a failed leader is never answered (docs/internals/libraries.md §2.4, docs/internals/libraries.md §0.10).
+	// forwarded to a failed leader never gets a response (docs/internals/libraries.md §2.4, docs/internals/libraries.md §0.10).
 	// On a slow network, a read's attempts double and a proposal's follow the election timeout.
 	readAttempt    = 500 * time.Millisecond
 	proposeAttempt = 2 * time.Second
@@ -31,7 +31,7 @@ const (
 var errAttemptTimeout = fmt.Errorf("%w: no result in time", ErrRetry)
 
 // attemptTimeout returns d, or a few ticks if that is longer. Dragonboat counts timeouts in whole
-// ticks and refuses less than one, and a tick grows with the heartbeat interval.
+// ticks and rejects less than one, and a tick grows with the heartbeat interval.
 func (r *Replica) attemptTimeout(d time.Duration) time.Duration {
 	return max(d, minAttemptTicks*r.Tick)
 }
@@ -70,7 +70,7 @@ func (r *Replica) readIndexOnce(ctx context.Context, timeout time.Duration) erro
 	case result := <-request.ResultC():
 		request.Release()
 		return r.CheckResult(ctx, result, nil, changed)
-	case <-changed: // the old leader may never answer
+	case <-changed: // the old leader may never respond
 		return ErrRetry
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -155,13 +155,13 @@ func (r *Replica) Backoff(ctx context.Context, done, leaderChanged <-chan struct
 	return ErrRetry
 }
 
-// IsDropped reports whether Dragonboat refused a request for now. Such a request never entered
+// IsDropped reports whether Dragonboat rejected a request for now. Such a request never entered
 // the log, so it is safe to repeat (docs/internals/libraries.md §2.3).
 func IsDropped(err error) bool {
 	return errors.Is(err, dragonboat.ErrSystemBusy) || errors.Is(err, dragonboat.ErrShardNotReady)
 }
 
-// IsStopped reports whether Dragonboat refused a request because the replica no longer runs.
+// IsStopped reports whether Dragonboat rejected a request because the replica no longer runs.
 func IsStopped(err error) bool {
 	return errors.Is(err, dragonboat.ErrClosed) || errors.Is(err, dragonboat.ErrShardClosed) ||
 		errors.Is(err, dragonboat.ErrShardNotFound)

@@ -5,7 +5,7 @@
 //
 //  1. It asks the others which version they offer.
 //  2. If all offer a newer one, it promises that version: it marks its data directory so that older
-//     binaries refuse it.
+//     binaries reject it.
 //  3. If all have promised, it proposes the version to the meta group.
 //
 // The last member to promise sees all promises, so nobody has to coordinate the steps.
@@ -116,12 +116,12 @@ func (u *Upgrader) round(ctx context.Context, table *membership.Table) error {
 	if err := u.promise(version); err != nil || version >= formats.Cluster {
 		return err
 	}
-	answers := u.ask(ctx, table)
+	responses := u.ask(ctx, table)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	target := answers.offered()
-	u.recordWaits(version, answers.waits(formats.Cluster))
+	target := responses.offered()
+	u.recordWaits(version, responses.waits(formats.Cluster))
 	if target <= version {
 		return nil
 	}
@@ -129,9 +129,9 @@ func (u *Upgrader) round(ctx context.Context, table *membership.Table) error {
 		if err := u.promise(target); err != nil {
 			return err
 		}
-		answers = u.ask(ctx, table) // of two members that promise at once, one must see the other's promise
+		responses = u.ask(ctx, table) // of two members that promise at once, one must see the other's promise
 	}
-	if promises, all := answers.promises(target); all {
+	if promises, all := responses.promises(target); all {
 		return u.cfg.Members.Raise(ctx, target, promises)
 	}
 	return nil

@@ -25,7 +25,7 @@ type Record struct {
 	log    *audit.Log
 	entry  audit.Entry
 	code   codes.Code // of a call of the v3 API
-	denied bool       // the call was refused for its credentials, whatever its code
+	denied bool       // the call was rejected for its credentials, whatever its code
 }
 
 type auditKey struct{}
@@ -49,7 +49,7 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a := g.newRecord(w, r)
-		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
+		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be rejected before it reaches the backend
 			a.SetKey(store.ParseKey(key))
 		} else if key, ok := route.V3Key(r.URL.Path); ok {
 			if key == "" {

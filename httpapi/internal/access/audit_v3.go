@@ -20,7 +20,7 @@ import (
 // maxAuditedKeys is how many keys of a transaction go into its audit entry.
 const maxAuditedKeys = 1024
 
-// AuditCall is Audit for a gRPC call, which r describes and serve answers. The Guard must have an audit log.
+// AuditCall is Audit for a gRPC call, which r describes and serve handles. The Guard must have an audit log.
 func (g *Guard) AuditCall(r *http.Request, serve func(context.Context) codes.Code) {
 	a := g.newRecord(reply.Discard{}, r)
 	a.entry.Call = a.entry.Path
@@ -41,7 +41,7 @@ func (a *Record) SetCall(method string, err error, revision int64) {
 	}
 }
 
-// isV3Denial reports whether err refuses a call for its credentials. The codes of some do not say so.
+// isV3Denial reports whether err rejects a call for its credentials. The codes of some do not say so.
 func isV3Denial(err error) bool {
 	return errors.Is(err, rpctypes.ErrGRPCUserEmpty) || errors.Is(err, rpctypes.ErrGRPCAuthFailed) || errors.Is(err, errNoPassword)
 }
@@ -72,7 +72,7 @@ func RangeText(key, end []byte) string {
 	return keyText(key) + ".." + keyText(end)
 }
 
-// keyText returns a key of the flat key space as text. JSON would lose bytes that are not UTF-8, so such a
+// keyText returns a key of the v3 key space as text. JSON would lose bytes that are not UTF-8, so such a
 // key is quoted as in Go.
 func keyText(key []byte) string {
 	key = key[:min(len(key), store.MaxKeyBytes)]

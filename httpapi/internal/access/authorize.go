@@ -10,11 +10,11 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// Denied returns the refusal of a caller who lacks a permission.
-func Denied() *refusal.Error { return refusal.New(refusal.Denied, "Insufficient credentials") }
+// Denied returns the rejection of a caller who lacks a permission.
+func Denied() *apierror.Error { return apierror.New(apierror.Denied, "Insufficient credentials") }
 
 // throttleRetry is the RetryAfter of a login that is throttled.
 const throttleRetry = 5 * time.Second
@@ -29,7 +29,7 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 		if t, current := g.localTables(); !t.open() || !current || isForeignOpenWrite(r, g.config.CORS) {
 			c, err := g.admitCaller(r, need)
 			if err != nil {
-				g.refuse(w, r, need, g.explain(r, err))
+				g.reject(w, r, need, g.explain(r, err))
 				return
 			}
 			if c != g.guest {
@@ -49,16 +49,16 @@ func (g *Guard) CheckRoot(r *http.Request) error {
 	return nil
 }
 
-// admitCaller returns the caller of r, or why r is refused.
+// admitCaller returns the caller of r, or why r is rejected.
 func (g *Guard) admitCaller(r *http.Request, need route.Access) (*Caller, error) {
-	if isForeignOpenWrite(r, g.config.CORS) { // refused whether auth is enabled or not
+	if isForeignOpenWrite(r, g.config.CORS) { // rejected whether auth is enabled or not
 		return nil, foreignWrite()
 	}
 	t, err := g.currentTables(r.Context())
 	switch {
 	case err != nil || t.open():
 		return g.guest, err
-	case t.v3 != nil:
+	case t.onlyV3():
 		return g.admitUnderV3(r, need, t.v3)
 	case g.config.CORS.IsForeignWrite(r):
 		return nil, foreignWrite()
@@ -76,34 +76,34 @@ func (g *Guard) admitCaller(r *http.Request, need route.Access) (*Caller, error)
 		if t, err = g.currentTables(r.Context()); err != nil { // t may be stale: authenticate can block
 			return nil, err
 		}
-		if t.v3 != nil || !t.v2.Grant(who).IsRoot() {
+		if t.onlyV3() || !t.v2.Grant(who).IsRoot() {
 			return nil, Denied()
 		}
 	}
 	return c, nil
 }
 
-// explain returns the refusal for an error of admitCaller.
-func (g *Guard) explain(r *http.Request, err error) *refusal.Error {
+// explain returns the rejection for an error of admitCaller.
+func (g *Guard) explain(r *http.Request, err error) *apierror.Error {
 	switch {
 	case errors.Is(err, password.ErrWrong):
 		return Denied()
 	case errors.Is(err, password.ErrThrottled):
-		return refusal.New(refusal.TooManyLogins, err.Error()).Retry(throttleRetry)
+		return apierror.New(apierror.TooManyLogins, err.Error()).Retry(throttleRetry)
 	}
-	return g.config.Failures.Refusal(r, err)
+	return g.config.Failures.Rejection(r, err)
 }
 
-// refuse responds in the format of the route's other errors (docs/internals/v2-contract.md §3).
-func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, need route.Access, e *refusal.Error) {
+// reject responds in the format of the route's other errors (docs/internals/v2-contract.md §3).
+func (g *Guard) reject(w http.ResponseWriter, r *http.Request, need route.Access, e *apierror.Error) {
 	if need != route.ByKey {
-		reply.RefuseWithMessage(w, r, e)
+		reply.RejectWithMessage(w, r, e)
 		return
 	}
 	w.Header()[reply.HeaderClusterID] = g.config.ClusterID
-	if e.Kind != refusal.Denied && e.Kind != refusal.Forbidden && httpserver.AcceptsEventStream(r) {
+	if e.Kind != apierror.Denied && e.Kind != apierror.Forbidden && httpserver.AcceptsEventStream(r) {
 		httpserver.RetryEventStream(w, e.Cause)
 		return
 	}
-	reply.Refuse(w, r, e)
+	reply.Reject(w, r, e)
 }

@@ -16,7 +16,7 @@ type fixedUsers struct{ table *auth.Table }
 func (u fixedUsers) Auth(context.Context) (*auth.Table, error) { return u.table, nil }
 func (u fixedUsers) LocalAuth() (*auth.Table, bool)            { return u.table, true }
 
-// One refusal has the shape of the API that was called.
+// One rejection has the shape of the API that was called.
 func TestShapesOfADenial(t *testing.T) {
 	g := New(Config{Users: fixedUsers{&auth.Table{Enabled: true}}})
 	for _, tt := range []struct {

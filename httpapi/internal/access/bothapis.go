@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // This file keeps one API from being a way round the other's auth (docs/auth.md, "Both APIs").
@@ -24,7 +24,7 @@ func otherAPI(api string) string {
 	return V2
 }
 
-// KeysLocked returns why the keys of api are refused while only the other API has auth enabled.
+// KeysLocked returns why the keys of api are rejected while only the other API has auth enabled.
 func KeysLocked(api string) string {
 	return fmt.Sprintf("auth is enabled only in the %[2]s API, so the keys of the %[1]s API are refused: "+
 		"enable auth in %[1]s too, as root of %[2]s, or start the members with --unprotected-api=%[1]s to open these keys to everybody",
@@ -39,49 +39,42 @@ func NeedsRoot(api string) string {
 // Unprotected reports whether the keys of api are meant to stay open while only the other has auth enabled.
 func (g *Guard) Unprotected(api string) bool { return g.config.Unprotected == api }
 
-// tables are the users and roles that rule v2's routes at one moment.
+// tables are the users and roles of both APIs at one moment.
 type tables struct {
 	v2 *auth.Table
-	v3 *flatauth.Table // nil unless only v3 has auth enabled
+	v3 *v3auth.Table // nil if the member has no v3 API
 }
 
 // open reports whether neither API has auth enabled.
-func (t tables) open() bool { return !t.v2.Enabled && t.v3 == nil }
+func (t tables) open() bool { return !t.v2.Enabled && !t.onlyV3() }
 
-func tablesOf(v2 *auth.Table, v3 *flatauth.Table) tables {
-	if v2.Enabled || !v3.Enabled {
-		return tables{v2: v2}
-	}
-	return tables{v2, v3}
-}
+// onlyV3 reports whether v3 has auth enabled and v2 has not. v3's table then rules v2's routes too.
+func (t tables) onlyV3() bool { return !t.v2.Enabled && t.v3 != nil && t.v3.Enabled }
 
 // localTables returns the tables without waiting. Nothing may be granted from them unless current is true.
 func (g *Guard) localTables() (t tables, current bool) {
-	if g.config.FlatUsers == nil {
+	if g.config.V3Users == nil {
 		t.v2, current = g.config.Users.LocalAuth()
-		return t, current
+	} else {
+		t.v2, t.v3, current = g.config.V3Users.LocalAuthTables()
 	}
-	v2, v3, current := g.config.FlatUsers.LocalAuthTables()
-	return tablesOf(v2, v3), current
+	return t, current
 }
 
 // currentTables returns the tables with every change acknowledged so far. It may need a quorum.
 func (g *Guard) currentTables(ctx context.Context) (t tables, err error) {
-	if g.config.FlatUsers == nil {
+	if g.config.V3Users == nil {
 		t.v2, err = g.config.Users.Auth(ctx)
-		return t, err
+	} else {
+		t.v2, t.v3, err = g.config.V3Users.AuthTables(ctx)
 	}
-	v2, v3, err := g.config.FlatUsers.AuthTables(ctx)
-	if err != nil {
-		return t, err
-	}
-	return tablesOf(v2, v3), nil
+	return t, err
 }
 
-// locks reports whether t refuses v2's keys to everybody.
-func (g *Guard) locks(t tables) bool { return t.v3 != nil && !g.Unprotected(V2) }
+// locks reports whether t rejects v2's keys to everybody.
+func (g *Guard) locks(t tables) bool { return t.onlyV3() && !g.Unprotected(V2) }
 
-// V2KeysLocked reports whether this member refuses v2's keys because only v3 has auth enabled.
+// V2KeysLocked reports whether this member rejects v2's keys because only v3 has auth enabled.
 func (g *Guard) V2KeysLocked() bool {
 	t, _ := g.localTables()
 	return g.locks(t)
@@ -90,7 +83,7 @@ func (g *Guard) V2KeysLocked() bool {
 // ReportLoneAuth logs what becomes of the keys of one API while only the other has auth enabled: now,
 // and whenever that begins, until stop is called.
 func (g *Guard) ReportLoneAuth() (stop func()) {
-	if g.config.FlatUsers == nil {
+	if g.config.V3Users == nil {
 		return func() {}
 	}
 	var reported atomic.Value
@@ -103,14 +96,14 @@ func (g *Guard) ReportLoneAuth() (stop func()) {
 			g.config.Logger.Info().Str("api", api).Msg(KeysLocked(api))
 		}
 	}
-	stop = g.config.FlatUsers.OnAuthChange(report)
+	stop = g.config.V3Users.OnAuthChange(report)
 	report()
 	return stop
 }
 
 // apiWithoutAuth returns the API that has auth disabled while the other has it enabled, or "".
 func (g *Guard) apiWithoutAuth() string {
-	switch v2, v3, _ := g.config.FlatUsers.LocalAuthTables(); {
+	switch v2, v3, _ := g.config.V3Users.LocalAuthTables(); {
 	case v2.Enabled == v3.Enabled:
 		return ""
 	case v2.Enabled:

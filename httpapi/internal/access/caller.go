@@ -66,7 +66,7 @@ func (g *Guard) CallerOf(ctx context.Context) *Caller {
 	return g.guest
 }
 
-// Grant returns the caller's current permissions on v2's keys, or why those are refused to everybody.
+// Grant returns the caller's current permissions on v2's keys, or why those are denied to everybody.
 func (c *Caller) Grant(ctx context.Context) (Grant, error) {
 	t, err := c.guard.currentTables(ctx)
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *Caller) LocalGrant() Grant {
 }
 
 // LastKnownGrant returns what a user may do by this member's copy of the table, which is out of date
-// if the member is cut off. "" is the guest. It is for DNS, which must answer without a quorum.
+// if the member is cut off. "" is the guest. It is for DNS, which must respond without a quorum.
 func (g *Guard) LastKnownGrant(user string) auth.Grant {
 	return (&Caller{Caller: auth.Caller{User: user}, guard: g}).LocalGrant().Grant
 }
@@ -126,7 +126,7 @@ func (g *Guard) authenticate(r *http.Request, table *auth.Table) (auth.Caller, e
 	}
 	name, secret, ok := r.BasicAuth()
 	if !ok || len(header) > 1 {
-		g.logRefusedLogin(r, "", password.ErrWrong)
+		g.logRejectedLogin(r, "", password.ErrWrong)
 		return auth.Caller{}, password.ErrWrong
 	}
 	hash := table.Users[name].Hash
@@ -148,7 +148,7 @@ func (g *Guard) CheckPassword(r *http.Request, user, secret, hash string) error 
 			user = "" // an unknown name may be a password that was typed in the wrong place
 		}
 		RecordOf(r.Context()).setClaimedUser(user)
-		g.logRefusedLogin(r, user, err)
+		g.logRejectedLogin(r, user, err)
 	}
 	return err
 }

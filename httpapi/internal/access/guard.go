@@ -1,4 +1,4 @@
-// Package access finds out who is calling, refuses callers that a route is not for, and records
+// Package access finds out who is calling, rejects callers that a route is not for, and records
 // requests in the audit log.
 //
 // It does not know which keys a request touches. An API asks the [Caller] for its [Grant] at each
@@ -13,11 +13,11 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/loglimit"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // Users is the cluster's table of users and roles; see httpapi.Users.
@@ -26,17 +26,17 @@ type Users interface {
 	LocalAuth() (t *auth.Table, current bool)
 }
 
-// FlatUsers is the table of the v3 API, and the tables of both APIs at one moment. *cluster.Node implements it.
-type FlatUsers interface {
-	flatauth.Users
-	AuthTables(ctx context.Context) (v2 *auth.Table, v3 *flatauth.Table, err error)
-	LocalAuthTables() (v2 *auth.Table, v3 *flatauth.Table, current bool)
+// V3Users is the table of the v3 API, and the tables of both APIs at one moment. *cluster.Node implements it.
+type V3Users interface {
+	v3auth.Users
+	AuthTables(ctx context.Context) (v2 *auth.Table, v3 *v3auth.Table, err error)
+	LocalAuthTables() (v2 *auth.Table, v3 *v3auth.Table, current bool)
 }
 
 // Config configures a Guard.
 type Config struct {
 	Logger    zerolog.Logger
-	Failures  *failure.Reporter
+	Failures  *reply.Reporter
 	Users     Users
 	Passwords *password.Checker
 	CertUsers bool            // the common name of a verified client certificate is a user
@@ -44,16 +44,16 @@ type Config struct {
 	Audit     *audit.Log      // nil turns auditing off
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
 
-	FlatUsers   FlatUsers     // nil if the member has no v3 API
+	V3Users     V3Users       // nil if the member has no v3 API
 	Tokens      *token.Signer // of v3's users
 	Unprotected string        // V2, V3 or ""; see httpapi.Config.UnprotectedAPI
 }
 
 // Guard authenticates and audits the requests of one member. It is safe for concurrent use.
 type Guard struct {
-	config        Config
-	guest         *Caller // the caller of requests without a user
-	refusedLogins loglimit.Counter
+	config         Config
+	guest          *Caller // the caller of requests without a user
+	rejectedLogins loglimit.Counter
 }
 
 // New returns a Guard.
@@ -64,10 +64,10 @@ func New(c Config) *Guard {
 }
 
 // OnChange calls f after each change of users or roles, until stop is called. f must not block. It
-// is never called on a member without FlatUsers.
+// is never called on a member without V3Users.
 func (g *Guard) OnChange(f func()) (stop func()) {
-	if g.config.FlatUsers == nil {
+	if g.config.V3Users == nil {
 		return func() {}
 	}
-	return g.config.FlatUsers.OnAuthChange(f)
+	return g.config.V3Users.OnAuthChange(f)
 }

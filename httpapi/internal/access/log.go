@@ -32,15 +32,15 @@ func Sender(r *http.Request) func(*zerolog.Event) {
 	}
 }
 
-// logRefusedLogin logs a wrong password or a throttled attempt. Lines are limited per cause, address
+// logRejectedLogin logs a wrong password or a throttled attempt. Lines are limited per cause, address
 // and user, so that one client with an old password does not hide another that guesses.
-func (g *Guard) logRefusedLogin(r *http.Request, name string, err error) {
+func (g *Guard) logRejectedLogin(r *http.Request, name string, err error) {
 	throttled := errors.Is(err, password.ErrThrottled)
 	if !throttled && !errors.Is(err, password.ErrWrong) {
 		return
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // "" for a Unix socket
-	switch n, log := g.refusedLogins.Add(strings.Join([]string{err.Error(), host, name}, "\n")); {
+	switch n, log := g.rejectedLogins.Add(strings.Join([]string{err.Error(), host, name}, "\n")); {
 	case log && throttled:
 		g.config.Logger.Warn().Func(Sender(r)).Str("user", name).Uint("attempts", n).Msg("too many wrong passwords; further attempts are refused for a few seconds")
 	case log:

@@ -6,7 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // isForeignOpenWrite is CORS.IsForeignWrite for a route that asks for no credentials. There "*" allows
@@ -15,7 +15,7 @@ func isForeignOpenWrite(r *http.Request, cors httpserver.CORS) bool {
 	return cors.IsForeignWrite(r) && !slices.Contains(cors, "*") && r.Header[route.HeaderPageAllowed] == nil
 }
 
-// foreignWrite returns the refusal of a change by a page of another origin.
-func foreignWrite() *refusal.Error {
-	return refusal.New(refusal.Forbidden, "a page of another origin may not make changes; name the origin in --cors to allow it")
+// foreignWrite returns the rejection of a change by a page of another origin.
+func foreignWrite() *apierror.Error {
+	return apierror.New(apierror.Forbidden, "a page of another origin may not make changes; name the origin in --cors to allow it")
 }

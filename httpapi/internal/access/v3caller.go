@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // This file finds out who makes a call of the v3 API. Every encoding gives the call a context with
@@ -24,68 +24,50 @@ type V3Caller struct {
 	guard *Guard
 
 	user        string // of v3
-	since       uint64 // flatauth.User.Since when the user proved to have the password
-	hash        string // flatauth.User.Hash at that time
+	since       uint64 // v3auth.User.Since when the user proved to have the password
+	hash        string // v3auth.User.Hash at that time
 	certificate bool   // user is a common name, so since and hash do not count
 
 	v2 auth.Caller // who stands in for v3's root while only v2 has auth enabled
 
-	refused error // why the credentials were not accepted
+	rejected error // why the credentials were not accepted
 }
 
 // hasPassword reports whether u still has the password that c has proved, even if it was set again.
-func (c *V3Caller) hasPassword(u flatauth.User) bool {
+func (c *V3Caller) hasPassword(u v3auth.User) bool {
 	return u.Since == c.since || u.Hash != "" && u.Hash == c.hash
-}
-
-// bothTables are the users and roles of both APIs at one moment.
-type bothTables struct {
-	v2 *auth.Table
-	v3 *flatauth.Table
-}
-
-// localBoth returns the tables without waiting. Nothing may be granted from them unless current is true.
-func (g *Guard) localBoth() (t bothTables, current bool) {
-	t.v2, t.v3, current = g.config.FlatUsers.LocalAuthTables()
-	return t, current
-}
-
-// currentBoth returns the tables with every change acknowledged so far. It may need a quorum.
-func (g *Guard) currentBoth(ctx context.Context) (t bothTables, err error) {
-	t.v2, t.v3, err = g.config.FlatUsers.AuthTables(ctx)
-	return t, err
 }
 
 // AnyAuthEnabled reports whether either API has auth enabled, as far as this member knows.
 func (g *Guard) AnyAuthEnabled() bool {
-	t, _ := g.localBoth()
-	return t.v3.Enabled || t.v2.Enabled
+	t, _ := g.localTables()
+	return !t.open()
 }
 
 // IdentifyV3 returns the sender of a call, and what it may do now. Bad credentials are no error: they
 // give rights that say why they allow nothing. The error is that of a member without a quorum.
 func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
 	c := V3Caller{guard: g}
-	t, err := g.currentBoth(ctx)
+	t, err := g.currentTables(ctx)
 	if err != nil {
 		return c, V3Rights{}, err
 	}
-	if !t.v3.Enabled && !t.v2.Enabled {
+	if t.open() {
 		return c, c.rightsUnder(t), nil
 	}
 	switch credential := credentialOf(ctx); {
 	case credential == "":
 		c.useCertificate(ctx, t)
 	case t.v3.Enabled && !isBasic(credential):
-		c.user, c.refused = g.config.Tokens.Verify(t.v3, credential)
+		c.user, c.rejected = g.config.Tokens.Verify(t.v3, credential)
 		c.since, c.hash = t.v3.Users[c.user].Since, t.v3.Users[c.user].Hash
 	default:
-		c.refused = c.usePassword(ctx, t, credential)
-		if t, err = g.currentBoth(ctx); err != nil { // checking a password can block
+		c.rejected = c.usePassword(ctx, t, credential)
+		if t, err = g.currentTables(ctx); err != nil { // checking a password can block
 			return c, V3Rights{}, err
 		}
 	}
-	if g.config.Audit != nil && c.refused == nil {
+	if g.config.Audit != nil && c.rejected == nil {
 		RecordOf(ctx).SetUser(c.Name())
 	}
 	return c, c.rightsUnder(t), nil
@@ -115,7 +97,7 @@ func isBasic(credential string) bool {
 }
 
 // useCertificate takes the common name of the client's certificate for a user of the API that decides.
-func (c *V3Caller) useCertificate(ctx context.Context, t bothTables) {
+func (c *V3Caller) useCertificate(ctx context.Context, t tables) {
 	if !c.guard.config.CertUsers {
 		return
 	}
@@ -126,7 +108,7 @@ func (c *V3Caller) useCertificate(ctx context.Context, t bothTables) {
 		if _, ok := t.v3.Users[name]; ok {
 			c.user, c.certificate = name, true
 		} else if name != "" {
-			c.refused = rpctypes.ErrGRPCPermissionDenied
+			c.rejected = rpctypes.ErrGRPCPermissionDenied
 		}
 	} else if _, ok := t.v2.Users[name]; ok {
 		c.v2.User = name
@@ -171,7 +153,7 @@ func RequestOf(ctx context.Context) *http.Request {
 
 // LocalRights returns what c may do, without waiting. Nothing may be granted from it unless current is true.
 func (c *V3Caller) LocalRights() (r V3Rights, current bool) {
-	t, current := c.guard.localBoth()
+	t, current := c.guard.localTables()
 	return c.rightsUnder(t), current
 }
 
@@ -193,8 +175,8 @@ func (c *V3Caller) AwaitRights(ctx context.Context) (V3Rights, error) {
 }
 
 // MayChange returns nil if c may change this very table of v3's users and roles. It is the argument
-// allow of flatauth.Users.ChangeFlatAuth, which starts over if either table has changed.
-func (c *V3Caller) MayChange(table *flatauth.Table) error {
-	t, _ := c.guard.localBoth()
-	return c.rightsUnder(bothTables{t.v2, table}).NotRoot
+// allow of v3auth.Users.ChangeFlatAuth, which starts over if either table has changed.
+func (c *V3Caller) MayChange(table *v3auth.Table) error {
+	t, _ := c.guard.localTables()
+	return c.rightsUnder(tables{t.v2, table}).NotRoot
 }

@@ -4,21 +4,21 @@ import (
 	"context"
 	"errors"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // V3Identity is what a caller is told about itself: the response body of GET /v3/auth/whoami.
 type V3Identity struct {
 	Enabled bool     `json:"enabled"` // v3 has auth enabled
-	Locked  bool     `json:"locked"`  // only v2 has, so the keys are refused to everybody
+	Locked  bool     `json:"locked"`  // only v2 has, so the keys are denied to everybody
 	User    string   `json:"user"`
 	Method  string   `json:"method"`
 	Roles   []string `json:"roles"`
 	Root    bool     `json:"root"` // the caller may administer the cluster
 
 	Permissions struct {
-		Read  []flatauth.Range `json:"read"`
-		Write []flatauth.Range `json:"write"`
+		Read  []v3auth.Range `json:"read"`
+		Write []v3auth.Range `json:"write"`
 	} `json:"permissions"`
 }
 
@@ -46,7 +46,7 @@ func (c *V3Caller) Describe(ctx context.Context, r *V3Rights) (V3Identity, error
 	}
 	id.Permissions.Read, id.Permissions.Write = r.Grant.Ranges()
 	if r.AllKeys {
-		id.Permissions.Read, id.Permissions.Write = flatauth.AllKeys(), flatauth.AllKeys()
+		id.Permissions.Read, id.Permissions.Write = v3auth.AllKeys(), v3auth.AllKeys()
 	}
 	return id, nil
 }

@@ -23,7 +23,7 @@ var (
 
 // LogInV3 returns a token for a user's password, as the method Authenticate does.
 func (g *Guard) LogInV3(ctx context.Context, name, secret string) (token string, _ error) {
-	t, err := g.currentBoth(ctx)
+	t, err := g.currentTables(ctx)
 	switch {
 	case err != nil:
 		return "", err
@@ -43,7 +43,7 @@ func (g *Guard) LogInV3(ctx context.Context, name, secret string) (token string,
 
 // KnowsV3User reports whether v3's auth is enabled on this member, and has the user.
 func (g *Guard) KnowsV3User(ctx context.Context, name string) (bool, error) {
-	t, err := g.currentBoth(ctx)
+	t, err := g.currentTables(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -90,7 +90,7 @@ func (g *Guard) checkV2Root(ctx context.Context, table *auth.Table, name, secret
 }
 
 // usePassword identifies c by a credential that holds a password: Basic, or the token of v2's root.
-func (c *V3Caller) usePassword(ctx context.Context, t bothTables, credential string) (err error) {
+func (c *V3Caller) usePassword(ctx context.Context, t tables, credential string) (err error) {
 	name, secret, ok := (&http.Request{Header: http.Header{"Authorization": {credential}}}).BasicAuth()
 	if t.v3.Enabled {
 		if !ok {

@@ -7,10 +7,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// The refusals of the v3 API while only v2 has auth enabled.
+// The rejections of the v3 API while only v2 has auth enabled.
 var (
 	ErrV3KeysLocked = status.Error(codes.PermissionDenied, KeysLocked(V3))
 	errNotV2Root    = status.Error(codes.PermissionDenied, NeedsRoot(V2)+": log in with its password, as in etcdctl --user root")
@@ -24,14 +24,14 @@ type V3Rights struct {
 
 	// AllKeys allows every key. Otherwise Grant decides, unless NoKeys is set.
 	AllKeys bool
-	Grant   flatauth.Grant
+	Grant   v3auth.Grant
 
 	// Version changes whenever the rest may.
 	Version [2]uint64
 
 	enabled bool // v3 has auth enabled
 	user    string
-	table   *flatauth.Table
+	table   *v3auth.Table
 }
 
 // IsUser reports whether the caller is this user of v3.
@@ -42,7 +42,7 @@ func (r *V3Rights) HasRole(name string) bool {
 	return r.user != "" && slices.Contains(r.table.Users[r.user].Roles, name)
 }
 
-func (c *V3Caller) rightsUnder(t bothTables) V3Rights {
+func (c *V3Caller) rightsUnder(t tables) V3Rights {
 	if t.v3.Enabled {
 		return c.rightsOfUser(t.v3)
 	}
@@ -53,8 +53,8 @@ func (c *V3Caller) rightsUnder(t bothTables) V3Rights {
 	if !c.guard.Unprotected(V3) {
 		r.AllKeys, r.NoKeys = false, ErrV3KeysLocked
 	}
-	if c.refused != nil {
-		r.NotRoot = c.refused
+	if c.rejected != nil {
+		r.NotRoot = c.rejected
 	} else if c.v2.User == "" || !t.v2.Grant(c.v2).IsRoot() {
 		r.NotRoot = errNotV2Root
 	}
@@ -62,11 +62,11 @@ func (c *V3Caller) rightsUnder(t bothTables) V3Rights {
 }
 
 // rightsOfUser returns the rights while v3 has auth enabled.
-func (c *V3Caller) rightsOfUser(table *flatauth.Table) V3Rights {
+func (c *V3Caller) rightsOfUser(table *v3auth.Table) V3Rights {
 	r := V3Rights{Version: [2]uint64{table.Version}, enabled: true}
 	switch user, exists := table.Users[c.user]; {
-	case c.refused != nil:
-		r.NoKeys = c.refused
+	case c.rejected != nil:
+		r.NoKeys = c.rejected
 	case c.user == "":
 		r.NoKeys = rpctypes.ErrGRPCUserEmpty
 	case c.certificate && !exists:

@@ -7,14 +7,14 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/flatauth"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // This file guards v2's routes while only v3 has auth enabled.
 
 // admitUnderV3 is admitCaller for that state. Credentials count only where root is needed.
-func (g *Guard) admitUnderV3(r *http.Request, need route.Access, table *flatauth.Table) (*Caller, error) {
+func (g *Guard) admitUnderV3(r *http.Request, need route.Access, table *v3auth.Table) (*Caller, error) {
 	switch {
 	case need == route.ByKey && !g.Unprotected(V2):
 		return nil, v2KeysLocked()
@@ -28,7 +28,7 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, table *flatauth
 		return nil, err
 	}
 	RecordOf(r.Context()).SetUser(name)
-	now, err := g.config.FlatUsers.FlatAuth(r.Context()) // table may be stale: checking a password can block
+	now, err := g.config.V3Users.FlatAuth(r.Context()) // table may be stale: checking a password can block
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, table *flatauth
 }
 
 // v3UserOf returns the user of v3 whose password, token or certificate r has.
-func (g *Guard) v3UserOf(r *http.Request, table *flatauth.Table) (string, error) {
+func (g *Guard) v3UserOf(r *http.Request, table *v3auth.Table) (string, error) {
 	header := r.Header["Authorization"]
 	name, secret, basic := r.BasicAuth()
 	switch {
@@ -66,8 +66,8 @@ func (g *Guard) v3UserOf(r *http.Request, table *flatauth.Table) (string, error)
 	return name, nil
 }
 
-func v2KeysLocked() *refusal.Error { return refusal.New(refusal.Denied, KeysLocked(V2)) }
+func v2KeysLocked() *apierror.Error { return apierror.New(apierror.Denied, KeysLocked(V2)) }
 
-func notV3Root() *refusal.Error {
-	return refusal.New(refusal.Denied, Denied().Cause+": "+NeedsRoot(V3))
+func notV3Root() *apierror.Error {
+	return apierror.New(apierror.Denied, Denied().Cause+": "+NeedsRoot(V3))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file and those of users and roles serve /v2/auth (docs/internals/v2-contract.md §4.8).
@@ -44,7 +44,7 @@ func collection(list, item http.Handler) http.HandlerFunc {
 // itemName returns the name of the user or role in the path.
 func itemName(r *http.Request) string { return strings.TrimSuffix(route.Rest(r), "/") }
 
-// authList returns a handler that answers GET with a view of the table.
+// authList returns a handler that responds to GET with a view of the table.
 func (s *Server) authList(view func(*http.Request, *auth.Table) any) http.HandlerFunc {
 	return s.authResource(func(w http.ResponseWriter, r *http.Request) error {
 		table, err := s.backend.Auth(r.Context())
@@ -80,18 +80,18 @@ var authStatus = map[auth.Kind]int{
 }
 
 func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err error) {
-	var refused *auth.Error
-	var denied *refusal.Error
+	var rejected *auth.Error
+	var denied *apierror.Error
 	switch {
-	case errors.As(err, &refused):
-		reply.Message(w, authStatus[refused.Kind], refused.Error())
+	case errors.As(err, &rejected):
+		reply.Message(w, authStatus[rejected.Kind], rejected.Error())
 	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrUnusable):
 		reply.Message(w, http.StatusBadRequest, err.Error())
-	case errors.As(err, &denied) && denied.Kind == refusal.Denied: // by commitAuth, in the form of Guard.Authorize
+	case errors.As(err, &denied) && denied.Kind == apierror.Denied: // by commitAuth, in the form of Guard.Authorize
 		w.Header().Del(reply.HeaderClusterID)
-		reply.RefuseWithMessage(w, r, denied)
+		reply.RejectWithMessage(w, r, denied)
 	default:
-		reply.RefuseWithMessage(w, r, s.config.Failures.Refusal(r, err))
+		reply.RejectWithMessage(w, r, s.config.Failures.Rejection(r, err))
 	}
 }
 

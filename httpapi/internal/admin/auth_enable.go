@@ -43,7 +43,7 @@ func guestPermissions(setting string) auth.Permissions {
 	return auth.Permissions{Read: []string{}, Write: []string{}}
 }
 
-// checkGuestKeepsLock refuses to enable auth if a role guest from earlier days would open all the keys that
+// checkGuestKeepsLock rejects enabling auth if a role guest from earlier days would open all the keys that
 // v3's auth has locked.
 func (s *Server) checkGuestKeepsLock() error {
 	table, _ := s.backend.LocalAuth()

@@ -21,7 +21,7 @@ func describeAuthChange(cmd *auth.Command) *audit.Change {
 }
 
 // logAuthChange logs a change that was made, and warns if it cannot do what its author meant. etcd
-// accepts those changes, so they are not refused.
+// accepts those changes, so they are not rejected.
 func (s *Server) logAuthChange(r *http.Request, change *audit.Change) {
 	s.config.Logger.Info().Func(access.Sender(r)).Str("change", change.Op).Str("name", change.Name).Str("by", access.UserOf(r.Context())).
 		Interface("details", change).Msg("users and roles were changed")

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
 // BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
 type BackupLimit interface {
-	OpenBackup() *refusal.Error
+	OpenBackup() *apierror.Error
 	CloseBackup()
 }
 
@@ -25,8 +25,8 @@ const backupType = "application/zstd"
 // handleBackup streams a backup of the whole cluster. An error after the first byte aborts the
 // connection, so that the client does not take the backup for complete.
 func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
-	if refused := s.config.Backups.OpenBackup(); refused != nil {
-		reply.RefuseWithMessage(w, r, refused)
+	if rejected := s.config.Backups.OpenBackup(); rejected != nil {
+		reply.RejectWithMessage(w, r, rejected)
 		return
 	}
 	defer s.config.Backups.CloseBackup()

@@ -41,7 +41,7 @@ func (s *Server) handleIndex(w http.ResponseWriter, r *http.Request) {
 	reply.JSON(w, http.StatusOK, paths, "\n")
 }
 
-// redirectToDocs answers /docs. The location is relative, so that it is
+// redirectToDocs responds to /docs. The location is relative, so that it is
 // also right below a path of a reverse proxy.
 func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Location", "docs/")

@@ -13,10 +13,10 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// healthTimeout is how long a quorum may take to answer (docs/internals/v2-contract.md §4.5).
+// healthTimeout is how long a quorum may take to respond (docs/internals/v2-contract.md §4.5).
 const healthTimeout = time.Second
 
 const lowDisk = "the disk is nearly full, so writes are refused"
@@ -50,9 +50,9 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, `{"health":"true"}`)
 }
 
-// alarm returns the name of an alarm of the flat key space that is not excluded, or "". It needs no quorum.
+// alarm returns the name of an alarm of the v3 key space that is not excluded, or "". It needs no quorum.
 func (s *Server) alarm(excluded []string) string {
-	member, ok := s.backend.(interface{ Flat() (flatapi.Space, error) })
+	member, ok := s.backend.(interface{ Flat() (v3kv.Space, error) })
 	if !ok {
 		return ""
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 )
 
@@ -80,11 +79,11 @@ func parseID(w http.ResponseWriter, raw string) (id uint64, ok bool) {
 	return id, true
 }
 
-// writeChangeError responds to a membership change that was refused or failed. The status is
+// writeChangeError responds to a membership change that was rejected or failed. The status is
 // etcd's. Where etcd only says "Internal Server Error", as for a change that would lose the quorum,
 // the message gives the reason.
 func (s *Server) writeChangeError(w http.ResponseWriter, r *http.Request, id uint64, err error) {
-	status, text := http.StatusInternalServerError, failure.Cause(err)
+	status, text := http.StatusInternalServerError, s.config.Failures.Cause(err)
 	var unsafe *cluster.UnsafeChangeError
 	var unfinished *cluster.UnfinishedError
 	switch {

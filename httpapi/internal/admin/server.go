@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/store"
 )
@@ -39,7 +39,7 @@ type Backend interface {
 // Config configures a Server. All fields are required.
 type Config struct {
 	Logger    zerolog.Logger
-	Failures  *failure.Reporter
+	Failures  *reply.Reporter
 	Guard     *access.Guard
 	Passwords *password.Checker
 	Backups   BackupLimit

@@ -129,7 +129,7 @@ func newFollowerStats(f *cluster.Follower) followerStats {
 	return s
 }
 
-// handleLeaderStats answers on the leader only.
+// handleLeaderStats responds on the leader only.
 func (s *Server) handleLeaderStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
 	if status.Leader != status.ID {

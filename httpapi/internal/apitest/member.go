@@ -5,21 +5,21 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// FlatNode starts a member, and waits for its flat key space.
-func FlatNode(t *testing.T) *cluster.Node {
+// V3Node starts a member, and waits for its v3 key space.
+func V3Node(t *testing.T) *cluster.Node {
 	t.Helper()
 	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	AwaitFlat(t, node)
+	AwaitV3(t, node)
 	return node
 }
 
-// AwaitFlat returns the flat key space of a member when it has a leader.
-func AwaitFlat(t *testing.T, node *cluster.Node) (space flatapi.Space) {
+// AwaitV3 returns the v3 key space of a member when it has a leader.
+func AwaitV3(t *testing.T, node *cluster.Node) (space v3kv.Space) {
 	t.Helper()
 	poll.Until(t, "the flat key space has a leader", func() bool {
 		var err error

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // Basic returns the header line for "user:password".
@@ -60,7 +60,7 @@ type TwoAPIs struct {
 }
 
 // ChangeV3 applies a command to v3's users and roles, or fails the test.
-func (m TwoAPIs) ChangeV3(c flatauth.Command) {
+func (m TwoAPIs) ChangeV3(c v3auth.Command) {
 	m.T.Helper()
 	if _, err := m.ChangeFlatAuth(m.T.Context(), &c, nil); err != nil {
 		m.T.Fatal(err)
@@ -79,7 +79,7 @@ func (m TwoAPIs) SetAuth(v2, v3 bool) (changed bool) {
 		case hasV2.Enabled != v2:
 			_, _, _ = m.ChangeAuth(ctx, &auth.Command{Op: map[bool]auth.Op{true: auth.OpEnable, false: auth.OpDisable}[v2]})
 		case hasV3.Enabled != v3:
-			_, _ = m.ChangeFlatAuth(ctx, &flatauth.Command{Op: map[bool]flatauth.Op{true: flatauth.OpEnable, false: flatauth.OpDisable}[v3]}, nil)
+			_, _ = m.ChangeFlatAuth(ctx, &v3auth.Command{Op: map[bool]v3auth.Op{true: v3auth.OpEnable, false: v3auth.OpDisable}[v3]}, nil)
 		default:
 			return true
 		}
@@ -104,7 +104,7 @@ func (m TwoAPIs) PutLeasedKey(ctx context.Context) {
 // StartTwoAPIs starts a member with these users, and auth disabled.
 func StartTwoAPIs(t *testing.T) TwoAPIs {
 	t.Helper()
-	m := TwoAPIs{FlatNode(t), t}
+	m := TwoAPIs{V3Node(t), t}
 	hash, err := bcrypt.GenerateFromPassword([]byte("v3"), bcrypt.MinCost)
 	if err != nil {
 		t.Fatal(err)
@@ -112,13 +112,13 @@ func StartTwoAPIs(t *testing.T) TwoAPIs {
 	AddUser(t, m, auth.Root, "", "")
 	AddUser(t, m, "app", "/app* /services/app/*", "/app*")
 	ChangeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: "admin2", Hash: string(hash), GrantRoles: []string{auth.Root}})
-	m.ChangeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "app"})
-	m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app",
-		Permission: flatauth.Permission{Key: []byte("app/"), RangeEnd: []byte("app0"), Read: true, Write: true}})
-	for user, role := range map[string]string{flatauth.Root: flatauth.Root, "admin3": flatauth.Root, "app": "app", "idle": ""} {
-		m.ChangeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
+	m.ChangeV3(v3auth.Command{Op: v3auth.OpAddRole, Role: "app"})
+	m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "app",
+		Permission: v3auth.Permission{Key: []byte("app/"), RangeEnd: []byte("app0"), Read: true, Write: true}})
+	for user, role := range map[string]string{v3auth.Root: v3auth.Root, "admin3": v3auth.Root, "app": "app", "idle": ""} {
+		m.ChangeV3(v3auth.Command{Op: v3auth.OpAddUser, User: user, Hash: string(hash)})
 		if role != "" {
-			m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantRole, User: user, Role: role})
+			m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantRole, User: user, Role: role})
 		}
 	}
 	return m

@@ -73,7 +73,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t, "--groups", "12")
 	p := openPage(t, witantest.StartGateway(t, m).URL, "#/cluster")
-	p.expectOutage() // a refusal of a change has status 500
+	p.expectOutage() // a rejection of a change has status 500
 	p.expectStatus(http.StatusConflict)
 	p.see("No member to spare")
 	if p.offers("Remove m0") {

@@ -16,7 +16,7 @@ import (
 const Path = "/ui/"
 
 // policy lets the page load from and talk to this server only. Trusted Types without a policy make
-// the browser refuse every way to turn a string into markup or code.
+// the browser reject every way to turn a string into markup or code.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
@@ -31,7 +31,7 @@ func Handlers() map[string]http.HandlerFunc {
 	}
 }
 
-// Welcome answers a browser that opens /. It is sent to the console if that is enabled, and otherwise to the API's pages.
+// Welcome responds to a browser that opens /. It is sent to the console if that is enabled, and otherwise to the API's pages.
 func Welcome(w http.ResponseWriter, enabled bool) {
 	w.Header().Add("Vary", "Accept")
 	if enabled {

@@ -15,7 +15,7 @@ import (
 var embedded embed.FS
 
 // contentTypes maps the extensions in ui to media types. Package mime would ask the machine, whose
-// tables may name a type that browsers refuse for a module.
+// tables may name a type that browsers reject for a module.
 var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8",
 	".js":   "text/javascript; charset=utf-8",

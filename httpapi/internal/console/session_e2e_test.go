@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// TestE2ENarrowRole expects no refusal until rights are taken away: the console must not even ask for what is not allowed.
+// TestE2ENarrowRole expects no rejection until rights are taken away: the console must not even ask for what is not allowed.
 func TestE2ENarrowRole(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t, "--bcrypt-cost=4")

@@ -133,12 +133,12 @@ func TestE2EManageUsers(t *testing.T) {
 		p.open("#/users?api=" + api.name)
 		p.see("Auth in " + api.name)
 		whoami := asUser(m.URL, markupName, "changed") + "/" + api.name + "/auth/whoami"
-		for _, refused := range [][2]string{{markupName, "exists already"}, {"a:b", "with a colon"}} {
+		for _, rejected := range [][2]string{{markupName, "exists already"}, {"a:b", "with a colon"}} {
 			p.click("New user")
-			p.fill("Name", refused[0])
+			p.fill("Name", rejected[0])
 			p.fillNewPassword("Password", "other")
 			p.click("Add user")
-			p.see(refused[1])
+			p.see(rejected[1])
 			p.submitDialog("Cancel")
 		}
 		p.click("Password of " + markupName)

@@ -121,20 +121,20 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 			p.fill("To", to)
 			dialog.click(strings.Fields(action)[0])
 		}
-		refused := func(reason string) {
+		rejected := func(reason string) {
 			t.Helper()
 			dialog.see(reason)
 			p.confirm("Cancel")
 		}
 
 		relocate("Copy"+noun, "/t/taken")
-		refused("exists already")
+		rejected("exists already")
 		relocate("Move"+noun, "/t/a/sub/in")
-		refused("inside the old one")
+		rejected("inside the old one")
 		for _, key := range []string{"/t/a/sub/key", "/t/a/new"} {
 			p.beforeWrite(s.putScript(key, "meanwhile"))
 			relocate("Move"+noun, "/t/b")
-			refused("Nothing was changed")
+			rejected("Nothing was changed")
 			s.holds(key, "meanwhile")
 			s.holds("/t/b/_hidden", noKey)
 		}
@@ -179,7 +179,7 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		s.put("/t/one", "yyy")
 		p.open(s.route("/t/one"))
 		relocate("Move key", "/t/ab")
-		refused("exists already")
+		rejected("exists already")
 		relocate("Move key", "/t/moved")
 		p.within(".value-panel").see("/t/moved", "yyy")
 		s.holds("/t/one", noKey)
@@ -208,7 +208,7 @@ func TestE2EValueMovesBetweenGroups(t *testing.T) {
 		}
 	})()`, &other)
 	p.fill("To", other)
-	// The change comes after the keys were read. The batch is refused for its groups, the copy succeeds, and the removal must not.
+	// The change comes after the keys were read. The batch is rejected for its groups, the copy succeeds, and the removal must not.
 	p.beforeWrite(s.putScript("/a/key", "second"))
 	p.click("Move")
 	p.see("The copy is made, but the original changed meanwhile")

@@ -127,7 +127,7 @@ func TestE2EValueEdit(t *testing.T) {
 			t.Errorf("the TTL is %d", ttl)
 		}
 
-		// A refusal keeps the text. So does a lost answer, and the second attempt finds the first applied.
+		// A rejection keeps the text. So does a lost answer, and the second attempt finds the first applied.
 		p.expectStatus(http.StatusRequestEntityTooLarge)
 		panel.click("Edit")
 		panel.fill("Value", strings.Repeat("long ", 1000))

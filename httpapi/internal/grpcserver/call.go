@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -36,16 +35,6 @@ type Call struct {
 
 	sent    atomic.Int64 // bytes of messages
 	aborted atomic.Pointer[error]
-}
-
-// wire is what a Call needs of grpc-go's transport stream, beyond the methods that grpc-go promises.
-// docs/internals/libraries.md lists it among our assumptions.
-type wire interface {
-	grpc.ServerTransportStream
-	ReadMessageHeader(prefix []byte) error
-	Read(n int) (mem.BufferSlice, error)
-	RecvCompress() string
-	WriteStatus(*status.Status) error
 }
 
 // Context implements grpc.ServerStream.

@@ -17,10 +17,10 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// RetryAfter is a trailer of a call that was refused before anything was done. Its value is in seconds.
+// RetryAfter is a trailer of a call that was rejected before anything was done. Its value is in seconds.
 // A gateway then asks another member.
 const RetryAfter = "retry-after"
 
@@ -32,10 +32,7 @@ const maxExempt = 1024
 //	metrics, log and span → panics → rate → requests in flight → memory → handler
 func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	ctx := stream.Context()
-	w, ok := grpc.ServerTransportStreamFromContext(ctx).(wire)
-	if !ok {
-		return status.Error(codes.Internal, "this program was built with a version of grpc-go that it cannot use")
-	}
+	w := grpc.ServerTransportStreamFromContext(ctx).(wire) // New has checked it
 	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.config.Memory.Share()}
 	c.Route = route.OfCall(c.Method)
 	s.calls.Add(1)
@@ -56,7 +53,7 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	return err
 }
 
-// admit passes a call to its handler, unless a limit refuses it.
+// admit passes a call to its handler, unless a limit rejects it.
 func (s *Server) admit(c *Call) (err error) {
 	defer s.recoverPanic(c, &err)
 	defer c.share.Close()
@@ -66,7 +63,7 @@ func (s *Server) admit(c *Call) (err error) {
 	if c.Route.Exempt {
 		defer s.exempt.Add(-1)
 		if s.exempt.Add(1) > maxExempt {
-			return refusal.New(refusal.Unavailable, "too many health checks are in flight")
+			return apierror.New(apierror.Unavailable, "too many health checks are in flight")
 		}
 	} else {
 		if e := s.config.Limiter.EnterCall(c.Route, c.conn.host); e != nil {
@@ -91,11 +88,11 @@ func (c *Call) Outcome(err error) error {
 	if aborted := c.aborted.Load(); aborted != nil {
 		return *aborted
 	}
-	e, refused := errors.AsType[*refusal.Error](err)
-	if !refused {
+	e, rejected := errors.AsType[*apierror.Error](err)
+	if !rejected {
 		return err
 	}
-	if e.Kind == refusal.Unavailable || e.Kind == refusal.TooManyRequests {
+	if e.Kind == apierror.Unavailable || e.Kind == apierror.TooManyRequests {
 		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1)))))
 		if c.Route.Effect != route.Reads && metadata.ValueFromIncomingContext(c.ctx, rpctypes.MetadataClientAPIVersionKey) != nil {
 			return errRepeatable
@@ -104,7 +101,7 @@ func (c *Call) Outcome(err error) error {
 	return reply.Status(e)
 }
 
-// errRepeatable refuses a write of etcd's Go client when nothing was done. That client repeats a write
+// errRepeatable rejects a write of etcd's Go client when nothing was done. That client repeats a write
 // after Unavailable only if it has this text: up to 100 times, at its endpoints in turn. Reads and other
 // clients get the cause.
 var errRepeatable = status.Error(codes.Unavailable, relay.Repeatable)
@@ -114,6 +111,6 @@ func (s *Server) recoverPanic(c *Call, err *error) {
 	if cause := recover(); cause != nil {
 		s.config.Logger.Error().Interface("panic", cause).Str("path", c.Route.Pattern).
 			Bytes("stack", debug.Stack()).Msg("a request's handler panicked")
-		*err = refusal.New(refusal.Internal, "an error of the server; its log says more")
+		*err = apierror.New(apierror.Internal, "an error of the server; its log says more")
 	}
 }

@@ -3,25 +3,25 @@ package grpcserver
 import "time"
 
 // A grpc-go client measures the bandwidth of its connection: when data arrive it sends a ping, unless it
-// awaits the answer to one. With small messages that doubles the server's writes, which are most of what
-// an event costs. So that answer waits for the next write, as TCP's own acknowledgements do. Clients set
-// no time limit on it, and when data flow there is no wait. Other pings are answered at once.
+// awaits the response to one. With small messages that doubles the server's writes, which are most of what
+// an event costs. So that response waits for the next write, as TCP's own acknowledgements do. Clients set
+// no time limit on it, and when data flow there is no wait. Other pings are acknowledged at once.
 
-// bandwidthAck is the frame that answers that ping.
+// bandwidthAck is the frame that acknowledges that ping.
 const bandwidthAck = "\x00\x00\x08\x06\x01\x00\x00\x00\x00" + "\x02\x04\x10\x10\x09\x0e\x07\x07"
 
 const (
 	ackDelay     = 200 * time.Millisecond
-	joinAckBytes = 4 << 10 // a longer write is not copied to join the answer
+	joinAckBytes = 4 << 10 // a longer write is not copied to join the response
 )
 
-// delayedAck is a connection's state of that answer. conn.writeMu guards it.
+// delayedAck is a connection's state of that response. conn.writeMu guards it.
 type delayedAck struct {
 	owed  bool
 	timer *time.Timer
 }
 
-// writeLocked writes p after the answer that is owed, or holds p back if it is such an answer.
+// writeLocked writes p after the response that is owed, or holds p back if it is such a response.
 func (c *conn) writeLocked(p []byte) (int, error) {
 	a := &c.ack
 	switch {

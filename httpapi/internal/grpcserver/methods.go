@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // Methods is a grpc.ServiceRegistrar that serves calls with the registered services. Registering must be
@@ -35,7 +35,7 @@ func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 			c.unary = budget.Request{Context: c.ctx}
 			var ctx context.Context = &c.unary
 			if isRange {
-				ctx = flatapi.WithRangeWriter(ctx, (*rangeWriter)(c))
+				ctx = v3kv.WithRangeWriter(ctx, (*rangeWriter)(c))
 			}
 			response, err := method.Handler(service, ctx, c.recvRequest, m.unary)
 			if err != nil || c.sent.Load() > 0 { // it has sent its response in parts

@@ -58,7 +58,7 @@ func (o *opening) read(p []byte) (int, error) {
 	default:
 		frame, err := o.framer.ReadFrame()
 		request, isRequest := frame.(*http2.MetaHeadersFrame)
-		if _, ping := frame.(*http2.PingFrame); err == nil && !ping { // grpc-go answers a ping
+		if _, ping := frame.(*http2.PingFrame); err == nil && !ping { // grpc-go responds to a ping
 			o.keep(frame)
 		}
 		if err == nil && isRequest && !request.Truncated && !o.onlyCalls(request) {

@@ -17,7 +17,7 @@ import (
 
 var errNotRead = status.Error(codes.Unavailable, "the client has not read the response in time")
 
-// rangeWriter is the flatapi.RangeWriter of a call. Protocol buffers that are joined merge into one, so
+// rangeWriter is the v3kv.RangeWriter of a call. Protocol buffers that are joined merge into one, so
 // each part is a RangeResponse, and only the first has the prefix of a message.
 type rangeWriter Call
 

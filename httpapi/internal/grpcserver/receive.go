@@ -19,7 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 const (
@@ -40,7 +40,7 @@ const (
 var (
 	errNoRequest = status.Error(codes.Internal, "the call has ended without a request")
 	errTooSlow   = status.Error(codes.DeadlineExceeded, "the request has not arrived in time; nothing was done")
-	errNoMemory  = refusal.New(refusal.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry)
+	errNoMemory  = apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry)
 )
 
 // RecvMsg implements grpc.ServerStream. m is a proto.Message, or a *Message, which the caller must free.
@@ -128,7 +128,7 @@ func (c *Call) explainRead(err error, mayEnd bool) error {
 }
 
 // reserve takes the memory for a request of size bytes, which exists twice while it is decoded. A client does
-// not repeat a write that was refused, so a request waits for its memory. Flow control holds the client back.
+// not repeat a write that was rejected, so a request waits for its memory. Flow control holds the client back.
 func (c *Call) reserve(share *budget.Share, size int) error {
 	if share.Take(2 * size) {
 		return nil

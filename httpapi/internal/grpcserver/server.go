@@ -29,7 +29,7 @@ import (
 
 const (
 	// RequestSlack is how far above the limit of a request a message is still read, as in etcd. The
-	// service then refuses it with the error that etcd's clients know.
+	// service then rejects it with the error that etcd's clients know.
 	RequestSlack = 512 << 10
 
 	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
@@ -57,7 +57,7 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
-// Handler serves a call. Its error is a gRPC status or a *refusal.Error.
+// Handler serves a call. Its error is a gRPC status or a *rejection.Error.
 type Handler func(*Call) error
 
 // Config configures a Server. All fields but BodyGrace are required.
@@ -100,8 +100,12 @@ type Server struct {
 	conns map[*conn]struct{}
 }
 
-// New returns a Server whose health is NOT_SERVING. The caller must close it.
+// New returns a Server whose health is NOT_SERVING. The caller must close it. New panics if the program
+// was built with an unsuitable grpc-go.
 func New(c Config) *Server {
+	if !hasWire() {
+		panic("this program was built with a version of grpc-go that it cannot use: " + grpc.Version)
+	}
 	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]struct{}{}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
@@ -192,7 +196,7 @@ func (s *Server) Drain(delay time.Duration) {
 }
 
 // GoAway tells clients to make their next calls elsewhere, and takes no more connections. Calls that
-// are on their way are still served: a client would not repeat a write that was refused.
+// are on their way are still served: a client would not repeat a write that was rejected.
 func (s *Server) GoAway() {
 	s.relay.GoAway()
 	s.mu.Lock()

@@ -32,7 +32,7 @@ func newTestServer(t *testing.T, h Handler) *Server {
 	return s
 }
 
-// rawClient speaks HTTP/2 by hand. It answers nothing, so it is like a client that has not read a GOAWAY yet.
+// rawClient speaks HTTP/2 by hand. It responds to nothing, so it is like a client that has not read a GOAWAY yet.
 type rawClient struct {
 	*http2.Framer
 	greeted  chan struct{} // closed by the server's settings

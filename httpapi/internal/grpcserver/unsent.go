@@ -46,7 +46,7 @@ type unsent struct {
 	closed   bool // grpc-go does not return the buffers of a closed connection
 }
 
-// Get implements mem.BufferPool. It does not refuse: the response exists already.
+// Get implements mem.BufferPool. It does not reject: the response exists already.
 func (u *unsent) Get(size int) *[]byte {
 	var b *[]byte
 	if size > maxPooled {
@@ -86,7 +86,7 @@ func (u *unsent) add(n int) {
 }
 
 // overdrawn reports whether the connection must get no more responses for now: it has much to read, and
-// the budget refuses new requests.
+// the budget rejects new requests.
 func (u *unsent) overdrawn() bool {
 	b := u.conn.server.config.Memory
 	return u.bytes.Load() > allowance && b.Used() > b.Limit()-b.Limit()/4

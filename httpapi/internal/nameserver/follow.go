@@ -33,18 +33,18 @@ type Source interface {
 	Next(ctx context.Context) (service.Listing, error)
 }
 
-// errRefused is the error of a Source whose user may read no service. Unlike a failure, it ends the
-// answers from the last listing.
-var errRefused = errors.New("no service may be read")
+// errRejected is the error of a Source whose user may read no service. Unlike a failure, it ends the
+// responds from the last listing.
+var errRejected = errors.New("no service may be read")
 
-func refusedUser(user, why string) error {
+func rejectedUser(user, why string) error {
 	if user == "" {
-		return fmt.Errorf("%w: the guest %s", errRefused, why)
+		return fmt.Errorf("%w: the guest %s", errRejected, why)
 	}
-	return fmt.Errorf("%w: the user %q %s", errRefused, user, why)
+	return fmt.Errorf("%w: the user %q %s", errRejected, user, why)
 }
 
-// Follow answers from the listings of source until Close. Call it once.
+// Follow responds from the listings of source until Close. Call it once.
 func (s *Server) Follow(source Source) {
 	s.work.Go(func() {
 		failures := 0 // in a row
@@ -57,7 +57,7 @@ func (s *Server) Follow(source Source) {
 			case err == nil:
 				s.publish(listing, failures >= failuresToLog)
 				failures, pause = 0, rebuildInterval
-			case errors.Is(err, errRefused):
+			case errors.Is(err, errRejected):
 				if s.state.Swap(&state{rcode: dns.RcodeRefused}).rcode != dns.RcodeRefused {
 					s.log.Warn().Err(err).Msg("DNS refuses all queries")
 				}
@@ -72,7 +72,7 @@ func (s *Server) Follow(source Source) {
 	})
 }
 
-// publish answers from a listing from now on. recovered is set if a failure has been logged since the last.
+// publish responds from a listing from now on. recovered is set if a failure has been logged since the last.
 func (s *Server) publish(listing service.Listing, recovered bool) {
 	z := newZone(s.domain, s.self, listing)
 	old := s.state.Swap(&state{zone: z}).zone

@@ -36,7 +36,7 @@ func (m *memberSource) Next(ctx context.Context) (service.Listing, error) {
 		return service.Listing{}, err
 	}
 	if m.guard.V2KeysLocked() {
-		return service.Listing{}, fmt.Errorf("%w: %s", errRefused, access.KeysLocked(access.V2))
+		return service.Listing{}, fmt.Errorf("%w: %s", errRejected, access.KeysLocked(access.V2))
 	}
 	grant := m.guard.LastKnownGrant(m.user)
 	listing, err := services.Read(ctx, m.keys, services.Query{Grant: grant})
@@ -44,7 +44,7 @@ func (m *memberSource) Next(ctx context.Context) (service.Listing, error) {
 		return listing, err
 	}
 	if listing.View == "" {
-		return listing, refusedUser(m.user, "does not exist or may read no service")
+		return listing, rejectedUser(m.user, "does not exist or may read no service")
 	}
 	m.from, m.readable = listing.Index+1, grant.Permissions().Read
 	return listing, nil

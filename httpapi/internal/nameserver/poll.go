@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// pollTime is how long a member holds a poll, and pollGrace the time that it then has to answer.
+	// pollTime is how long a member holds a poll, and pollGrace the time that it then has to respond.
 	pollTime  = 30 * time.Second
 	pollGrace = 10 * time.Second
 
-	maxErrorBytes = 512 // of a member's refusal, for the log
+	maxErrorBytes = 512 // of a member's rejection, for the log
 )
 
 // pollSource follows /v2/services by long polls.
@@ -69,12 +69,12 @@ func (p *pollSource) Next(ctx context.Context) (listing service.Listing, err err
 // errorOf returns the error for a response that is not a listing.
 func (p *pollSource) errorOf(resp *http.Response) error {
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes)) // the status alone will do
-	answer := fmt.Sprintf("a member answered %s: %s", resp.Status, strings.TrimSpace(string(body)))
+	response := fmt.Sprintf("a member answered %s: %s", resp.Status, strings.TrimSpace(string(body)))
 	switch resp.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return refusedUser(p.user, "cannot sign in or may read no service; "+answer)
+		return rejectedUser(p.user, "cannot sign in or may read no service; "+response)
 	case http.StatusNotFound:
 		return fmt.Errorf("a member has no %s; upgrade all members", route.Services)
 	}
-	return fmt.Errorf("%s: %s", route.Services, answer)
+	return fmt.Errorf("%s: %s", route.Services, response)
 }

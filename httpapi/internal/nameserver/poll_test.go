@@ -16,10 +16,10 @@ func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { retur
 func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 	const listing, waiting = `{"index":7,"view":"v"}`, "timeout=30s&view=v&wait=true&waitIndex=8"
 	steps := []struct {
-		query           string
-		status          int
-		body            string
-		failed, refused bool
+		query            string
+		status           int
+		body             string
+		failed, rejected bool
 	}{
 		{"", http.StatusOK, listing, false, false},
 		{waiting, http.StatusServiceUnavailable, "", true, false},
@@ -37,7 +37,7 @@ func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 		return &http.Response{StatusCode: steps[i].status, Body: io.NopCloser(strings.NewReader(steps[i].body))}
 	}), "", "")
 	for i = range steps {
-		if _, err := source.Next(t.Context()); (err != nil) != steps[i].failed || errors.Is(err, errRefused) != steps[i].refused {
+		if _, err := source.Next(t.Context()); (err != nil) != steps[i].failed || errors.Is(err, errRejected) != steps[i].rejected {
 			t.Errorf("step %d: %v", i, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// ttl is the seconds for which any answer may be cached, negative ones included.
+// ttl is the seconds for which any response may be cached, negative ones included.
 const ttl = 1
 
 // The priorities of SRV records. By RFC 2782 a record of weight 0 is still chosen now and then, but
@@ -25,9 +25,9 @@ const (
 	minSRVBytes     = 21
 )
 
-// answer fills in the response to a question for name, which is relative and in lower case. It builds
+// resolve fills in the response to a question for name, which is relative and in lower case. It builds
 // just more records than fit into size bytes.
-func (z *zone) answer(m *dns.Msg, name string, size int) {
+func (z *zone) resolve(m *dns.Msg, name string, size int) {
 	q := m.Question[0]
 	r := z.names[name]
 	m.Authoritative = true

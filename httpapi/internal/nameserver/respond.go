@@ -21,7 +21,7 @@ const (
 // respond returns the response to a packet, in buf if that is large enough, or nil if it gets none.
 func (s *Server) respond(packet, buf []byte, tcp bool) []byte {
 	defer s.recoverPanic()
-	// Two servers that answered responses would keep each other busy for ever.
+	// Two servers that responded to responses would keep each other busy for ever.
 	if len(packet) < headerBytes || packet[2]&0x80 != 0 {
 		s.results.dropped.Inc()
 		return nil
@@ -108,7 +108,7 @@ func (s *Server) resolve(m *dns.Msg, size int) {
 	case state.zone == nil:
 		m.Rcode = state.rcode
 	default:
-		state.zone.answer(m, name, size)
+		state.zone.resolve(m, name, size)
 	}
 }
 
@@ -124,7 +124,7 @@ func relative(name, domain string) (string, bool) {
 }
 
 // fit cuts m to size bytes. TC asks the client to come again by TCP. So it is not set there, nor if
-// only additional records are missing (RFC 2181 §9). The answers that fit stay: HAProxy uses them.
+// only additional records are missing (RFC 2181 §9). The answer records that fit stay: HAProxy uses them.
 func fit(m *dns.Msg, size int, tcp bool) {
 	required := len(m.Answer) + len(m.Ns)
 	m.Truncate(size)

@@ -1,6 +1,6 @@
-// Package nameserver answers DNS queries for the services of a cluster (docs/dns.md).
+// Package nameserver responds to DNS queries for the services of a cluster (docs/dns.md).
 //
-// A query is answered from a zone in memory that never changes, so it waits for nothing. A [Source]
+// A query is served from a zone in memory that never changes, so it waits for nothing. A [Source]
 // supplies listings of the services, and each becomes a new zone.
 package nameserver
 
@@ -45,7 +45,7 @@ type Server struct {
 	work    sync.WaitGroup
 }
 
-// state is what queries for the domain get: the answers of zone, or rcode if that is nil.
+// state is what queries for the domain get: the records of zone, or rcode if that is nil.
 type state struct {
 	zone  *zone
 	rcode int
@@ -59,7 +59,7 @@ func newServer(domain string, log zerolog.Logger) *Server {
 }
 
 // Listen returns a Server that serves at address, and which the caller must close. Until Follow has
-// got a listing it answers SERVFAIL, so that resolvers ask another server and cache no denial.
+// got a listing it responds with SERVFAIL, so that resolvers ask another server and cache no denial.
 func Listen(ctx context.Context, address, domain string, log zerolog.Logger) (*Server, error) {
 	if !service.IsDomain(strings.TrimSuffix(domain, ".")) || len(domain) > maxNameBytes/2 { // the other half is for the names in it
 		return nil, fmt.Errorf("%q cannot be the domain", domain)

@@ -148,7 +148,7 @@ func (s stepSource) Next(ctx context.Context) (service.Listing, error) {
 	}
 }
 
-func TestFailureKeepsAnswersAndRefusalEndsThem(t *testing.T) {
+func TestFailureKeepsAnswersAndRejectionEndsThem(t *testing.T) {
 	t.Parallel()
 	s, source := listenOnLoopback(t), make(stepSource)
 	s.Follow(source)
@@ -160,7 +160,7 @@ func TestFailureKeepsAnswersAndRefusalEndsThem(t *testing.T) {
 		{io.EOF, dns.RcodeServerFailure},
 		{nil, dns.RcodeSuccess},
 		{io.EOF, dns.RcodeSuccess},
-		{refusedUser("", "may not"), dns.RcodeRefused},
+		{rejectedUser("", "may not"), dns.RcodeRefused},
 		{nil, dns.RcodeSuccess},
 	} {
 		call <- step.err

@@ -35,7 +35,7 @@ func (s *Server) serveTCP() {
 	}
 }
 
-// exchange answers one query, and reports whether the connection can take another.
+// exchange serves one query, and reports whether the connection can take another.
 func (s *Server) exchange(conn net.Conn) bool {
 	if conn.SetDeadline(time.Now().Add(s.idleTimeout)) != nil {
 		return false

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// maxUDPWorkers bounds the goroutines that answer by UDP. More would wait for the one socket.
+	// maxUDPWorkers bounds the goroutines that respond by UDP. More would wait for the one socket.
 	// The server of package dns is not used, because it starts a goroutine for every packet.
 	maxUDPWorkers = 4
 
@@ -25,7 +25,7 @@ func (s *Server) prepareUDP() {
 	}
 }
 
-// serveUDP answers packets until the server closes. An error concerns one packet, and its client
+// serveUDP responds to packets until the server closes. An error concerns one packet, and its client
 // asks again.
 func (s *Server) serveUDP() {
 	in, out := make([]byte, maxUDPBytes), make([]byte, 2*maxUDPBytes) // packing needs room for names before compression

@@ -12,7 +12,7 @@ const DurationForms = "duration such as 30s or 1m30s, or a number of seconds"
 
 var errDuration = errors.New("use a " + DurationForms)
 
-// Duration reads a duration in Go's syntax or in seconds, and refuses a negative one.
+// Duration reads a duration in Go's syntax or in seconds, and rejects a negative one.
 func Duration(text string) (time.Duration, error) {
 	if _, err := strconv.ParseFloat(text, 64); err == nil {
 		text += "s"

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
-// lingerTime is how long the rest of a request may take once its call is answered.
+// lingerTime is how long the rest of a request may take once its call has its response.
 const lingerTime = 2 * time.Second
 
 // The states of a duplexBody. It leaves the first only once.
@@ -22,7 +22,7 @@ const (
 	bodyCut
 )
 
-// duplexBody is the body of a call over HTTP/1.1, which a transport reads while the call is answered. Unlike
+// duplexBody is the body of a call over HTTP/1.1, which a transport reads while the call is served. Unlike
 // the body of net/http, it can be closed during a read.
 type duplexBody struct {
 	request *http.Request
@@ -75,8 +75,8 @@ func (b *duplexBody) cut() {
 	}
 }
 
-// settle is called when the answer begins, and reports whether the whole body has been read. It discards the
-// rest of a call's only request, since a proxy that is still sending would lose the answer.
+// settle is called when the response begins, and reports whether the whole body has been read. It discards the
+// rest of a call's only request, since a proxy that is still sending would lose the response.
 func (b *duplexBody) settle() (complete bool) {
 	if !b.streams {
 		_ = b.Close()

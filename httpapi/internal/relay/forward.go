@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 const (
@@ -27,7 +27,7 @@ const (
 	// copyBytes is the buffer that every open response keeps.
 	copyBytes = 8 << 10
 
-	// Repeatable is the message with which etcd's Go client repeats a write that was refused as Unavailable.
+	// Repeatable is the message with which etcd's Go client repeats a write that was rejected as Unavailable.
 	Repeatable = "there is no connection available"
 )
 
@@ -37,7 +37,7 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength != 0 {
 		share := rl.config.Memory.Share()
 		if !share.Take(uncountedBody) {
-			reply.Refuse(w, asHTTP1(r), refusal.New(refusal.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
+			reply.Reject(w, asHTTP1(r), apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
 			return
 		}
 		body = closingBody{r.Body, sync.OnceFunc(share.Close)}
@@ -58,7 +58,7 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 	setTrailer(w, resp.Trailer)
 }
 
-// asHTTP1 returns a copy of r that has the route, and so the form of refusals, that it has for its server.
+// asHTTP1 returns a copy of r that has the route, and so the form of rejections, that it has for its server.
 func asHTTP1(r *http.Request) *http.Request {
 	c := *r
 	c.ProtoMajor = 1

@@ -85,7 +85,7 @@ func New(c Config) *Relay {
 	}
 	rl.toHTTP = &http.Transport{DialContext: rl.dialHTTP, DisableCompression: true, DisableKeepAlives: true}
 
-	next, calls := c.HTTP1.Handler, c.Pauses.RefuseAbandoned(http.HandlerFunc(rl.serveCall))
+	next, calls := c.HTTP1.Handler, c.Pauses.RejectAbandoned(http.HandlerFunc(rl.serveCall))
 	c.HTTP1.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// No script in a browser can set TE.
 		if isCall(r) && r.Header.Get("Te") == "trailers" && route.Of(r) == route.NotFound {

@@ -6,14 +6,14 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // statusClientGone is what nginx and etcd's JSON API use for a request that its client has given up.
 const statusClientGone = 499
 
 // Status returns e as a gRPC status.
-func Status(e *refusal.Error) error { return status.Error(codes.Code(shapes[e.Kind].grpc), e.Cause) }
+func Status(e *apierror.Error) error { return status.Error(codes.Code(shapes[e.Kind].grpc), e.Cause) }
 
 // HTTPStatusOf returns the HTTP status that stands for a gRPC code (docs/internals/v3-contract.md §5).
 func HTTPStatusOf(code codes.Code) int {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/httpapi/internal/jsontest"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 func checkString(t interface{ Fatalf(string, ...any) }, s string) {
@@ -48,15 +48,15 @@ func FuzzString(f *testing.F) {
 func TestErrorsAsEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := &V2Error{
-			Code:  rapid.SampledFrom([]v2code.Code{100, 101, 210, 401}).Draw(t, "code"),
+			Code:  rapid.SampledFrom([]apierror.V2Code{100, 101, 210, 401}).Draw(t, "code"),
 			Cause: rapid.String().Draw(t, "cause"),
 			Index: rapid.Uint64().Draw(t, "index"),
 		}
 		want := jsontest.Marshal(t, struct {
-			Code    v2code.Code `json:"errorCode"`
-			Message string      `json:"message"`
-			Cause   string      `json:"cause,omitempty"`
-			Index   uint64      `json:"index"`
+			Code    apierror.V2Code `json:"errorCode"`
+			Message string          `json:"message"`
+			Cause   string          `json:"cause,omitempty"`
+			Index   uint64          `json:"index"`
 		}{e.Code, e.Code.Message(), e.Cause, e.Index}) + "\n"
 		if got := string(e.Append(nil)); got != want {
 			t.Fatalf("got  %s\nwant %s", got, want)
@@ -66,8 +66,8 @@ func TestErrorsAsEncodingJSON(t *testing.T) {
 
 // Every number that could be a code, by the rule of docs/internals/v2-contract.md §3.1.
 func TestStatusOfEveryCode(t *testing.T) {
-	special := map[v2code.Code]int{100: 404, 101: 412, 105: 412, 102: 403, 108: 403, 110: 401, 300: 500}
-	for code := v2code.Code(0); code < 1000; code++ {
+	special := map[apierror.V2Code]int{100: 404, 101: 412, 105: 412, 102: 403, 108: 403, 110: 401, 300: 500}
+	for code := apierror.V2Code(0); code < 1000; code++ {
 		if code == 301 {
 			continue // defined by etcd, sent by nobody, unknown here
 		}

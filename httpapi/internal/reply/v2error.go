@@ -6,50 +6,50 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // V2Error is an error in the format of /v2/keys (docs/internals/v2-contract.md §3.1).
 type V2Error struct {
 	Status     int
-	Code       v2code.Code
+	Code       apierror.V2Code
 	Cause      string
 	Index      uint64
 	RetryAfter time.Duration // 0 omits the header
 
-	// InBatch says that operation number Op of a batch was refused, counted from 0.
+	// InBatch says that operation number Op of a batch was rejected, counted from 0.
 	InBatch bool
 	Op      int
 }
 
 // NewV2Error returns an error with the status that etcd has for its code.
-func NewV2Error(code v2code.Code, cause string) *V2Error {
+func NewV2Error(code apierror.V2Code, cause string) *V2Error {
 	return &V2Error{Status: statusOf(code), Code: code, Cause: cause}
 }
 
 // V2Errorf is NewV2Error with a formatted cause.
-func V2Errorf(code v2code.Code, format string, args ...any) *V2Error {
+func V2Errorf(code apierror.V2Code, format string, args ...any) *V2Error {
 	return NewV2Error(code, fmt.Sprintf(format, args...))
 }
 
-func statusOf(c v2code.Code) int {
+func statusOf(c apierror.V2Code) int {
 	switch c {
-	case v2code.KeyNotFound:
+	case apierror.V2KeyNotFound:
 		return http.StatusNotFound
-	case v2code.CompareFailed, v2code.NodeExist:
+	case apierror.V2CompareFailed, apierror.V2NodeExist:
 		return http.StatusPreconditionFailed
-	case v2code.NotFile, v2code.DirNotEmpty:
+	case apierror.V2NotFile, apierror.V2DirNotEmpty:
 		return http.StatusForbidden
-	case v2code.Unauthorized:
+	case apierror.V2Unauthorized:
 		return http.StatusUnauthorized
-	case v2code.RaftInternal:
+	case apierror.V2RaftInternal:
 		return http.StatusInternalServerError
 	default:
 		return http.StatusBadRequest
 	}
 }
 
-// AtOp marks e as the answer to operation i of a batch and returns it.
+// AtOp marks e as the response to operation i of a batch and returns it.
 func (e *V2Error) AtOp(i int) *V2Error {
 	e.InBatch, e.Op = true, i
 	return e

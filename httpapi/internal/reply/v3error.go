@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // V3Error is an error of the v3 API over HTTP/1.
@@ -17,7 +17,7 @@ type V3Error struct {
 }
 
 // V3 returns e as an error of the v3 API.
-func V3(e *refusal.Error) *V3Error {
+func V3(e *apierror.Error) *V3Error {
 	return &V3Error{Status: shapes[e.Kind].status, Code: shapes[e.Kind].grpc, Text: e.Cause, RetryAfter: e.RetryAfter}
 }
 

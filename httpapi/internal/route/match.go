@@ -61,7 +61,7 @@ func Of(r *http.Request) *Route {
 		return keys
 	case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
 		// net/http gets calls only for package v3compat, to which all others are hints and health checks.
-		if rt := OfCall(r.URL.Path); rt.Write == Public && rt.Starting == Refused {
+		if rt := OfCall(r.URL.Path); rt.Write == Public && rt.Starting == Rejected {
 			return rt
 		}
 		return otherCall

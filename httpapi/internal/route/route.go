@@ -19,7 +19,7 @@ type Route struct {
 	// empty in the route of all other requests of a protocol.
 	Pattern string
 
-	// V3 marks a route of the v3 API over HTTP/1. It decides the shape of a refusal.
+	// V3 marks a route of the v3 API over HTTP/1. It decides the shape of a rejection.
 	V3 bool
 
 	// Call is the gRPC method that a JSON path stands for, such as "/etcdserverpb.KV/Range".
@@ -43,14 +43,14 @@ type Route struct {
 	// the handler runs. A gRPC method has it if it takes many requests.
 	Streams bool
 
-	// StreamsResponses marks a gRPC method that answers one request with many responses. One that also
+	// StreamsResponses marks a gRPC method that has one request and many responses. One that also
 	// takes many requests has Streams.
 	StreamsResponses bool
 
 	// Effect is what a gRPC method may do to the cluster.
 	Effect Effect
 
-	// Exempt requests are not refused for load or during a shutdown, and are not traced.
+	// Exempt requests are not rejected for load or during a shutdown, and are not traced.
 	Exempt bool
 
 	// Console marks the console's files. One page needs dozens at once, so they do not count against a
@@ -67,7 +67,7 @@ func (rt *Route) Allows(method string) bool {
 	return rt.Methods == "" || slices.Contains(listed, method) || method == http.MethodHead && slices.Contains(listed, http.MethodGet)
 }
 
-// Protocol is how a request is framed. It also decides the shape of a refusal.
+// Protocol is how a request is framed. It also decides the shape of a rejection.
 type Protocol uint8
 
 // The protocols of the client port.
@@ -111,14 +111,14 @@ const (
 	Reads
 )
 
-// Starting is the answer of a member that has not started yet.
+// Starting is the response of a member that has not started yet.
 type Starting uint8
 
-// The answers of a member that is starting.
+// The responses of a member that is starting.
 const (
-	Refused   Starting = iota // 503 with the reason
+	Rejected  Starting = iota // 503 with the reason
 	Served                    // the handler needs no cluster
-	Unhealthy                 // Refused, with the field that health checks written for etcd expect
+	Unhealthy                 // Rejected, with the field that health checks written for etcd expect
 	NotReady                  // a failed probe
 )
 

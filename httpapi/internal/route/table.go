@@ -12,7 +12,7 @@ const (
 // Other is the label of routes without one, and of unknown paths.
 const Other = "other"
 
-// Table lists the routes. It must not be modified. A server answers 404 for a route to which it
+// Table lists the routes. It must not be modified. A server responds with 404 for a route to which it
 // binds no handler, and a gateway forwards it.
 var Table = numbered(append([]*Route{
 	// etcd's v2 API.

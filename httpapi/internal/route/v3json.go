@@ -4,7 +4,7 @@ import "strings"
 
 // Paths of the v3 API over HTTP/1.
 const (
-	V3Keys    = "/v3/keys" // Path maps every key of the flat key space to it
+	V3Keys    = "/v3/keys" // Path maps every key of the v3 key space to it
 	V3Whoami  = "/v3/auth/whoami"
 	V3Unknown = "/v3/*"
 )
@@ -82,7 +82,7 @@ func v3Routes() []*Route {
 }
 
 // call returns the row of a JSON path. GET reaches the handler, which takes it for a WebSocket or
-// refuses it as etcd does. The services decide who may call, as they do for gRPC.
+// rejects it as etcd does. The services decide who may call, as they do for gRPC.
 func call(path, method string) *Route {
 	path = "/v3/" + path
 	return &Route{Pattern: path, Call: method, Methods: "GET,POST", Read: Public, Write: Public, Label: path, V3: true}
@@ -98,7 +98,7 @@ func (rt *Route) streaming() *Route {
 	return rt
 }
 
-// V3Key returns the key of the flat key space that a percent-decoded request path names, and whether
+// V3Key returns the key of the v3 key space that a percent-decoded request path names, and whether
 // the path is below V3Keys at all. A key is any bytes, so nothing is cleaned.
 func V3Key(decoded string) (key string, ok bool) {
 	rest, ok := strings.CutPrefix(decoded, V3Keys)

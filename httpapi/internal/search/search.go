@@ -20,7 +20,7 @@ type Query struct {
 }
 
 // Choice returns the value of the parameter with the given name, or "" if the request has none. It is
-// the caller's to refuse a value that is not allowed.
+// the caller's to reject a value that is not allowed.
 type Choice func(name string, allowed ...string) string
 
 // Parse returns the query for the text of the parameter q, and for the parameters in, case and match.

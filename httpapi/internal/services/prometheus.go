@@ -15,7 +15,7 @@ const labelPrefix = "__meta_witan_"
 // toLabel replaces the characters that metadata names may have and label names may not.
 var toLabel = strings.NewReplacer("-", "_", ".", "_")
 
-// targetGroup is an element of the answer to Prometheus's http_sd.
+// targetGroup is an element of the response to Prometheus's http_sd.
 type targetGroup struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -25,7 +25,7 @@ const (
 var (
 	root = store.ParseKey(service.Dir)
 
-	errTooLarge = refusal.New(refusal.TooLarge,
+	errTooLarge = apierror.New(apierror.TooLarge,
 		fmt.Sprintf("the list of services needs more than %d MiB; ask for one service or tag", maxListingBytes>>20))
 )
 
@@ -70,7 +70,7 @@ func Read(ctx context.Context, src Source, q Query) (service.Listing, error) {
 	return collect(ctx, a, q, &budget.Share{})
 }
 
-// open begins the read. If there is no directory, the answer has only an index. The caller closes its tree.
+// open begins the read. If there is no directory, the result has only an index. The caller closes its tree.
 func open(ctx context.Context, src Source, q Query) (cluster.Answer, error) {
 	a, err := src.Get(ctx, cluster.Read{Key: q.key(), Recursive: q.Name == "", Quorum: q.Quorum})
 	if e, ok := errors.AsType[*store.Error](err); ok && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir) {
@@ -93,7 +93,7 @@ type collector struct {
 	bytes int
 }
 
-// collect turns the answer of open into a listing, and charges its memory to share.
+// collect turns the result of open into a listing, and charges its memory to share.
 func collect(ctx context.Context, a cluster.Answer, q Query, share *budget.Share) (service.Listing, error) {
 	c := collector{query: q, share: share}
 	c.Listing = service.Listing{Index: a.Index, View: viewOf(q.Grant), Services: []service.Service{}, Skipped: []service.Skipped{}}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
@@ -21,7 +21,7 @@ func TestListingHasALimit(t *testing.T) {
 			t.Fatalf("refused with room for %d more: %v", fit, err)
 		}
 	}
-	if err, ok := errors.AsType[*refusal.Error](c.addInstance(n, "a:1")); !ok || err.Kind != refusal.TooLarge {
+	if err, ok := errors.AsType[*apierror.Error](c.addInstance(n, "a:1")); !ok || err.Kind != apierror.TooLarge {
 		t.Errorf("past the limit: %v", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/v2code"
 )
 
 // request is the validated path and parameters of a GET.
@@ -35,14 +35,14 @@ func parseRequest(r *http.Request) (request, error) {
 	}
 	if req.Name != "" {
 		if err := service.CheckName(req.Name); err != nil {
-			return req, reply.NewV2Error(v2code.InvalidField, err.Error())
+			return req, reply.NewV2Error(apierror.V2InvalidField, err.Error())
 		}
 	}
 	seen := map[string]bool{}
 	for text := r.URL.RawQuery; text != ""; {
 		name, value, rest, err := httpserver.NextParameter(text)
 		if err != nil {
-			return req, reply.NewV2Error(v2code.InvalidForm, err.Error())
+			return req, reply.NewV2Error(apierror.V2InvalidForm, err.Error())
 		}
 		if !seen[name] || name == "tag" {
 			if err := req.set(name, value); err != nil {
@@ -52,13 +52,13 @@ func parseRequest(r *http.Request) (request, error) {
 		seen[name], text = true, rest
 	}
 	if req.wait && r.Method != http.MethodGet {
-		return req, reply.NewV2Error(v2code.InvalidField, `"wait" can only be used with GET requests`)
+		return req, reply.NewV2Error(apierror.V2InvalidField, `"wait" can only be used with GET requests`)
 	}
 	return req, nil
 }
 
 func (req *request) set(name, value string) (err error) {
-	valid, code, advice := true, v2code.InvalidField, "use true or false"
+	valid, code, advice := true, apierror.V2InvalidField, "use true or false"
 	switch name {
 	case "tag":
 		req.Tags = append(req.Tags, value)
@@ -75,7 +75,7 @@ func (req *request) set(name, value string) (err error) {
 		req.wait, err = strconv.ParseBool(value)
 	case "waitIndex":
 		req.waitIndex, err = strconv.ParseUint(value, 10, 64)
-		code, advice = v2code.IndexNaN, "use the index of the last answer plus 1"
+		code, advice = apierror.V2IndexNaN, "use the index of the last answer plus 1"
 	case "view":
 		req.view = value
 	case "timeout":

@@ -15,14 +15,13 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/service"
 )
 
-// Why a long poll is answered although no key has changed.
+// Why a long poll gets its response although no key has changed.
 var (
 	errWaitOver    = errors.New("the wait is over")
 	errViewChanged = errors.New("the permissions have changed")
@@ -30,7 +29,7 @@ var (
 
 // Config configures a Server. All fields are required.
 type Config struct {
-	Failures  *failure.Reporter
+	Failures  *reply.Reporter
 	Guard     *access.Guard
 	Memory    *budget.Budget  // for listings
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
@@ -98,7 +97,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// grant returns the caller's current permissions. It refuses a caller to whom q can show nothing:
+// grant returns the caller's current permissions. It rejects a caller to whom q can show nothing:
 // Prometheus would take an empty list for the truth, and drop its targets.
 func (s *Server) grant(ctx context.Context, q Query) (auth.Grant, error) {
 	g, err := s.config.Guard.CallerOf(ctx).Grant(ctx)
@@ -111,7 +110,7 @@ func (s *Server) grant(ctx context.Context, q Query) (auth.Grant, error) {
 	return q.Grant, nil
 }
 
-// await returns nil when it is time to answer a long poll: after a change of the services or of the
+// await returns nil when it is time to respond to a long poll: after a change of the services or of the
 // caller's permissions, after the timeout, or because the server closes.
 func (s *Server) await(r *http.Request, req request) (err error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
@@ -142,7 +141,7 @@ func (s *Server) await(r *http.Request, req request) (err error) {
 	return err
 }
 
-// encode returns the body of the answer and its index. share then holds the memory of the body.
+// encode returns the body of the response and its index. share then holds the memory of the body.
 func (s *Server) encode(ctx context.Context, req request, share *budget.Share) ([]byte, uint64, error) {
 	a, err := open(ctx, s.source, req.Query)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // defaultTTL is etcd's, for both kinds of token.
@@ -101,9 +101,9 @@ func parseJWT(options map[string]string) (j *jsonWeb, err error) {
 // unusable is the format of a member whose flags are wrong.
 type unusable struct{}
 
-func (unusable) sign(*flatauth.Table, string, time.Time) (string, claims, error) {
+func (unusable) sign(*v3auth.Table, string, time.Time) (string, claims, error) {
 	return "", claims{}, status.Error(codes.FailedPrecondition,
 		"etcdserver: this member issues no tokens, because its --auth-token or --auth-token-ttl is wrong; its log says how")
 }
 
-func (unusable) parse(*flatauth.Table, string, time.Time) (claims, bool) { return claims{}, false }
+func (unusable) parse(*v3auth.Table, string, time.Time) (claims, bool) { return claims{}, false }

@@ -4,20 +4,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // An issuer may read the revision before it enables auth. Tokens from before auth was disabled stay ended.
 func TestRevisionBeforeEnabling(t *testing.T) {
 	t.Parallel()
-	table := new(flatauth.Table)
-	apply := func(c flatauth.Command) claims {
+	table := new(v3auth.Table)
+	apply := func(c v3auth.Command) claims {
 		t.Helper()
 		var err error
 		if table, err = table.Apply(&c); err != nil {
 			t.Fatal(err)
 		}
-		return claims{user: flatauth.Root, version: table.Version}
+		return claims{user: v3auth.Root, version: table.Version}
 	}
 	expect := func(name string, c claims, want bool) {
 		t.Helper()
@@ -25,17 +25,17 @@ func TestRevisionBeforeEnabling(t *testing.T) {
 			t.Errorf("%s: holds is %t, want %t", name, got, want)
 		}
 	}
-	earlier := apply(flatauth.Command{Op: flatauth.OpAddUser, User: flatauth.Root, Hash: "hash"})
-	before := apply(flatauth.Command{Op: flatauth.OpGrantRole, User: flatauth.Root, Role: flatauth.Root})
-	enabled := apply(flatauth.Command{Op: flatauth.OpEnable})
+	earlier := apply(v3auth.Command{Op: v3auth.OpAddUser, User: v3auth.Root, Hash: "hash"})
+	before := apply(v3auth.Command{Op: v3auth.OpGrantRole, User: v3auth.Root, Role: v3auth.Root})
+	enabled := apply(v3auth.Command{Op: v3auth.OpEnable})
 	expect("just before enabling", before, true)
 	expect("an earlier revision", earlier, false)
 
-	disabled := apply(flatauth.Command{Op: flatauth.OpDisable})
-	apply(flatauth.Command{Op: flatauth.OpEnable})
+	disabled := apply(v3auth.Command{Op: v3auth.OpDisable})
+	apply(v3auth.Command{Op: v3auth.OpEnable})
 	expect("just before enabling again", disabled, true)
 	expect("before disabling", enabled, false)
 
-	expect("of a restored predecessor", claims{user: flatauth.Root, version: uint64(time.Now().UnixMicro())}, false)
-	expect("an issuer's huge number", claims{user: flatauth.Root, version: 1<<53 - 1}, true)
+	expect("of a restored predecessor", claims{user: v3auth.Root, version: uint64(time.Now().UnixMicro())}, false)
+	expect("an issuer's huge number", claims{user: v3auth.Root, version: 1<<53 - 1}, true)
 }

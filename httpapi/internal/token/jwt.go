@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // jsonWeb is the kind of token that --auth-token jwt selects: a JSON Web Token with etcd's claims. Whoever
@@ -18,7 +18,7 @@ type jsonWeb struct {
 	ttl             time.Duration
 }
 
-func (j *jsonWeb) sign(t *flatauth.Table, user string, now time.Time) (string, claims, error) {
+func (j *jsonWeb) sign(t *v3auth.Table, user string, now time.Time) (string, claims, error) {
 	if j.private == nil {
 		return "", claims{}, status.Error(codes.FailedPrecondition,
 			"etcdserver: this member issues no tokens, because its --auth-token has no priv-key; get one from their issuer")
@@ -32,7 +32,7 @@ func (j *jsonWeb) sign(t *flatauth.Table, user string, now time.Time) (string, c
 }
 
 // parse accepts only the configured method. The library checks the claims exp and nbf.
-func (j *jsonWeb) parse(_ *flatauth.Table, token string, _ time.Time) (claims, bool) {
+func (j *jsonWeb) parse(_ *v3auth.Table, token string, _ time.Time) (claims, bool) {
 	all := jwt.MapClaims{}
 	key := func(*jwt.Token) (any, error) { return j.public, nil }
 	if _, err := jwt.ParseWithClaims(token, all, key, jwt.WithValidMethods([]string{j.method.Alg()})); err != nil {

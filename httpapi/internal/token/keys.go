@@ -54,7 +54,7 @@ func (j *jsonWeb) readKeys(privatePath, publicPath string) (err error) {
 	return nil
 }
 
-// checkKeys refuses keys that do not suit the method. Otherwise that would show only at the first login.
+// checkKeys rejects keys that do not suit the method. Otherwise that would show only at the first login.
 func (j *jsonWeb) checkKeys() error {
 	var suits bool
 	var needs string

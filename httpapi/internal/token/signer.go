@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // maxTokenBytes is the length above which a token is not looked at.
@@ -28,7 +28,7 @@ type claims struct {
 //
 // Enabling auth takes no revision in etcd, so the version just before it holds too. Auth was disabled
 // at that version, so no member has issued a token with it.
-func (c *claims) holds(t *flatauth.Table, now time.Time) bool {
+func (c *claims) holds(t *v3auth.Table, now time.Time) bool {
 	u, exists := t.Users[c.user]
 	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !c.ofRestored(t, now) &&
 		(c.expires.IsZero() || now.Before(c.expires))
@@ -36,16 +36,16 @@ func (c *claims) holds(t *flatauth.Table, now time.Time) bool {
 
 // ofRestored reports whether the version is that of a restored cluster, a past time in microseconds, while t
 // counts from 1. Such a token is a predecessor's that had the same key, and no new password could end it.
-func (c *claims) ofRestored(t *flatauth.Table, now time.Time) bool {
+func (c *claims) ofRestored(t *v3auth.Table, now time.Time) bool {
 	const earliest = 1_000_000_000_000_000 // the year 2001
 	return t.Version < earliest && earliest <= c.version && c.version <= uint64(max(now.UnixMicro(), 0))
 }
 
 // format is a kind of token.
 type format interface {
-	sign(t *flatauth.Table, user string, now time.Time) (string, claims, error)
+	sign(t *v3auth.Table, user string, now time.Time) (string, claims, error)
 	// parse returns false unless a member that meets the token for the first time may believe it.
-	parse(t *flatauth.Table, token string, now time.Time) (claims, bool)
+	parse(t *v3auth.Table, token string, now time.Time) (claims, bool)
 }
 
 // Signer is one member's issuer and verifier of tokens. It is safe for concurrent use.
@@ -67,7 +67,7 @@ func New(c Config) *Signer {
 
 // Issue returns a token for a user. t must be the table against which the password was checked, so that
 // a change of the password during the check ends the token. The error is a gRPC status.
-func (s *Signer) Issue(t *flatauth.Table, user string) (string, error) {
+func (s *Signer) Issue(t *v3auth.Table, user string) (string, error) {
 	if !t.Enabled {
 		return "", rpctypes.ErrGRPCAuthNotEnabled
 	}
@@ -84,7 +84,7 @@ func (s *Signer) Issue(t *flatauth.Table, user string) (string, error) {
 
 // Verify returns the user of a token, or ErrGRPCInvalidAuthToken. It counts as a use of the token. It
 // checks the signature only the first time, and allocates nothing after that.
-func (s *Signer) Verify(t *flatauth.Table, token string) (user string, err error) {
+func (s *Signer) Verify(t *v3auth.Table, token string) (user string, err error) {
 	if len(token) > maxTokenBytes {
 		return "", rpctypes.ErrGRPCInvalidAuthToken
 	}

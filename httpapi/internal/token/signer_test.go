@@ -10,12 +10,12 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 const alice = "alice.\n\u00e9"
 
-func apply(t *testing.T, table *flatauth.Table, commands ...flatauth.Command) *flatauth.Table {
+func apply(t *testing.T, table *v3auth.Table, commands ...v3auth.Command) *v3auth.Table {
 	t.Helper()
 	for _, c := range commands {
 		var err error
@@ -26,13 +26,13 @@ func apply(t *testing.T, table *flatauth.Table, commands ...flatauth.Command) *f
 	return table
 }
 
-func sample(t *testing.T) *flatauth.Table {
+func sample(t *testing.T) *v3auth.Table {
 	t.Helper()
-	return apply(t, new(flatauth.Table),
-		flatauth.Command{Op: flatauth.OpAddUser, User: flatauth.Root, Hash: "h"},
-		flatauth.Command{Op: flatauth.OpGrantRole, User: flatauth.Root, Role: flatauth.Root},
-		flatauth.Command{Op: flatauth.OpAddUser, User: alice, Hash: "h"},
-		flatauth.Command{Op: flatauth.OpEnable, TokenKey: []byte("key")})
+	return apply(t, new(v3auth.Table),
+		v3auth.Command{Op: v3auth.OpAddUser, User: v3auth.Root, Hash: "h"},
+		v3auth.Command{Op: v3auth.OpGrantRole, User: v3auth.Root, Role: v3auth.Root},
+		v3auth.Command{Op: v3auth.OpAddUser, User: alice, Hash: "h"},
+		v3auth.Command{Op: v3auth.OpEnable, TokenKey: []byte("key")})
 }
 
 func parse(t *testing.T, spec string) Config {
@@ -44,7 +44,7 @@ func parse(t *testing.T, spec string) Config {
 	return c
 }
 
-func issue(t *testing.T, s *Signer, table *flatauth.Table) string {
+func issue(t *testing.T, s *Signer, table *v3auth.Table) string {
 	t.Helper()
 	token, err := s.Issue(table, alice)
 	if err != nil {
@@ -53,7 +53,7 @@ func issue(t *testing.T, s *Signer, table *flatauth.Table) string {
 	return token
 }
 
-func expect(t *testing.T, what string, s *Signer, table *flatauth.Table, token string, holds bool) {
+func expect(t *testing.T, what string, s *Signer, table *v3auth.Table, token string, holds bool) {
 	t.Helper()
 	user, err := s.Verify(table, token)
 	if holds && (user != alice || err != nil) || !holds && (user != "" || !errors.Is(err, rpctypes.ErrGRPCInvalidAuthToken)) {
@@ -64,17 +64,17 @@ func expect(t *testing.T, what string, s *Signer, table *flatauth.Table, token s
 func TestChangesThatEndAToken(t *testing.T) {
 	for _, spec := range []string{"simple", "jwt,sign-method=HS256,ttl=24h,priv-key=" + save(t, []byte("secret"))} {
 		for name, c := range map[string]struct {
-			commands []flatauth.Command
+			commands []v3auth.Command
 			holds    bool
 		}{
 			"nothing":            {nil, true},
-			"a new role":         {[]flatauth.Command{{Op: flatauth.OpGrantRole, User: alice, Role: flatauth.Root}}, true},
-			"another's password": {[]flatauth.Command{{Op: flatauth.OpChangePassword, User: flatauth.Root, Hash: "new"}}, true},
-			"the same password":  {[]flatauth.Command{{Op: flatauth.OpChangePassword, User: alice, Hash: "h"}}, false},
-			"deleted":            {[]flatauth.Command{{Op: flatauth.OpDeleteUser, User: alice}}, false},
-			"added again":        {[]flatauth.Command{{Op: flatauth.OpDeleteUser, User: alice}, {Op: flatauth.OpAddUser, User: alice, Hash: "h"}}, false},
-			"disabled":           {[]flatauth.Command{{Op: flatauth.OpDisable}}, false},
-			"enabled again":      {[]flatauth.Command{{Op: flatauth.OpDisable}, {Op: flatauth.OpEnable, TokenKey: []byte("key")}}, false},
+			"a new role":         {[]v3auth.Command{{Op: v3auth.OpGrantRole, User: alice, Role: v3auth.Root}}, true},
+			"another's password": {[]v3auth.Command{{Op: v3auth.OpChangePassword, User: v3auth.Root, Hash: "new"}}, true},
+			"the same password":  {[]v3auth.Command{{Op: v3auth.OpChangePassword, User: alice, Hash: "h"}}, false},
+			"deleted":            {[]v3auth.Command{{Op: v3auth.OpDeleteUser, User: alice}}, false},
+			"added again":        {[]v3auth.Command{{Op: v3auth.OpDeleteUser, User: alice}, {Op: v3auth.OpAddUser, User: alice, Hash: "h"}}, false},
+			"disabled":           {[]v3auth.Command{{Op: v3auth.OpDisable}}, false},
+			"enabled again":      {[]v3auth.Command{{Op: v3auth.OpDisable}, {Op: v3auth.OpEnable, TokenKey: []byte("key")}}, false},
 		} {
 			config, table := parse(t, spec), sample(t)
 			issuer := New(config)

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // simpleLife is the least time for which a simple token is accepted by a member that does not know it.
@@ -27,7 +27,7 @@ const simpleLife = 24 * time.Hour
 // younger than life.
 type simple struct{ life time.Duration }
 
-func (simple) sign(t *flatauth.Table, user string, now time.Time) (string, claims, error) {
+func (simple) sign(t *v3auth.Table, user string, now time.Time) (string, claims, error) {
 	if len(t.TokenKey) == 0 {
 		return "", claims{}, status.Error(codes.Internal, "etcdserver: the cluster has no key to sign tokens; disable and enable auth")
 	}
@@ -37,14 +37,14 @@ func (simple) sign(t *flatauth.Table, user string, now time.Time) (string, claim
 
 // encodeSimple returns the token for a login. The MAC covers the password's hash as well, because a
 // cluster that is recovered from a member that lagged uses some versions again.
-func encodeSimple(t *flatauth.Table, c claims, second int64) string {
+func encodeSimple(t *v3auth.Table, c claims, second int64) string {
 	text := fmt.Sprintf("%s.%d.%d.", base64.RawURLEncoding.EncodeToString([]byte(c.user)), c.version, second)
 	mac := hmac.New(sha256.New, t.TokenKey)
 	mac.Write([]byte(text + t.Users[c.user].Hash))
 	return text + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-func (s simple) parse(t *flatauth.Table, token string, now time.Time) (claims, bool) {
+func (s simple) parse(t *v3auth.Table, token string, now time.Time) (claims, bool) {
 	fields := strings.SplitN(token, ".", 4)
 	if len(fields) != 4 || len(t.TokenKey) == 0 {
 		return claims{}, false

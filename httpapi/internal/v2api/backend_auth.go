@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/permit"
+	"github.com/witan-kv/witan/internal/reauth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -18,7 +18,7 @@ import (
 // have no other Backend, so the key that is checked is the key that the store gets, however the
 // request spelled it.
 //
-// A request is allowed or refused as a whole. Results are not filtered, so counts and cursors
+// A request is allowed or rejected as a whole. Results are not filtered, so counts and cursors
 // cannot reveal keys outside the grant.
 type authBackend struct {
 	Backend
@@ -126,7 +126,7 @@ func (b *authBackend) refreshFile(ctx context.Context, cmd store.Command, seen u
 // whileGranted returns a context whose write is dropped if it still waits when c loses a permission
 // on its key, or on a key of its batch.
 func whileGranted(ctx context.Context, c *access.Caller, before access.Grant, key store.Key, batch []store.Command) context.Context {
-	return permit.With(ctx, func() error {
+	return reauth.With(ctx, func() error {
 		now := c.LocalGrant()
 		lost := func(k store.Key) bool {
 			had, has := before.Writes(k), now.Writes(k)
@@ -146,11 +146,11 @@ func (b *authBackend) checkCommand(ctx context.Context, grant access.Grant, cmd 
 	}
 	for i := range cmd.Batch {
 		err := b.checkWrite(ctx, grant, &cmd.Batch[i], cmd.Batch[:i])
-		if refused, ok := errors.AsType[*reply.V2Error](err); ok {
-			return refused.AtOp(i)
+		if rejected, ok := errors.AsType[*reply.V2Error](err); ok {
+			return rejected.AtOp(i)
 		}
-		if refused, ok := errors.AsType[*store.Error](err); ok {
-			return refused.AtOp(i)
+		if rejected, ok := errors.AsType[*store.Error](err); ok {
+			return rejected.AtOp(i)
 		}
 		if err != nil {
 			return err

@@ -7,11 +7,11 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
-// keyLimitBackend refuses writes to keys above the configured limits. Such keys
+// keyLimitBackend rejects writes to keys above the configured limits. Such keys
 // can still be read and deleted: they may be older than the limits.
 type keyLimitBackend struct {
 	Backend
@@ -29,12 +29,12 @@ func limitKeys(b Backend, c *Config) Backend {
 
 // Do implements Backend.
 func (b *keyLimitBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
-	if refused := b.check(&cmd); refused != nil {
-		return cluster.Answer{}, refused
+	if rejected := b.check(&cmd); rejected != nil {
+		return cluster.Answer{}, rejected
 	}
 	for i := range cmd.Batch {
-		if refused := b.check(&cmd.Batch[i]); refused != nil {
-			return cluster.Answer{}, refused.AtOp(i)
+		if rejected := b.check(&cmd.Batch[i]); rejected != nil {
+			return cluster.Answer{}, rejected.AtOp(i)
 		}
 	}
 	return b.Backend.Do(ctx, cmd, seen)
@@ -49,10 +49,10 @@ func (b *keyLimitBackend) check(cmd *store.Command) *reply.V2Error {
 		key = strings.TrimSuffix(key, "/") + "/00000000000000000000" // the length of the generated name
 	}
 	if len(key) > b.bytes {
-		return reply.V2Errorf(v2code.InvalidField, "the key is %d bytes, more than --max-key-bytes %d allows", len(key), b.bytes)
+		return reply.V2Errorf(apierror.V2InvalidField, "the key is %d bytes, more than --max-key-bytes %d allows", len(key), b.bytes)
 	}
 	if depth := strings.Count(key, "/"); depth > b.depth {
-		return reply.V2Errorf(v2code.InvalidField, "the key has %d parts, more than --max-key-depth %d allows", depth, b.depth)
+		return reply.V2Errorf(apierror.V2InvalidField, "the key has %d parts, more than --max-key-depth %d allows", depth, b.depth)
 	}
 	return nil
 }

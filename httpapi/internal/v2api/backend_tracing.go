@@ -10,7 +10,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -18,40 +17,40 @@ import (
 // request's time was spent in raft and the store.
 type tracedBackend struct {
 	Backend
-	tracer trace.Tracer
+	config *Config
 }
 
-// traced returns b with spans, or b itself if tracer is nil.
-func traced(b Backend, tracer trace.Tracer) Backend {
-	if tracer == nil {
+// traced returns b with spans, or b itself if tracing is off.
+func traced(b Backend, c *Config) Backend {
+	if c.Tracer == nil {
 		return b
 	}
-	return tracedBackend{b, tracer}
+	return tracedBackend{b, c}
 }
 
 func (b tracedBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
-	ctx, span := b.tracer.Start(ctx, "propose")
-	answer, err := b.Backend.Do(ctx, cmd, seen)
-	endSpan(span, answer, err)
-	return answer, err
+	ctx, span := b.config.Tracer.Start(ctx, "propose")
+	result, err := b.Backend.Do(ctx, cmd, seen)
+	b.endSpan(span, result, err)
+	return result, err
 }
 
 func (b tracedBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
-	ctx, span := b.tracer.Start(ctx, "read", trace.WithAttributes(attribute.Bool("witan.quorum", r.Quorum)))
-	answer, err := b.Backend.Get(ctx, r)
-	endSpan(span, answer, err)
-	return answer, err
+	ctx, span := b.config.Tracer.Start(ctx, "read", trace.WithAttributes(attribute.Bool("witan.quorum", r.Quorum)))
+	result, err := b.Backend.Get(ctx, r)
+	b.endSpan(span, result, err)
+	return result, err
 }
 
-func endSpan(span trace.Span, answer cluster.Answer, err error) {
+func (b tracedBackend) endSpan(span trace.Span, result cluster.Answer, err error) {
 	defer span.End()
-	var refused *store.Error
+	var rejected *store.Error
 	switch {
-	case errors.As(err, &refused): // only the code: the cause of a failed comparison holds values
-		span.SetAttributes(attribute.Int("witan.error_code", int(refused.Code)))
+	case errors.As(err, &rejected): // only the code: the cause of a failed comparison holds values
+		span.SetAttributes(attribute.Int("witan.error_code", int(rejected.Code)))
 	case err != nil:
-		span.SetStatus(codes.Error, failure.Cause(err))
+		span.SetStatus(codes.Error, b.config.Failures.Cause(err))
 	default:
-		span.SetAttributes(attribute.String("witan.index", strconv.FormatUint(answer.Index, 10)))
+		span.SetAttributes(attribute.String("witan.index", strconv.FormatUint(result.Index, 10)))
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -25,7 +25,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	base64, seen := f.base64(), f.seen(r.Header)
 	for _, p := range []param{paramValue, paramTTL, paramDir, paramRecursive, paramRefresh, paramPrevValue, paramPrevIndex, paramPrevExist} {
 		if f.given[p] {
-			f.fail(v2code.InvalidField, p.quoted()+" is not read from the query of a batch: put it into the operations")
+			f.fail(apierror.V2InvalidField, p.quoted()+" is not read from the query of a batch: put it into the operations")
 		}
 	}
 	if f.err != nil {
@@ -36,22 +36,22 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	// The size of the response is known only after the batch is applied, when it is too late to
-	// refuse. So refuse now if the memory budget is already exhausted.
+	// reject. So reject now if the memory budget is already exhausted.
 	share := s.config.Memory.ShareBeside(httpserver.BodyMemory(r))
 	defer share.Close()
 	if !share.Take(reply.Chunk) {
 		return budget.ErrExhausted
 	}
 	defer clientconn.CancelOnDisconnect(r)()
-	answer, err := s.backend.Do(r.Context(), cmd, seen)
+	result, err := s.backend.Do(r.Context(), cmd, seen)
 	if err != nil {
 		return err
 	}
-	for _, e := range answer.Batch {
+	for _, e := range result.Batch {
 		share.Force(eventSizeHint(e))
 	}
-	s.writeEventList(w, r, answer, `"action":"batch",`, len(answer.Batch), func(b []byte, i int) []byte {
-		return appendOpenEvent(b, answer.Batch[i], base64)
+	s.writeEventList(w, r, result, `"action":"batch",`, len(result.Batch), func(b []byte, i int) []byte {
+		return appendOpenEvent(b, result.Batch[i], base64)
 	})
 	return nil
 }
@@ -61,13 +61,13 @@ func (s *Server) batchCommand(body []byte, base64 bool) (store.Command, error) {
 	if limit := s.config.MaxBatchBytes; len(body) > limit {
 		return store.Command{}, tooLarge("the batch is %d bytes, more than --max-batch-bytes %d allows", len(body), limit)
 	}
-	cmd, refused := parseBatch(body, base64, s.config.Now())
-	if refused != nil {
-		return cmd, refused
+	cmd, rejected := parseBatch(body, base64, s.config.Now())
+	if rejected != nil {
+		return cmd, rejected
 	}
 	for i := range cmd.Batch {
-		if refused := s.checkSizes(cmd.Batch[i].Value, cmd.Batch[i].PrevValue); refused != nil {
-			return cmd, refused.AtOp(i)
+		if rejected := s.checkSizes(cmd.Batch[i].Value, cmd.Batch[i].PrevValue); rejected != nil {
+			return cmd, rejected.AtOp(i)
 		}
 	}
 	return cmd, nil

@@ -10,10 +10,10 @@ import (
 	"unicode/utf16"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// checkLossless refuses an operation of which encoding/json has silently dropped a part: it keeps
+// checkLossless rejects an operation of which encoding/json has silently dropped a part: it keeps
 // only the last of two fields with one name, in any case, and replaces half a surrogate pair. op is
 // valid JSON that was decoded into a batchOp, so it holds no nested object.
 func checkLossless(op []byte) *reply.V2Error {
@@ -25,7 +25,7 @@ func checkLossless(op []byte) *reply.V2Error {
 		}
 		length, whole := scanString(op[start:])
 		if !whole {
-			return reply.V2Errorf(v2code.InvalidField, `a \u escape is half of a surrogate pair; send binary values with "encoding":"base64"`)
+			return reply.V2Errorf(apierror.V2InvalidField, `a \u escape is half of a surrogate pair; send binary values with "encoding":"base64"`)
 		}
 		literal := op[start : start+length]
 		if op = bytes.TrimSpace(op[start+length:]); !bytes.HasPrefix(op, []byte(":")) {
@@ -36,7 +36,7 @@ func checkLossless(op []byte) *reply.V2Error {
 			_ = json.Unmarshal(literal, &name) // it is valid
 		}
 		if slices.ContainsFunc(names, func(earlier string) bool { return strings.EqualFold(earlier, name) }) {
-			return reply.V2Errorf(v2code.InvalidField, "%q is given twice", name)
+			return reply.V2Errorf(apierror.V2InvalidField, "%q is given twice", name)
 		}
 		names = append(names, name)
 	}

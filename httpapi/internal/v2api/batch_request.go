@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -31,7 +31,7 @@ type batchOp struct {
 }
 
 // batchOps lists the operations with the fields that each takes. Other fields
-// are refused: a condition that is ignored would turn into an unconditional write.
+// are rejected: a condition that is ignored would turn into an unconditional write.
 var batchOps = map[string]struct {
 	op     store.Op
 	fields []string
@@ -53,35 +53,35 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *reply.
 	const shape = `the body must be JSON of the form {"ops":[{"op":"set","key":"/a","value":"1"}]}`
 	c := store.Command{Op: store.OpBatch, Time: now.UnixMilli()}
 	if !utf8.Valid(body) { // the decoder would replace such bytes
-		return c, reply.V2Errorf(v2code.InvalidField, `the body is not UTF-8; send binary values with "encoding":"base64"`)
+		return c, reply.V2Errorf(apierror.V2InvalidField, `the body is not UTF-8; send binary values with "encoding":"base64"`)
 	}
 	body = bytes.TrimPrefix(body, []byte("\ufeff")) // editors on Windows save JSON with a byte order mark
 	in := json.NewDecoder(bytes.NewReader(body))
 	in.DisallowUnknownFields()
 	if !readTokens(in, json.Delim('{'), "ops", json.Delim('[')) || !in.More() {
-		return c, reply.V2Errorf(v2code.InvalidField, shape)
+		return c, reply.V2Errorf(apierror.V2InvalidField, shape)
 	}
 	for i := 0; in.More(); i++ {
 		if i == store.MaxBatchOps {
-			return c, reply.V2Errorf(v2code.InvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
+			return c, reply.V2Errorf(apierror.V2InvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
 		}
 		var op batchOp
 		start := in.InputOffset()
 		if err := in.Decode(&op); err != nil {
 			return c, explainBatchJSON(err).AtOp(i)
 		}
-		if refused := checkLossless(body[start:in.InputOffset()]); refused != nil {
-			return c, refused.AtOp(i)
+		if rejected := checkLossless(body[start:in.InputOffset()]); rejected != nil {
+			return c, rejected.AtOp(i)
 		}
-		cmd, refused := op.command(base64, now)
-		if refused != nil {
-			return c, refused.AtOp(i)
+		cmd, rejected := op.command(base64, now)
+		if rejected != nil {
+			return c, rejected.AtOp(i)
 		}
 		c.Batch = append(c.Batch, cmd)
 	}
 	closed := readTokens(in, json.Delim(']'), json.Delim('}'))
 	if _, err := in.Token(); !closed || !errors.Is(err, io.EOF) {
-		return c, reply.V2Errorf(v2code.InvalidField, shape)
+		return c, reply.V2Errorf(apierror.V2InvalidField, shape)
 	}
 	return c, nil
 }
@@ -102,15 +102,15 @@ func explainBatchJSON(err error) *reply.V2Error {
 	var wrong *json.UnmarshalTypeError
 	switch {
 	case !errors.As(err, &wrong):
-		return reply.V2Errorf(v2code.InvalidField, "the operation cannot be read: %.200s", strings.TrimPrefix(err.Error(), "json: "))
+		return reply.V2Errorf(apierror.V2InvalidField, "the operation cannot be read: %.200s", strings.TrimPrefix(err.Error(), "json: "))
 	case wrong.Field == "":
-		return reply.V2Errorf(v2code.InvalidField, "an operation must be a JSON object")
+		return reply.V2Errorf(apierror.V2InvalidField, "an operation must be a JSON object")
 	case wrong.Field == "ttl":
-		return reply.V2Errorf(v2code.TTLNaN, `"ttl" must be a whole number of seconds`)
+		return reply.V2Errorf(apierror.V2TTLNaN, `"ttl" must be a whole number of seconds`)
 	case wrong.Field == "prevIndex":
-		return reply.V2Errorf(v2code.IndexNaN, `"prevIndex" must be a whole number`)
+		return reply.V2Errorf(apierror.V2IndexNaN, `"prevIndex" must be a whole number`)
 	}
-	return reply.V2Errorf(v2code.InvalidField, "%q must be a %s", wrong.Field, wrong.Type)
+	return reply.V2Errorf(apierror.V2InvalidField, "%q must be a %s", wrong.Field, wrong.Type)
 }
 
 // command validates the operation and converts it to a store command.
@@ -135,23 +135,23 @@ func (o *batchOp) command(base64 bool, now time.Time) (store.Command, *reply.V2E
 	if o.TTL != nil {
 		ttl := *o.TTL
 		if ttl > store.MaxTTL {
-			return c, reply.V2Errorf(v2code.TTLNaN, `"ttl" is too large: it may be at most %d seconds`, store.MaxTTL)
+			return c, reply.V2Errorf(apierror.V2TTLNaN, `"ttl" is too large: it may be at most %d seconds`, store.MaxTTL)
 		}
 		c.HasTTL, c.TTL, c.Expiration = true, int64(ttl), expiration(now, int64(ttl))
 	}
 	return c, o.checkCombination(&c)
 }
 
-// checkFields refuses an unknown operation, and fields that it does not take.
+// checkFields rejects an unknown operation, and fields that it does not take.
 func (o *batchOp) checkFields() *reply.V2Error {
 	kind, known := batchOps[o.Op]
 	switch {
 	case !known:
-		return reply.V2Errorf(v2code.InvalidField, `"op" must be set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete or check`)
+		return reply.V2Errorf(apierror.V2InvalidField, `"op" must be set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete or check`)
 	case o.Key == "":
-		return reply.V2Errorf(v2code.InvalidField, `"key" is missing`)
+		return reply.V2Errorf(apierror.V2InvalidField, `"key" is missing`)
 	case o.Encoding != "" && o.Encoding != "base64":
-		return reply.V2Errorf(v2code.InvalidField, `"encoding" can only be base64`)
+		return reply.V2Errorf(apierror.V2InvalidField, `"encoding" can only be base64`)
 	}
 	for _, f := range []struct {
 		name  string
@@ -161,30 +161,30 @@ func (o *batchOp) checkFields() *reply.V2Error {
 		{"prevValue", o.PrevValue != nil}, {"prevIndex", o.PrevIndex != 0}, {"prevExist", o.PrevExist != nil},
 	} {
 		if f.given && !slices.Contains(kind.fields, f.name) {
-			return reply.V2Errorf(v2code.InvalidField, "%s does not take %q, only %s", o.Op, f.name, strings.Join(kind.fields, ", "))
+			return reply.V2Errorf(apierror.V2InvalidField, "%s does not take %q, only %s", o.Op, f.name, strings.Join(kind.fields, ", "))
 		}
 	}
 	return nil
 }
 
-// checkCombination refuses fields that do not go together. c is the operation's command.
+// checkCombination rejects fields that do not go together. c is the operation's command.
 func (o *batchOp) checkCombination(c *store.Command) *reply.V2Error {
 	compares := o.PrevValue != nil || o.PrevIndex != 0
 	switch {
 	case c.PrevEmpty && c.Op != store.OpCheck:
-		return reply.V2Errorf(v2code.PrevValueRequired, `"prevValue" cannot be empty; a check can compare with an empty value`)
+		return reply.V2Errorf(apierror.V2PrevValueRequired, `"prevValue" cannot be empty; a check can compare with an empty value`)
 	case !compares && (c.Op == store.OpCompareAndSwap || c.Op == store.OpCompareAndDelete):
-		return reply.V2Errorf(v2code.InvalidField, `%s needs "prevValue" or "prevIndex"`, o.Op)
+		return reply.V2Errorf(apierror.V2InvalidField, `%s needs "prevValue" or "prevIndex"`, o.Op)
 	case !compares && c.Op == store.OpCheck && o.PrevExist == nil:
-		return reply.V2Errorf(v2code.InvalidField, `check needs "prevValue", "prevIndex" or "prevExist"`)
+		return reply.V2Errorf(apierror.V2InvalidField, `check needs "prevValue", "prevIndex" or "prevExist"`)
 	case compares && c.Absent:
-		return reply.V2Errorf(v2code.InvalidField, `"prevExist":false cannot hold together with "prevValue" or "prevIndex"`)
+		return reply.V2Errorf(apierror.V2InvalidField, `"prevExist":false cannot hold together with "prevValue" or "prevIndex"`)
 	case c.Dir && c.Value != "":
-		return reply.V2Errorf(v2code.InvalidField, `a directory has no "value"`)
+		return reply.V2Errorf(apierror.V2InvalidField, `a directory has no "value"`)
 	case c.Refresh && c.Value != "":
-		return reply.V2Errorf(v2code.RefreshValue, "A value was provided on a refresh")
+		return reply.V2Errorf(apierror.V2RefreshValue, "A value was provided on a refresh")
 	case c.Refresh && !c.HasTTL:
-		return reply.V2Errorf(v2code.RefreshTTLNeeded, "No TTL value set")
+		return reply.V2Errorf(apierror.V2RefreshTTLNeeded, "No TTL value set")
 	}
 	return nil
 }

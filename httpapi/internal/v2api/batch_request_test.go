@@ -25,9 +25,9 @@ func FuzzParseBatch(f *testing.F) {
 		f.Add([]byte(`{"ops":[`+ops+`]}`), false)
 	}
 	f.Fuzz(func(t *testing.T, body []byte, base64 bool) {
-		c, refused := parseBatch(body, base64, time.Unix(1e9, 0))
-		if refused != nil {
-			if answer := refused.Append(nil); !json.Valid(answer) || refused.Status != 400 {
+		c, rejected := parseBatch(body, base64, time.Unix(1e9, 0))
+		if rejected != nil {
+			if answer := rejected.Append(nil); !json.Valid(answer) || rejected.Status != 400 {
 				t.Fatalf("refused with %s", answer)
 			}
 			return
@@ -45,9 +45,9 @@ func FuzzParseBatch(f *testing.F) {
 func TestBatchOperationLimit(t *testing.T) {
 	const op = `{"op":"set","key":"/a"}`
 	for _, n := range []int{store.MaxBatchOps, store.MaxBatchOps + 1} {
-		_, refused := parseBatch([]byte(`{"ops":[`+strings.Repeat(op+",", n-1)+op+`]}`), false, time.Now())
-		if (refused != nil) != (n > store.MaxBatchOps) {
-			t.Errorf("%d operations: %v", n, refused)
+		_, rejected := parseBatch([]byte(`{"ops":[`+strings.Repeat(op+",", n-1)+op+`]}`), false, time.Now())
+		if (rejected != nil) != (n > store.MaxBatchOps) {
+			t.Errorf("%d operations: %v", n, rejected)
 		}
 	}
 }

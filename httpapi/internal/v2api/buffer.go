@@ -26,14 +26,14 @@ func (b *buffer) release() {
 	}
 }
 
-// answerBuffers pools the buffers for large answers to writes, which hold two values.
-var answerBuffers = sync.Pool{New: func() any { return new(buffer) }}
+// responseBuffers pools the buffers for large responses to writes, which hold two values.
+var responseBuffers = sync.Pool{New: func() any { return new(buffer) }}
 
-// releaseAnswer is release for a buffer from answerBuffers.
-func (b *buffer) releaseAnswer() {
+// releaseResponse is release for a buffer from responseBuffers.
+func (b *buffer) releaseResponse() {
 	if cap(b.b) <= 3*maxPooled {
 		b.b = b.b[:0]
-		answerBuffers.Put(b)
+		responseBuffers.Put(b)
 	}
 }
 

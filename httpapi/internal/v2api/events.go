@@ -10,7 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -28,7 +28,7 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	wait, o := f.bool(paramWait), f.readOptions()
 	if wait && r.Method != http.MethodGet {
-		f.fail(v2code.InvalidField, `"wait" can only be used with GET requests`)
+		f.fail(apierror.V2InvalidField, `"wait" can only be used with GET requests`)
 	}
 	if f.err != nil {
 		s.writeError(w, r, f.err)
@@ -44,7 +44,7 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	defer sub.close()
 	// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
-	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsIndexWait)
+	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.result.Index, eventsIndexWait)
 	if err := s.writeEvents(w, r, sub, wait, &o); err != nil {
 		s.writeError(w, r, err)
 	}
@@ -77,10 +77,10 @@ func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscr
 	if err != nil && !errors.Is(err, watch.ErrEnded) {
 		return err
 	}
-	sub.answer.Index = sub.position()
+	sub.result.Index = sub.position()
 	sub.watcher.Close() // so that no events queue up during a slow write
-	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.answer.Index)...)
+	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.result.Index)...)
 	buf.b = append(buf.b, "]}\n"...)
-	writeAnswer(w, r, http.StatusOK, sub.answer, buf.b)
+	writeResponse(w, r, http.StatusOK, sub.result, buf.b)
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -124,7 +124,7 @@ type form struct {
 const formType = "application/x-www-form-urlencoded"
 
 // parseForm reads the parameters of r like http.Request.ParseForm, but allocates no
-// maps and treats semicolons as ordinary characters. It also refuses a write with input
+// maps and treats semicolons as ordinary characters. It also rejects a write with input
 // that is unsafe to ignore; see form_unread.go.
 func parseForm(r *http.Request) form {
 	var f form
@@ -137,7 +137,7 @@ func parseForm(r *http.Request) form {
 	if r.Method != http.MethodDelete && !raw {
 		var err error
 		if isForm, err = isFormType(r.Header); err != nil {
-			f.fail(v2code.InvalidForm, err.Error())
+			f.fail(apierror.V2InvalidForm, err.Error())
 		} else if isForm {
 			strayInBody = f.scan(body)
 		}
@@ -177,7 +177,7 @@ func (f *form) scan(text string) (stray bool) {
 		name, value, rest, err := httpserver.NextParameter(text)
 		p, known := paramNamed(name)
 		if err != nil {
-			f.fail(v2code.InvalidForm, err.Error())
+			f.fail(apierror.V2InvalidForm, err.Error())
 		} else if known && !f.given[p] {
 			f.given[p], f.values[p] = true, value
 		}
@@ -188,7 +188,7 @@ func (f *form) scan(text string) (stray bool) {
 	return stray
 }
 
-func (f *form) fail(code v2code.Code, cause string) {
+func (f *form) fail(code apierror.V2Code, cause string) {
 	if f.err == nil {
 		f.err = reply.NewV2Error(code, cause)
 	}
@@ -201,7 +201,7 @@ func (f *form) uint(p param) uint64 {
 	}
 	n, err := strconv.ParseUint(f.values[p], 10, 64)
 	if err != nil {
-		f.fail(v2code.IndexNaN, "invalid value for "+p.quoted())
+		f.fail(apierror.V2IndexNaN, "invalid value for "+p.quoted())
 	}
 	return n
 }
@@ -213,7 +213,7 @@ func (f *form) bool(p param) bool {
 	}
 	on, err := strconv.ParseBool(f.values[p])
 	if err != nil {
-		f.fail(v2code.InvalidField, "invalid value for "+p.quoted())
+		f.fail(apierror.V2InvalidField, "invalid value for "+p.quoted())
 	}
 	return on
 }
@@ -226,7 +226,7 @@ func (f *form) option(p param) (on, given bool) {
 	}
 	on, err := strconv.ParseBool(f.values[p])
 	if err != nil {
-		f.fail(v2code.InvalidField, "invalid value for "+paramNames[p])
+		f.fail(apierror.V2InvalidField, "invalid value for "+paramNames[p])
 	}
 	return on, true
 }
@@ -238,11 +238,11 @@ func (f *form) seconds(p param) (ttl int64, given bool) {
 	}
 	n, err := strconv.ParseUint(f.values[p], 10, 64)
 	if errors.Is(err, strconv.ErrRange) || n > store.MaxTTL {
-		f.fail(v2code.TTLNaN, fmt.Sprintf("%s is too large: it may be at most %d seconds", p.quoted(), store.MaxTTL))
+		f.fail(apierror.V2TTLNaN, fmt.Sprintf("%s is too large: it may be at most %d seconds", p.quoted(), store.MaxTTL))
 		return 0, false
 	}
 	if err != nil {
-		f.fail(v2code.TTLNaN, "invalid value for "+p.quoted())
+		f.fail(apierror.V2TTLNaN, "invalid value for "+p.quoted())
 		return 0, false
 	}
 	return int64(n), true
@@ -255,7 +255,7 @@ func (f *form) number(p param, high int) int {
 	}
 	n, err := strconv.Atoi(f.values[p])
 	if err != nil || n < 1 || n > high {
-		f.fail(v2code.InvalidField, fmt.Sprintf("invalid value for %s: use a number from 1 to %d", p.quoted(), high))
+		f.fail(apierror.V2InvalidField, fmt.Sprintf("invalid value for %s: use a number from 1 to %d", p.quoted(), high))
 	}
 	return n
 }
@@ -268,7 +268,7 @@ func (f *form) duration(p param) time.Duration {
 	}
 	d, err := queryvalue.Duration(f.values[p])
 	if err != nil {
-		f.fail(v2code.InvalidField, "invalid value for "+p.quoted()+": "+err.Error())
+		f.fail(apierror.V2InvalidField, "invalid value for "+p.quoted()+": "+err.Error())
 	}
 	return max(d, time.Nanosecond)
 }
@@ -276,7 +276,7 @@ func (f *form) duration(p param) time.Duration {
 // choice returns one of the allowed words, "" if the parameter is not given.
 func (f *form) choice(p param, allowed ...string) string {
 	if f.given[p] && !slices.Contains(allowed, f.values[p]) {
-		f.fail(v2code.InvalidField, "invalid value for "+p.quoted()+": use "+strings.Join(allowed, " or "))
+		f.fail(apierror.V2InvalidField, "invalid value for "+p.quoted()+": use "+strings.Join(allowed, " or "))
 	}
 	return f.values[p]
 }
@@ -287,8 +287,8 @@ func (f *form) base64() bool { return f.choice(paramEncoding, "base64") != "" }
 // key returns a key, the root if it is not given.
 func (f *form) key(p param) store.Key {
 	k := store.ParseKey(f.values[p])
-	if refused := k.CheckLength(); refused != nil {
-		f.fail(v2code.Code(refused.Code), "invalid value for "+p.quoted()+": "+refused.Cause)
+	if rejected := k.CheckLength(); rejected != nil {
+		f.fail(apierror.V2Code(rejected.Code), "invalid value for "+p.quoted()+": "+rejected.Cause)
 	}
 	return k
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // formRequest returns a request whose body has not been received yet. It is
@@ -33,7 +33,7 @@ func readForm(r *http.Request) (f form) {
 	return f
 }
 
-// escapeSemicolons escapes the semicolons of a form, which net/http would refuse.
+// escapeSemicolons escapes the semicolons of a form, which net/http would reject.
 func escapeSemicolons(text string) string { return strings.ReplaceAll(text, ";", "%3B") }
 
 // checkForm compares parseForm with net/http, except for semicolons and for bodies that
@@ -42,7 +42,7 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	want := formRequest(method, escapeSemicolons(query), contentType, escapeSemicolons(body))
 	wantErr := want.ParseForm()
 	got := readForm(formRequest(method, query, contentType, body))
-	if got.err != nil && got.err.Code == v2code.InvalidField && wantErr == nil {
+	if got.err != nil && got.err.Code == apierror.V2InvalidField && wantErr == nil {
 		delete(want.PostForm, "value")
 		delete(want.PostForm, "ttl")
 		if body == "" || contentType == formType && method != http.MethodDelete && len(want.PostForm) == 0 {
@@ -55,7 +55,7 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	}
 	if wantErr != nil {
 		sameText := strings.Contains(query+body, ";") || got.err.Cause == wantErr.Error()
-		if got.err.Code != v2code.InvalidForm || !sameText {
+		if got.err.Code != apierror.V2InvalidForm || !sameText {
 			t.Fatalf("%s ?%s %q: error %v, want %v", method, query, body, got.err, wantErr)
 		}
 		return
@@ -78,7 +78,7 @@ func TestQueryMeansWhatBodyMeans(t *testing.T) {
 
 func checkSameMeaning(t interface{ Fatalf(string, ...any) }, text string) {
 	query, body := readForm(formRequest(http.MethodPut, text, "", "")), readForm(formRequest(http.MethodPut, "", formType, text))
-	if body.err != nil && body.err.Code == v2code.InvalidField {
+	if body.err != nil && body.err.Code == apierror.V2InvalidField {
 		body.err = query.err // the text is not a form; see TestUnreadBody
 	}
 	if query.given != body.given || query.values != body.values || (query.err == nil) != (body.err == nil) ||
@@ -119,7 +119,7 @@ func FuzzForm(f *testing.F) {
 	})
 }
 
-// A body is refused if the write would lose a value or a condition in it.
+// A body is rejected if the write would lose a value or a condition in it.
 func TestUnreadBody(t *testing.T) {
 	const json, value, condition = "application/json", "the body would not be read", " is not read: send "
 	for _, tt := range []struct{ method, query, contentType, body, cause string }{
@@ -149,7 +149,7 @@ func TestUnreadBody(t *testing.T) {
 		{"POST", "value=me", json, `{"prevExist":false}`, ""}, // POST has no conditions
 	} {
 		err := readForm(formRequest(tt.method, tt.query, tt.contentType, tt.body)).err
-		if (err != nil) != (tt.cause != "") || err != nil && (err.Code != v2code.InvalidField || !strings.Contains(err.Cause, tt.cause)) {
+		if (err != nil) != (tt.cause != "") || err != nil && (err.Code != apierror.V2InvalidField || !strings.Contains(err.Cause, tt.cause)) {
 			t.Errorf("%s ?%s, %q as %q: error %v, want %q", tt.method, tt.query, tt.body, tt.contentType, err, tt.cause)
 		}
 	}
@@ -159,7 +159,7 @@ func TestUnreadBody(t *testing.T) {
 func TestParamErrors(t *testing.T) {
 	tests := []struct {
 		method, query string
-		code          v2code.Code
+		code          apierror.V2Code
 		cause         string
 	}{
 		{"PUT", "prevIndex=x", 203, `invalid value for "prevIndex"`},

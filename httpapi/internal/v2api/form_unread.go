@@ -10,12 +10,12 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file decides whether a write can ignore the input that it does not understand. etcd always
 // does: a PUT then writes an empty value, and a condition or a TTL is lost. Here such a write is
-// refused, and one that loses nothing is served as in etcd.
+// rejected, and one that loses nothing is served as in etcd.
 
 // conditionsOf returns the conditions that a method takes.
 func conditionsOf(method string) []param {
@@ -34,7 +34,7 @@ func (f *form) checkUnreadBody(r *http.Request, body string) {
 	case r.Method == http.MethodDelete:
 		f.checkUnreadText(r.Method, body, "the body of a DELETE")
 	case f.lacksValue(r, body):
-		f.fail(v2code.InvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
+		f.fail(apierror.V2InvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
 			"send value=... with Content-Type: %s, or in the query", r.Header.Get(reply.HeaderContentType), formType))
 	default:
 		f.checkUnreadText(r.Method, body, "a body that is not a form")
@@ -50,9 +50,9 @@ func (f *form) checkStrayFields(r *http.Request, body string) {
 	text := afterPlainFields(body)
 	switch {
 	case f.lacksValue(r, body) && text != body && strings.Contains(body, "="):
-		f.fail(v2code.InvalidField, `the body would not be read, because it has an unknown field and no "value"`+advice)
+		f.fail(apierror.V2InvalidField, `the body would not be read, because it has an unknown field and no "value"`+advice)
 	case f.lacksValue(r, body), text == body && own.given != [numParams]bool{}:
-		f.fail(v2code.InvalidField, "the body would not be read, because it is not a form"+advice)
+		f.fail(apierror.V2InvalidField, "the body would not be read, because it is not a form"+advice)
 	default:
 		f.checkUnreadText(r.Method, text, "a body that is not a form")
 		f.checkSpelling(r.Method, body)
@@ -101,15 +101,15 @@ func (f *form) has(p param) bool {
 // describes the text.
 func (f *form) checkUnreadText(method, text, what string) {
 	text = foldText(text)
-	refuse := func(p param) { f.fail(v2code.InvalidField, what+" is not read: send "+p.quoted()+" in the query") }
+	reject := func(p param) { f.fail(apierror.V2InvalidField, what+" is not read: send "+p.quoted()+" in the query") }
 	for _, p := range conditionsOf(method) {
 		if !f.has(p) && strings.Contains(text, foldText(paramNames[p])) {
-			refuse(p)
+			reject(p)
 		}
 	}
 	for _, p := range []param{paramValue, paramTTL, paramDir, paramRefresh} {
 		if method != http.MethodDelete && !f.given[p] && setsField(text, paramNames[p]) {
-			refuse(p)
+			reject(p)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (f *form) checkSpelling(method, text string) {
 		folded := foldText(name)
 		for _, p := range wanted {
 			if !f.given[p] && value != "" && strings.EqualFold(folded, paramNames[p]) {
-				f.fail(v2code.InvalidField, fmt.Sprintf("the parameter %.40q is not read: send %s", name, p.quoted()))
+				f.fail(apierror.V2InvalidField, fmt.Sprintf("the parameter %.40q is not read: send %s", name, p.quoted()))
 			}
 		}
 	}
@@ -186,7 +186,7 @@ func (f *form) checkSpelling(method, text string) {
 func (f *form) checkWholeRemoval() {
 	for _, p := range []param{paramLimit, paramAfter, paramDepth, paramPrefix, paramQuery} {
 		if f.given[p] {
-			f.fail(v2code.InvalidField, p.quoted()+" is only for reads: a recursive DELETE removes the whole directory")
+			f.fail(apierror.V2InvalidField, p.quoted()+" is only for reads: a recursive DELETE removes the whole directory")
 		}
 	}
 }

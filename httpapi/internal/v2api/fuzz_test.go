@@ -10,12 +10,12 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/store"
 )
 
-// FuzzKeyRequest checks that parameters are refused as the client's mistake or
+// FuzzKeyRequest checks that parameters are rejected as the client's mistake or
 // give a command within the limits.
 func FuzzKeyRequest(f *testing.F) {
 	f.Add(uint8(0), "wait=true&waitIndex=7&recursive=true&timeout=1s", "", "")
@@ -24,7 +24,7 @@ func FuzzKeyRequest(f *testing.F) {
 	f.Add(uint8(2), "ttl=-1", "dir=true&refresh=true", "")
 	f.Add(uint8(3), "prevIndex=18446744073709551616&prevValue=%zz", "", "*")
 	const maxValue = 64
-	s, failures := &Server{config: Config{MaxValueBytes: maxValue}}, failure.NewReporter(zerolog.Nop())
+	s, failures := &Server{config: Config{MaxValueBytes: maxValue}}, reply.NewReporter(zerolog.Nop(), func(err error) error { return err })
 	f.Fuzz(func(t *testing.T, method uint8, query, body, ifMatch string) {
 		r := formRequest([]string{"GET", "PUT", "POST", "DELETE"}[method%4], query, "application/x-www-form-urlencoded", body)
 		if ifMatch != "" {

@@ -47,18 +47,18 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 		return budget.ErrExhausted
 	}
 	defer clientconn.CancelOnDisconnect(r)()
-	answer, err := s.backend.Get(r.Context(), read)
+	result, err := s.backend.Get(r.Context(), read)
 	if err != nil {
 		return err
 	}
-	page := answer.History
+	page := result.History
 	for _, revision := range page.Revisions {
 		share.Force(eventSizeHint(revision.Event))
 	}
 	if page.Next != 0 {
 		linkOlder(w.Header(), r, key, page.Next, &o)
 	}
-	s.writeEventList(w, r, answer, "", len(page.Revisions), func(b []byte, i int) []byte {
+	s.writeEventList(w, r, result, "", len(page.Revisions), func(b []byte, i int) []byte {
 		return appendOpenRevision(b, page.Revisions[i], o.base64)
 	})
 	return nil

@@ -35,7 +35,7 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 // isPlainWatch reports whether the request is a watch with only v2's parameters.
 func (p *params) isPlainWatch() bool { return p.wait && !p.quorum && p.read == readOptions{} }
 
-// IsPlainWatch reports whether a GET will be parked in package longpoll, unless it is refused.
+// IsPlainWatch reports whether a GET will be parked in package longpoll, unless it is rejected.
 func IsPlainWatch(r *http.Request) bool {
 	if route.Of(r).Waits != route.Parked {
 		return false

@@ -45,7 +45,7 @@ type listing struct {
 	server    *Server
 	w         http.ResponseWriter
 	r         *http.Request
-	answer    cluster.Answer
+	result    cluster.Answer
 	buf       *buffer
 	share     budget.Share
 	streaming bool       // the header was sent, without Content-Length
@@ -68,7 +68,7 @@ type openNode struct {
 
 // newListing returns a listing of a. The caller closes it.
 func (s *Server) newListing(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) listing {
-	return listing{server: s, w: w, r: r, answer: a, options: *o, buf: takeBuffer(), share: s.config.Memory.Share()}
+	return listing{server: s, w: w, r: r, result: a, options: *o, buf: takeBuffer(), share: s.config.Memory.Share()}
 }
 
 // list responds with a directory and its contents, or with a value of any length.
@@ -91,7 +91,7 @@ func (l *listing) close() {
 	l.releaseSlot()
 	l.share.Close()
 	l.buf.release()
-	closeTree(l.answer)
+	closeTree(l.result)
 }
 
 // write encodes and sends the response.
@@ -99,7 +99,7 @@ func (l *listing) write() error {
 	if l.options.count {
 		return l.writeCount()
 	}
-	root := l.answer.Event.Node
+	root := l.result.Event.Node
 	if len(root.Value) > reply.Chunk && l.r.Method != http.MethodHead && !l.share.Take(len(root.Value)) {
 		return budget.ErrExhausted
 	}
@@ -107,7 +107,7 @@ func (l *listing) write() error {
 	if err := l.begin(root, 0); err != nil {
 		return err
 	}
-	if l.answer.Tree != nil {
+	if l.result.Tree != nil {
 		if err := l.nodes(); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (l *listing) finish() error {
 	if l.streaming {
 		return l.send()
 	}
-	writeAnswer(l.w, l.r, http.StatusOK, l.answer, l.buf.b)
+	writeResponse(l.w, l.r, http.StatusOK, l.result, l.buf.b)
 	return nil
 }
 
@@ -138,7 +138,7 @@ func (l *listing) nodes() error {
 		return l.page()
 	}
 	for {
-		e, err := l.answer.Tree.Next()
+		e, err := l.result.Tree.Next()
 		if err != nil || e == nil {
 			return err
 		}
@@ -151,16 +151,16 @@ func (l *listing) nodes() error {
 // selectDirectory applies the options to the tree. It fails if the node that was read
 // is not a directory.
 func (l *listing) selectDirectory() error {
-	if l.answer.Tree == nil {
-		return &store.Error{Code: store.CodeNotDir, Cause: l.answer.Event.Node.Key.String(), Index: l.answer.Index}
+	if l.result.Tree == nil {
+		return &store.Error{Code: store.CodeNotDir, Cause: l.result.Event.Node.Key.String(), Index: l.result.Index}
 	}
 	var err error
-	l.entered, err = l.answer.Tree.Select(l.options.selection())
+	l.entered, err = l.result.Tree.Select(l.options.selection())
 	return err
 }
 
 // work returns the cost of the listing so far, in the units of store.Tree.Work.
-func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
+func (l *listing) work() int { return l.result.Tree.Work() + l.matchWork }
 
 // next returns the next entry of the tree, or nil at its end. It yields the encoding slot
 // regularly, so that a listing that reads much and sends little does not block others.
@@ -172,7 +172,7 @@ func (l *listing) next() (*store.Entry, error) {
 			return nil, err
 		}
 	}
-	return l.answer.Tree.Next()
+	return l.result.Tree.Next()
 }
 
 // add opens the JSON object of an entry inside that of its directory.
@@ -277,7 +277,7 @@ func (l *listing) largeValue(size int) error {
 		return err
 	}
 	defer l.share.Return(size)
-	value, err := l.answer.Tree.Value()
+	value, err := l.result.Tree.Value()
 	if err != nil {
 		return err
 	}
@@ -305,7 +305,7 @@ func (l *listing) flush() error {
 		return nil
 	}
 	if l.r.Method == http.MethodHead {
-		startAnswer(l.w.Header(), l.answer, -1)
+		startResponse(l.w.Header(), l.result, -1)
 		l.w.WriteHeader(http.StatusOK)
 		return errHeadDone
 	}
@@ -313,7 +313,7 @@ func (l *listing) flush() error {
 		if !l.share.Take(streamBytes) {
 			return budget.ErrExhausted
 		}
-		startAnswer(l.w.Header(), l.answer, -1)
+		startResponse(l.w.Header(), l.result, -1)
 		l.w.WriteHeader(http.StatusOK)
 		l.streaming = true
 	}

@@ -77,7 +77,7 @@ func (l *listing) page() error {
 		return true, l.add(e)
 	})
 	if !after.IsRoot() {
-		l.linkNext(route.Keys+l.answer.Event.Node.Key.String(), after)
+		l.linkNext(route.Keys+l.result.Event.Node.Key.String(), after)
 	}
 	return err
 }
@@ -93,7 +93,7 @@ func (l *listing) linkNext(path string, after store.Key) {
 			query.WriteString(name + "=" + escapeParameter(value) + "&")
 		}
 	}
-	cursor, index := escapeParameter(after.String()), strconv.FormatUint(l.answer.Index, 10)
+	cursor, index := escapeParameter(after.String()), strconv.FormatUint(l.result.Index, 10)
 	setNextPage(l.w.Header(), l.r, path, query.String()+"after="+cursor+"&atIndex="+index+"&minIndex="+index, cursor)
 }
 

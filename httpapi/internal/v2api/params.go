@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // params are the validated parameters of a request to /v2/keys. All are validated for every method,
@@ -49,11 +49,11 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 	p.quorum = f.bool(paramQuorum)
 	p.stream = f.bool(paramStream)
 	if p.wait && r.Method != http.MethodGet {
-		f.fail(v2code.InvalidField, `"wait" can only be used with GET requests`)
+		f.fail(apierror.V2InvalidField, `"wait" can only be used with GET requests`)
 	}
 	p.prevValue = f.values[paramPrevValue]
 	if f.given[paramPrevValue] && p.prevValue == "" {
-		f.fail(v2code.PrevValueRequired, `"prevValue" cannot be empty`)
+		f.fail(apierror.V2PrevValueRequired, `"prevValue" cannot be empty`)
 	}
 	p.noValueOnSuccess = f.bool(paramNoValueOnSuccess)
 	p.ttl, p.hasTTL = f.seconds(paramTTL)
@@ -61,10 +61,10 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 	p.refresh, _ = f.option(paramRefresh)
 	p.value = f.values[paramValue]
 	if p.refresh && p.value != "" {
-		f.fail(v2code.RefreshValue, "A value was provided on a refresh")
+		f.fail(apierror.V2RefreshValue, "A value was provided on a refresh")
 	}
 	if p.refresh && !p.hasTTL {
-		f.fail(v2code.RefreshTTLNeeded, "No TTL value set")
+		f.fail(apierror.V2RefreshTTLNeeded, "No TTL value set")
 	}
 	p.seen = f.seen(r.Header)
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
@@ -75,8 +75,8 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 	if f.err != nil {
 		return params{}, f.err
 	}
-	if refused := s.checkSizes(p.value, p.prevValue); refused != nil {
-		return params{}, refused
+	if rejected := s.checkSizes(p.value, p.prevValue); rejected != nil {
+		return params{}, rejected
 	}
 	return p, nil
 }
@@ -90,7 +90,7 @@ func (f *form) seen(h http.Header) uint64 {
 	}
 	n, err := strconv.ParseUint(values[0], 10, 64)
 	if err != nil {
-		f.fail(v2code.IndexNaN, "invalid value for "+strconv.Quote(reply.HeaderIndex))
+		f.fail(apierror.V2IndexNaN, "invalid value for "+strconv.Quote(reply.HeaderIndex))
 	}
 	return n
 }
@@ -108,9 +108,9 @@ func (s *Server) checkSizes(value, prevValue string) *reply.V2Error {
 	return nil
 }
 
-// tooLarge refuses a value or a batch that is longer than the server allows.
+// tooLarge rejects a value or a batch that is longer than the server allows.
 func tooLarge(format string, args ...any) *reply.V2Error {
-	e := reply.V2Errorf(v2code.InvalidForm, format, args...)
+	e := reply.V2Errorf(apierror.V2InvalidForm, format, args...)
 	e.Status = http.StatusRequestEntityTooLarge
 	return e
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -68,7 +68,7 @@ func (f *form) readOptions() readOptions {
 	return o
 }
 
-// parseKeyRead completes p for a GET or HEAD of a key, and refuses options that
+// parseKeyRead completes p for a GET or HEAD of a key, and rejects options that
 // contradict each other.
 func (f *form) parseKeyRead(r *http.Request, p *params) {
 	o := f.readOptions()
@@ -76,21 +76,21 @@ func (f *form) parseKeyRead(r *http.Request, p *params) {
 	if id := r.Header[httpserver.HeaderLastEventID]; o.eventStream && len(id) > 0 && id[0] != "" {
 		last, err := strconv.ParseUint(id[0], 10, 63)
 		if err != nil {
-			f.fail(v2code.IndexNaN, `invalid value for "Last-Event-ID"`)
+			f.fail(apierror.V2IndexNaN, `invalid value for "Last-Event-ID"`)
 		}
 		p.waitIndex = last + 1
 	}
 	switch {
 	case p.wait && (o.raw || o.count || o.atIndex > 0):
-		f.fail(v2code.InvalidField, `"wait" cannot be used with "raw", "count" or "atIndex"`)
+		f.fail(apierror.V2InvalidField, `"wait" cannot be used with "raw", "count" or "atIndex"`)
 	case o.raw && (o.base64 || o.count || o.keysOnly):
-		f.fail(v2code.InvalidField, `"raw" cannot be used with "encoding", "count" or "keysOnly"`)
+		f.fail(apierror.V2InvalidField, `"raw" cannot be used with "encoding", "count" or "keysOnly"`)
 	case o.count && o.paged:
-		f.fail(v2code.InvalidField, `"count" cannot be used with "limit", "after" or "maxBytes"`)
+		f.fail(apierror.V2InvalidField, `"count" cannot be used with "limit", "after" or "maxBytes"`)
 	case o.depth > 0 && !p.recursive:
-		f.fail(v2code.InvalidField, `"depth" needs recursive=true`)
+		f.fail(apierror.V2InvalidField, `"depth" needs recursive=true`)
 	case o.heartbeat > 0 && !o.eventStream && (!p.wait || !p.stream):
-		f.fail(v2code.InvalidField, `"heartbeat" needs wait=true and stream=true`)
+		f.fail(apierror.V2InvalidField, `"heartbeat" needs wait=true and stream=true`)
 	}
 	p.read = o
 }

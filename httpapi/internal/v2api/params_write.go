@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // This file parses the write options that etcd does not have: a raw body, base64, and HTTP's
@@ -28,7 +28,7 @@ func hasRawBody(r *http.Request) bool {
 // takeRawBody makes the body the value.
 func (f *form) takeRawBody(body string) {
 	if f.given[paramValue] || f.bool(paramDir) {
-		f.fail(v2code.InvalidField, `"raw" cannot be used with "value" or "dir": the body is the value`)
+		f.fail(apierror.V2InvalidField, `"raw" cannot be used with "value" or "dir": the body is the value`)
 	}
 	f.given[paramValue], f.values[paramValue] = true, body
 }
@@ -44,7 +44,7 @@ func (f *form) parseKeyWrite(r *http.Request, p *params) {
 			f.fail(e.Code, e.Cause)
 		}
 		if f.given[paramPrevValue] && p.prevValue == "" { // it consisted of newlines, which base64 ignores
-			f.fail(v2code.PrevValueRequired, `"prevValue" cannot be empty`)
+			f.fail(apierror.V2PrevValueRequired, `"prevValue" cannot be empty`)
 		}
 	}
 	if tags := r.Header["If-Match"]; tags != nil {
@@ -61,7 +61,7 @@ func decodeValues(value, prevValue *string) *reply.V2Error {
 	for i, text := range [...]*string{value, prevValue} {
 		decoded, err := base64.StdEncoding.DecodeString(*text)
 		if err != nil {
-			return reply.V2Errorf(v2code.InvalidField, "invalid value for %s: %v; use the standard alphabet with padding, "+
+			return reply.V2Errorf(apierror.V2InvalidField, "invalid value for %s: %v; use the standard alphabet with padding, "+
 				"and %%2B for + in a form or query", names[i].quoted(), err)
 		}
 		*text = string(decoded)
@@ -74,15 +74,15 @@ func (f *form) ifMatch(method, tag string, p *params) {
 	index := rawvalue.ParseETag(tag)
 	switch {
 	case method == http.MethodPost:
-		f.fail(v2code.InvalidField, `"If-Match" can only be used with PUT and DELETE`)
+		f.fail(apierror.V2InvalidField, `"If-Match" can only be used with PUT and DELETE`)
 	case p.hasPrevExist && !p.prevExist:
-		f.fail(v2code.InvalidField, `"If-Match" contradicts prevExist=false; send one of them`)
+		f.fail(apierror.V2InvalidField, `"If-Match" contradicts prevExist=false; send one of them`)
 	case tag == "*":
 		p.hasPrevExist, p.prevExist = true, true
 	case index == 0: // as prevIndex, 0 would be no condition
-		f.fail(v2code.IndexNaN, `invalid value for "If-Match": send one ETag of the key, or *`)
+		f.fail(apierror.V2IndexNaN, `invalid value for "If-Match": send one ETag of the key, or *`)
 	case p.prevIndex != 0 && p.prevIndex != index:
-		f.fail(v2code.InvalidField, `"If-Match" and "prevIndex" differ; send one of them`)
+		f.fail(apierror.V2InvalidField, `"If-Match" and "prevIndex" differ; send one of them`)
 	default:
 		p.prevIndex = index
 	}
@@ -92,9 +92,9 @@ func (f *form) ifMatch(method, tag string, p *params) {
 func (f *form) ifNoneMatch(method, tag string, p *params) {
 	switch {
 	case method != http.MethodPut || tag != "*":
-		f.fail(v2code.InvalidField, `a write takes "If-None-Match" only with PUT, and only as *`)
+		f.fail(apierror.V2InvalidField, `a write takes "If-None-Match" only with PUT, and only as *`)
 	case p.prevExist || p.conditional() || p.refresh:
-		f.fail(v2code.InvalidField, `"If-None-Match" contradicts a condition that needs the key to exist; send one of them`)
+		f.fail(apierror.V2InvalidField, `"If-None-Match" contradicts a condition that needs the key to exist; send one of them`)
 	default:
 		p.hasPrevExist = true
 	}

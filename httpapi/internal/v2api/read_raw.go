@@ -32,7 +32,7 @@ func (s *Server) readRaw(w http.ResponseWriter, r *http.Request, a cluster.Answe
 		return
 	}
 	value := unsafe.Slice(unsafe.StringData(node.Value), len(node.Value)) //nolint:gosec // only read; saves a copy of the value
-	startAnswer(h, a, len(value))
+	startResponse(h, a, len(value))
 	h.Set(reply.HeaderContentType, rawvalue.ContentType(r, value))
 	w.WriteHeader(http.StatusOK)
 	reply.Body(w, value)

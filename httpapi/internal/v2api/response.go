@@ -15,20 +15,20 @@ import (
 // header, which it would copy, parse and sort.
 const shortBody = 1 << 10
 
-// writeAnswer sends a successful response with the index headers of a.
-func writeAnswer(w http.ResponseWriter, r *http.Request, status int, a cluster.Answer, body []byte) {
+// writeResponse sends a successful response with the index headers of a.
+func writeResponse(w http.ResponseWriter, r *http.Request, status int, a cluster.Answer, body []byte) {
 	length := len(body)
 	if length <= shortBody {
 		length = -1
 	}
-	startAnswer(w.Header(), a, length)
+	startResponse(w.Header(), a, length)
 	clientconn.ExpectBody(r, len(body))
 	w.WriteHeader(status)
 	reply.Body(w, body)
 }
 
-// startAnswer sets the headers of a successful response. A negative length omits Content-Length.
-func startAnswer(h http.Header, a cluster.Answer, length int) {
+// startResponse sets the headers of a successful response. A negative length omits Content-Length.
+func startResponse(h http.Header, a cluster.Answer, length int) {
 	// To save allocations, all numbers share one string and all header values one array.
 	var room [5 * 22]byte
 	digits := strconv.AppendUint(room[:0], a.Index, 10)
@@ -64,7 +64,7 @@ func (s *Server) writeEventList(w http.ResponseWriter, r *http.Request, a cluste
 	defer buf.release()
 	defer share.Close()
 	buf.b = fmt.Appendf(buf.b, `{%s"index":%d,"events":[`, fields, a.Index)
-	startAnswer(w.Header(), a, -1)
+	startResponse(w.Header(), a, -1)
 	for i := range n {
 		if i > 0 {
 			buf.b = append(buf.b, ',')
@@ -77,7 +77,7 @@ func (s *Server) writeEventList(w http.ResponseWriter, r *http.Request, a cluste
 	}
 	buf.b = append(buf.b, "]}\n"...)
 	if share.Held() == 0 { // nothing is sent yet
-		writeAnswer(w, r, http.StatusOK, a, buf.b)
+		writeResponse(w, r, http.StatusOK, a, buf.b)
 		return
 	}
 	reply.Body(w, buf.b)
@@ -85,7 +85,7 @@ func (s *Server) writeEventList(w http.ResponseWriter, r *http.Request, a cluste
 
 // writeEmpty sends the headers of a response with a status that has no body.
 func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
-	startAnswer(w.Header(), a, -1)
+	startResponse(w.Header(), a, -1)
 	delete(w.Header(), reply.HeaderContentType)
 	w.WriteHeader(status)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/search"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -22,12 +22,12 @@ func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 		s.writeError(w, r, f.err)
 		return
 	}
-	answer, err := s.get(r, prefix, &p)
+	result, err := s.get(r, prefix, &p)
 	if err != nil {
 		s.writeError(w, r, err)
 		return
 	}
-	l := s.newListing(w, r, answer, &p.read)
+	l := s.newListing(w, r, result, &p.read)
 	defer l.close()
 	if err := l.writeMatches(&query); err != nil {
 		s.writeError(w, r, err)
@@ -40,7 +40,7 @@ func (f *form) searchQuery() search.Query {
 		return f.choice(p, allowed...)
 	})
 	if err != nil {
-		f.fail(v2code.InvalidField, err.Error())
+		f.fail(apierror.V2InvalidField, err.Error())
 	}
 	return q
 }
@@ -62,12 +62,12 @@ func (l *listing) writeMatches(q *search.Query) error {
 	if err := l.selectDirectory(); err != nil {
 		return err
 	}
-	l.buf.b = strconv.AppendUint(append(l.buf.b, `{"action":"search","index":`...), l.answer.Index, 10)
+	l.buf.b = strconv.AppendUint(append(l.buf.b, `{"action":"search","index":`...), l.result.Index, 10)
 	l.buf.b = append(l.buf.b, `,"nodes":[`...)
 	start := len(l.buf.b)
 	after, err := l.fillPage(cmp.Or(l.options.limit, defaultLimit), func(e *store.Entry) (bool, error) {
 		l.matchWork += q.KeyWork(e.Node.Key.String())
-		if found, err := matches(q, l.answer.Tree, e); err != nil || !found {
+		if found, err := matches(q, l.result.Tree, e); err != nil || !found {
 			return false, err
 		}
 		if len(l.buf.b) > start {

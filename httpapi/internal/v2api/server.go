@@ -25,7 +25,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -42,7 +42,7 @@ type Backend interface {
 // Config configures a Server. Fields are required unless they say otherwise.
 type Config struct {
 	Logger    zerolog.Logger
-	Failures  *failure.Reporter
+	Failures  *reply.Reporter
 	Guard     *access.Guard
 	Tracer    trace.Tracer // nil turns tracing off
 	LongPolls *longpoll.Pool

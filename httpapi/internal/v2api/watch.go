@@ -15,14 +15,14 @@ var noBuffering = []string{"no"}
 // once, and the events follow without a time limit (docs/internals/v2-contract.md §2.1). A watch that ends without an
 // event has an empty body, which makes clients watch again.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
-	watcher, answer, err := s.backend.Watch(r.Context(), watch.Request{
+	watcher, result, err := s.backend.Watch(r.Context(), watch.Request{
 		Key: key, Recursive: p.recursive, Stream: p.stream, From: p.waitIndex,
 	})
 	if err != nil {
 		s.writeError(w, r, err)
 		return
 	}
-	startAnswer(w.Header(), answer, -1)
+	startResponse(w.Header(), result, -1)
 	w.Header()["X-Accel-Buffering"] = noBuffering
 	s.config.LongPolls.Park(w, r, watcher, p.stream)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -26,7 +26,7 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	sub, err := s.subscribe(r, req, &p.read)
 	switch {
 	case err != nil && p.read.eventStream:
-		s.refuseEventStream(w, r, err)
+		s.rejectEventStream(w, r, err)
 		return
 	case err != nil:
 		s.writeError(w, r, err)
@@ -46,8 +46,8 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base64 bool) error {
 	e, err := sub.next(nil)
 	if errors.Is(err, watch.ErrEnded) {
-		sub.answer.Index = sub.position()
-		writeEmpty(w, http.StatusNoContent, sub.answer)
+		sub.result.Index = sub.position()
+		writeEmpty(w, http.StatusNoContent, sub.result)
 		return nil
 	}
 	if err != nil {
@@ -57,15 +57,15 @@ func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscri
 	defer share.Close()
 	line, err := encodeWatched(e, base64, &share)
 	if err == nil {
-		writeAnswer(w, r, http.StatusOK, sub.answer, line)
+		writeResponse(w, r, http.StatusOK, sub.result, line)
 	}
 	return err
 }
 
-// refuseEventStream reports an error so that a browser's EventSource can act on it.
-func (s *Server) refuseEventStream(w http.ResponseWriter, r *http.Request, err error) {
+// rejectEventStream reports an error so that a browser's EventSource can act on it.
+func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err error) {
 	switch e := s.config.Failures.V2(r, err); {
-	case e.Code == v2code.EventIndexCleared:
+	case e.Code == apierror.V2EventIndexCleared:
 		httpserver.StartEventStream(w)
 		reply.Body(w, append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
 	case e.Status >= http.StatusInternalServerError:
@@ -110,7 +110,7 @@ func (st *stream) serve() {
 }
 
 func (st *stream) start() {
-	startAnswer(st.w.Header(), st.sub.answer, -1)
+	startResponse(st.w.Header(), st.sub.result, -1)
 	st.w.Header()["X-Accel-Buffering"] = noBuffering
 	if !st.options.eventStream {
 		st.w.WriteHeader(http.StatusOK)

@@ -17,7 +17,7 @@ import (
 // its own encoding. Plain v2 watches are served by package longpoll, at less cost.
 type subscription struct {
 	watcher  *watch.Watcher
-	answer   cluster.Answer // the positions when the watch began
+	result   cluster.Answer // the positions when the watch began
 	wake     chan struct{}
 	last     uint64    // index of the last event returned
 	deadline time.Time // when the client's timeout is over; zero without one
@@ -37,7 +37,7 @@ func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (
 		return nil, err
 	}
 	req.Hidden = o.hidden
-	if sub.watcher, sub.answer, err = s.backend.Watch(r.Context(), req); err != nil {
+	if sub.watcher, sub.result, err = s.backend.Watch(r.Context(), req); err != nil {
 		return nil, err
 	}
 	ctx, cancel := s.untilClose(r)

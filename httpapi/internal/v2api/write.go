@@ -11,9 +11,9 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// sharedAnswerBytes is the size up to which the answer to a write is the encoding that the watchers
+// sharedResponseBytes is the size up to which the response to a write is the encoding that the watchers
 // get too. The event keeps that in memory, and a large one costs more to allocate than to make twice.
-const sharedAnswerBytes = 2 << 10
+const sharedResponseBytes = 2 << 10
 
 // write serves a PUT, POST or DELETE of a key.
 func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
@@ -21,32 +21,32 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	cmd := p.command(r.Method, key, now)
 	cmd.Time = now.UnixMilli()
 	defer clientconn.CancelOnDisconnect(r)()
-	answer, err := s.backend.Do(r.Context(), cmd, p.seen)
+	result, err := s.backend.Do(r.Context(), cmd, p.seen)
 	if err != nil {
 		s.writeError(w, r, err)
 		return
 	}
-	event := answer.Event
+	event := result.Event
 	var body []byte
 	switch {
 	case p.noValueOnSuccess && !event.Action.Removes():
 		body = []byte(`{"action":"` + event.Action.String() + "\"}\n")
 	case p.base64:
 		body = appendEventAs(nil, event, true)
-	case eventSizeHint(event) > sharedAnswerBytes:
-		buf := answerBuffers.Get().(*buffer)
-		defer buf.releaseAnswer()
+	case eventSizeHint(event) > sharedResponseBytes:
+		buf := responseBuffers.Get().(*buffer)
+		defer buf.releaseResponse()
 		buf.b = appendEvent(slices.Grow(buf.b, eventSizeHint(event)), event)
 		body = buf.b
 	default:
 		body = event.Encoded(EncodeEvent)
 	}
-	if cap(body) > reply.Chunk { // too late to refuse, but it still counts against the budget
+	if cap(body) > reply.Chunk { // too late to reject, but it still counts against the budget
 		share := s.config.Memory.Share()
 		share.Force(cap(body))
 		defer share.Close()
 	}
-	writeAnswer(w, r, successStatus(event), answer, body)
+	writeResponse(w, r, successStatus(event), result, body)
 }
 
 // successStatus returns 201 if the write created a node, and otherwise 200.

@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // auditCall adds to record, which may be nil, what a call was about and how it ended. It adds no value.
@@ -61,11 +61,11 @@ func describeChange(req any) *audit.Change {
 	change := &audit.Change{Op: string(cmd.Op), Name: access.Clip(cmp.Or(cmd.User, cmd.Role)), NewPassword: newPasswordOf(req) != nil}
 	role, keys := []string{access.Clip(cmd.Role)}, []string{access.RangeText(cmd.Permission.Key, cmd.Permission.RangeEnd)}
 	switch cmd.Op {
-	case flatauth.OpGrantRole:
+	case v3auth.OpGrantRole:
 		change.GrantRoles = role
-	case flatauth.OpRevokeRole:
+	case v3auth.OpRevokeRole:
 		change.RevokeRoles = role
-	case flatauth.OpRevokePermission:
+	case v3auth.OpRevokePermission:
 		change.RevokeRead, change.RevokeWrite = keys, keys
 	}
 	if cmd.Permission.Read {

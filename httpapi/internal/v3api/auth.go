@@ -9,7 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // authService is etcd's service Auth. Its methods that change the table are in auth_change.go.
@@ -18,7 +18,7 @@ type authService struct {
 	*Services
 }
 
-// Authenticate needs no flat key space, since v2's root logs in to change members too.
+// Authenticate needs no v3 key space, since v2's root logs in to change members too.
 func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	// A client may know of a change that is not acknowledged yet: another member has ended its stream. Told
 	// here that auth is off, it would go on without a token. The list of members is in the same log as the users.
@@ -44,7 +44,7 @@ func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest
 }
 
 // table returns the users and roles, and the header of a response about them.
-func (s authService) table(ctx context.Context) (*flatauth.Table, *pb.ResponseHeader, error) {
+func (s authService) table(ctx context.Context) (*v3auth.Table, *pb.ResponseHeader, error) {
 	space, err := s.member.Flat()
 	if err != nil {
 		return nil, nil, err
@@ -98,8 +98,8 @@ func (s authService) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb
 	if !ok {
 		return nil, rpctypes.ErrGRPCRoleNotFound
 	}
-	if r.Role == flatauth.Root { // whatever it was granted, it may do everything
-		role.Permissions = []flatauth.Permission{{RangeEnd: []byte{0}, Read: true, Write: true}}
+	if r.Role == v3auth.Root { // whatever it was granted, it may do everything
+		role.Permissions = []v3auth.Permission{{RangeEnd: []byte{0}, Read: true, Write: true}}
 	}
 	resp := &pb.AuthRoleGetResponse{Header: header}
 	for _, p := range role.Permissions {

@@ -14,41 +14,41 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 var errBadHash = status.Error(codes.InvalidArgument, "hashedPassword must be a hash of bcrypt in base64")
 
 // commandOf returns the change that a request asks for, without a hash. It is nil for other requests.
-func commandOf(req any) *flatauth.Command {
+func commandOf(req any) *v3auth.Command {
 	switch r := req.(type) {
 	case *pb.AuthEnableRequest:
-		return &flatauth.Command{Op: flatauth.OpEnable}
+		return &v3auth.Command{Op: v3auth.OpEnable}
 	case *pb.AuthDisableRequest:
-		return &flatauth.Command{Op: flatauth.OpDisable}
+		return &v3auth.Command{Op: v3auth.OpDisable}
 	case *pb.AuthUserAddRequest:
-		return &flatauth.Command{Op: flatauth.OpAddUser, User: r.Name}
+		return &v3auth.Command{Op: v3auth.OpAddUser, User: r.Name}
 	case *pb.AuthUserDeleteRequest:
-		return &flatauth.Command{Op: flatauth.OpDeleteUser, User: r.Name}
+		return &v3auth.Command{Op: v3auth.OpDeleteUser, User: r.Name}
 	case *pb.AuthUserChangePasswordRequest:
-		return &flatauth.Command{Op: flatauth.OpChangePassword, User: r.Name}
+		return &v3auth.Command{Op: v3auth.OpChangePassword, User: r.Name}
 	case *pb.AuthUserGrantRoleRequest:
-		return &flatauth.Command{Op: flatauth.OpGrantRole, User: r.User, Role: r.Role}
+		return &v3auth.Command{Op: v3auth.OpGrantRole, User: r.User, Role: r.Role}
 	case *pb.AuthUserRevokeRoleRequest:
-		return &flatauth.Command{Op: flatauth.OpRevokeRole, User: r.Name, Role: r.Role}
+		return &v3auth.Command{Op: v3auth.OpRevokeRole, User: r.Name, Role: r.Role}
 	case *pb.AuthRoleAddRequest:
-		return &flatauth.Command{Op: flatauth.OpAddRole, Role: r.Name}
+		return &v3auth.Command{Op: v3auth.OpAddRole, Role: r.Name}
 	case *pb.AuthRoleDeleteRequest:
-		return &flatauth.Command{Op: flatauth.OpDeleteRole, Role: r.Role}
+		return &v3auth.Command{Op: v3auth.OpDeleteRole, Role: r.Role}
 	case *pb.AuthRoleGrantPermissionRequest:
 		kind := r.Perm.GetPermType()
 		both := kind == authpb.Permission_READWRITE
-		return &flatauth.Command{Op: flatauth.OpGrantPermission, Role: r.Name, Permission: flatauth.Permission{
+		return &v3auth.Command{Op: v3auth.OpGrantPermission, Role: r.Name, Permission: v3auth.Permission{
 			Key: r.Perm.GetKey(), RangeEnd: r.Perm.GetRangeEnd(),
 			Read: both || kind == authpb.Permission_READ, Write: both || kind == authpb.Permission_WRITE,
 		}}
 	case *pb.AuthRoleRevokePermissionRequest:
-		return &flatauth.Command{Op: flatauth.OpRevokePermission, Role: r.Role, Permission: flatauth.Permission{Key: r.Key, RangeEnd: r.RangeEnd}}
+		return &v3auth.Command{Op: v3auth.OpRevokePermission, Role: r.Role, Permission: v3auth.Permission{Key: r.Key, RangeEnd: r.RangeEnd}}
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// The refusals of the v3 API, for apitest.ExpectStatus.
+// The rejections of the v3 API, for apitest.ExpectStatus.
 const (
 	permissionDenied = "PermissionDenied etcdserver: permission denied"
 	userEmpty        = "InvalidArgument etcdserver: user name is empty"
@@ -143,7 +143,7 @@ type doubtingNode struct {
 	doubts  atomic.Int64 // how often it has said so
 }
 
-func (n *doubtingNode) LocalAuthTables() (*auth.Table, *flatauth.Table, bool) {
+func (n *doubtingNode) LocalAuthTables() (*auth.Table, *v3auth.Table, bool) {
 	v2, v3, current := n.Node.LocalAuthTables()
 	if n.expired.Load() {
 		n.doubts.Add(1)

@@ -18,16 +18,16 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 // The watch of etcd's Go client lasts as long as the client has the right password. It waits on a global
 // channel, which would stop a fake clock.
 func TestWatchLastsWithTheRightPassword(t *testing.T) {
 	t.Parallel()
-	guest := visit(t, apitest.FlatNode(t), httpapi.Config{})
+	guest := visit(t, apitest.V3Node(t), httpapi.Config{})
 	watch := func(user, password string) clientv3.WatchChan {
 		client := apitest.NewEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: user, Password: password, Context: guest.Ctx})
 		return client.Watch(guest.Ctx, "k")
@@ -62,7 +62,7 @@ func TestWatchLastsWithTheRightPassword(t *testing.T) {
 func TestWaitsOutlastEnablingAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		guest := visit(t, apitest.FlatNode(t), httpapi.Config{})
+		guest := visit(t, apitest.V3Node(t), httpapi.Config{})
 		client := apitest.NewEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: "root", Password: "pw", Context: guest.Ctx})
 		locks, elections := v3lockpb.NewLockClient(client.ActiveConnection()), v3electionpb.NewElectionClient(client.ActiveConnection())
 		guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:1 TTL:9000", "OK")
@@ -101,10 +101,10 @@ func TestWaitsOutlastEnablingAuth(t *testing.T) {
 // laggingNode is a real member that has not applied the latest changes of v3's users, until it reads from a quorum.
 type laggingNode struct {
 	*cluster.Node
-	old atomic.Pointer[flatauth.Table]
+	old atomic.Pointer[v3auth.Table]
 }
 
-func (n *laggingNode) AuthTables(ctx context.Context) (*auth.Table, *flatauth.Table, error) {
+func (n *laggingNode) AuthTables(ctx context.Context) (*auth.Table, *v3auth.Table, error) {
 	v2, v3, err := n.Node.AuthTables(ctx)
 	if old := n.old.Load(); old != nil {
 		v3 = old
@@ -121,7 +121,7 @@ func (n *laggingNode) CurrentMembers(ctx context.Context) ([]cluster.Member, err
 func TestLoginAtALaggingMember(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		lagging := &laggingNode{Node: apitest.FlatNode(t)}
+		lagging := &laggingNode{Node: apitest.V3Node(t)}
 		ahead, behind := visit(t, lagging.Node, httpapi.Config{}), visit(t, lagging, httpapi.Config{})
 		lag := func() {
 			table, _ := lagging.LocalFlatAuth()
@@ -179,7 +179,7 @@ func TestPasswordWithAZeroByte(t *testing.T) {
 			user := fmt.Sprint("imported", i)
 			hash, _ := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
 			apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: user, Hash: string(hash), GrantRoles: []string{auth.Root}})
-			m.ChangeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
+			m.ChangeV3(v3auth.Command{Op: v3auth.OpAddUser, User: user, Hash: string(hash)})
 
 			m.SetAuth(true, false)
 			apitest.Expect(t, guest.address, "GET /v2/auth/users", "", 200, "", apitest.Basic(user+":"+password))

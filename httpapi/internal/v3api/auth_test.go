@@ -23,7 +23,7 @@ import (
 // authNode starts a member and enables auth, which ends a watch that was open before.
 func authNode(t *testing.T) *cluster.Node {
 	t.Helper()
-	node := apitest.FlatNode(t)
+	node := apitest.V3Node(t)
 	nobody := visit(t, node, httpapi.Config{})
 	open := nobody.watches("early")
 	nobody.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
@@ -184,7 +184,7 @@ func TestV2RootInV3(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const users, notRoot = pb.Auth_UserList_FullMethodName, "PermissionDenied auth is enabled only in the v2 API, so this needs"
-		node := apitest.FlatNode(t)
+		node := apitest.V3Node(t)
 		apitest.EnableAuth(t, node)
 		apitest.AddUser(t, node, "bob", "/*", "/*")
 		apitest.ChangeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", GrantRoles: []string{auth.Root}})

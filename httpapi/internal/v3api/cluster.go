@@ -46,7 +46,7 @@ func (s *Services) registerCluster(r grpc.ServiceRegistrar) {
 	pb.RegisterMaintenanceServer(r, maintenanceService{Services: s, node: n})
 }
 
-// clusterService is etcd's service Cluster. It has the members of /v2/members, and needs no flat space.
+// clusterService is etcd's service Cluster. It has the members of /v2/members, and needs no v3 key space.
 type clusterService struct {
 	pb.UnsafeClusterServer
 	*Services
@@ -139,7 +139,7 @@ func (s clusterService) peerURLs(ctx context.Context, raw []string) (cluster.Pee
 	return urls, nil
 }
 
-// changeFailed returns etcd's error for a change that was refused or is unfinished, and logs the exact
+// changeFailed returns etcd's error for a change that was rejected or is unfinished, and logs the exact
 // cause. Unary does both for any other error.
 func (s clusterService) changeFailed(ctx context.Context, method string, err error) error {
 	log := s.config.Logger.With().Err(err).Str("method", method).Str("client", clientOf(ctx)).Logger()
@@ -147,15 +147,15 @@ func (s clusterService) changeFailed(ctx context.Context, method string, err err
 		log.Warn().Msg("a membership change takes long; it continues in the background")
 		return rpctypes.ErrGRPCTimeout
 	}
-	if refusal := changeRefusal(err); refusal != nil {
+	if rejection := changeRejection(err); rejection != nil {
 		log.Warn().Msg("a membership change was refused")
-		return refusal
+		return rejection
 	}
 	return err
 }
 
-// changeRefusal returns the status for a refused change, and nil for any other error.
-func changeRefusal(err error) error {
+// changeRejection returns the status for a rejected change, and nil for any other error.
+func changeRejection(err error) error {
 	switch unsafe, isUnsafe := errors.AsType[*cluster.UnsafeChangeError](err); {
 	case isUnsafe && unsafe.Unreachable:
 		return rpctypes.ErrGRPCUnhealthy

@@ -32,7 +32,7 @@ func (s *Services) Unary(ctx context.Context, req any, info *grpc.UnaryServerInf
 func (s *Services) unary(ctx context.Context, req any, method string, handler grpc.UnaryHandler) (any, error) {
 	space, noSpace := s.member.Flat()
 	if noSpace != nil {
-		if resp, answered, err := s.answerProbe(ctx, req, false); answered {
+		if resp, served, err := s.serveProbe(ctx, req, false); served {
 			return resp, err
 		}
 	}
@@ -47,10 +47,10 @@ func (s *Services) unary(ctx context.Context, req any, method string, handler gr
 	}
 	caller, rights, err := s.config.Guard.IdentifyV3(ctx)
 	if err == nil {
-		err = s.permit(ctx, &rights, rt, req)
+		err = s.authorize(ctx, &rights, rt, req)
 	}
 	if err != nil {
-		return s.refuse(ctx, req, err)
+		return s.reject(ctx, req, err)
 	}
 	if changesKeys(req) && s.config.Guard.AnyAuthEnabled() {
 		ctx = s.whilePermitted(ctx, caller, rights.Version, rt, req)
@@ -63,15 +63,15 @@ func (s *Services) unary(ctx context.Context, req any, method string, handler gr
 	}
 	resp, err := handler(ctx, req)
 	if err == nil {
-		err = s.permitResponse(&rights, resp)
+		err = s.authorizeResponse(&rights, resp)
 	}
 	return resp, err
 }
 
-// refuse returns why a call is not permitted, unless it is a probe, which needs no credentials.
-func (s *Services) refuse(ctx context.Context, req any, why error) (any, error) {
+// reject returns why a call is not permitted, unless it is a probe, which needs no credentials.
+func (s *Services) reject(ctx context.Context, req any, why error) (any, error) {
 	if errors.Is(why, rpctypes.ErrGRPCUserEmpty) || errors.Is(why, access.ErrV3KeysLocked) {
-		if resp, answered, err := s.answerProbe(ctx, req, true); answered {
+		if resp, served, err := s.serveProbe(ctx, req, true); served {
 			return resp, err
 		}
 	}
@@ -151,7 +151,7 @@ func needsLeader(ctx context.Context) bool {
 	return len(values) > 0 && values[0] == rpctypes.MetadataHasLeader
 }
 
-// leaderless reports whether the member has a flat key space and knows no leader of it.
+// leaderless reports whether the member has a v3 key space and knows no leader of it.
 func (s *Services) leaderless() bool {
 	space, err := s.member.Flat()
 	return err == nil && space.Leader() == 0

@@ -16,15 +16,15 @@ const maxRenewals = 512
 // A renewal is a log entry, and a raft round of its own costs several times the rest. Clients renew on a
 // timer, with two thirds of the TTL to spare. So the renewals of such streams wait for the next multiple of
 // beat on the wall clock, and share a round with those of other streams and members. The first renewal of a
-// stream, and a renewal that follows an answer within periodic, have a caller that waits and go at once.
+// stream, and a renewal that follows a response within periodic, have a caller that waits and go at once.
 const (
 	beat     = 100 * time.Millisecond
 	periodic = 2 * beat
 )
 
-// untilBeat returns how long a renewal that arrives now waits. answered is zero for the first of a stream.
-func untilBeat(now, answered time.Time) time.Duration {
-	if answered.IsZero() || now.Sub(answered) < periodic {
+// untilBeat returns how long a renewal that arrives now waits. responded is zero for the first of a stream.
+func untilBeat(now, responded time.Time) time.Duration {
+	if responded.IsZero() || now.Sub(responded) < periodic {
 		return 0
 	}
 	return beat - now.Sub(now.Truncate(beat))
@@ -43,8 +43,8 @@ func (s leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error
 
 	requests := renewals{ids: make(chan int64, maxRenewals)}
 	go requests.receive(ctx, stream)
-	for answered := (time.Time{}); ; answered = time.Now() {
-		ids, err := requests.arrived(ctx, answered)
+	for responded := (time.Time{}); ; responded = time.Now() {
+		ids, err := requests.arrived(ctx, responded)
 		if len(ids) == 0 {
 			return err
 		}
@@ -86,13 +86,13 @@ func (r *renewals) receive(ctx context.Context, stream pb.Lease_LeaseKeepAliveSe
 }
 
 // arrived waits for a request and its beat, and returns it with all that wait behind it. It returns none at the end.
-func (r *renewals) arrived(ctx context.Context, answered time.Time) ([]int64, error) {
+func (r *renewals) arrived(ctx context.Context, responded time.Time) ([]int64, error) {
 	select {
 	case id, ok := <-r.ids:
 		if !ok {
 			return nil, r.err
 		}
-		time.Sleep(untilBeat(time.Now(), answered))
+		time.Sleep(untilBeat(time.Now(), responded))
 		ids := make([]int64, 1+len(r.ids))
 		ids[0] = id
 		for i := range ids[1:] {

@@ -5,7 +5,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // kvService is etcd's service KV.
@@ -20,7 +20,7 @@ func (s kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResp
 		return nil, err
 	}
 	if len(r.RangeEnd) > 0 && r.SortTarget == pb.RangeRequest_KEY && r.SortOrder != pb.RangeRequest_DESCEND && s.config.Memory != nil {
-		if w := flatapi.RangeWriterOf(ctx); w != nil {
+		if w := v3kv.RangeWriterOf(ctx); w != nil {
 			return s.rangeOrParts(ctx, space, r, w)
 		}
 	}
@@ -35,7 +35,7 @@ func (s kvService) RangeStream(r *pb.RangeRequest, stream pb.KV_RangeStreamServe
 	}
 	ctx := stream.Context()
 	return space.RangeStream(ctx, r, func(chunk *pb.RangeResponse) error {
-		return s.holding(ctx, chunk.Kvs, func() error { return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk}) })
+		return s.withChunkMemory(ctx, chunk.Kvs, func() error { return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk}) })
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 
 func TestV3Lease(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
 		"renewals": testRenewalsShareCommands,
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 var errSessionExpired = status.Error(codes.Unknown, "mutex: session is expired")
@@ -53,7 +53,7 @@ func queueError(err error) error {
 	switch {
 	case errors.Is(err, errPlaceLost):
 		return errNotElected
-	case errors.Is(err, flatapi.ErrWatchEnded):
+	case errors.Is(err, v3kv.ErrWatchEnded):
 		return rpctypes.ErrGRPCStopped
 	}
 	switch s := status.Convert(err); s.Code() {

@@ -12,8 +12,10 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/flatapi"
-	"github.com/witan-kv/witan/internal/permit"
+	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/reauth"
+	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 const (
@@ -30,12 +32,13 @@ var errPlaceLost = errors.New("the place in the queue is lost")
 // creation. The first holds it. etcd's Go client keeps the same queue without the server's help
 // (docs/internals/v3-contract.md §12).
 type queue struct {
-	space       flatapi.Space
+	space       v3kv.Space
 	prefix, end []byte
 }
 
-func newQueue(space flatapi.Space, name []byte) queue {
-	return queue{space: space, prefix: fmt.Appendf(nil, "%s/", name), end: fmt.Appendf(nil, "%s%c", name, '/'+1)}
+func newQueue(space v3kv.Space, name []byte) queue {
+	prefix, end := keyrange.PrefixRequest(fmt.Appendf(nil, "%s/", name))
+	return queue{space: space, prefix: prefix, end: end}
 }
 
 // keyOf returns the key of the waiter that has a lease.
@@ -118,7 +121,7 @@ func (q queue) acquire(ctx context.Context, lease int64, value []byte, replace b
 	mayBeHeld := w.first && w.claimed != w.created
 	if err != nil && !errors.Is(err, errPlaceLost) && w.claimed != 0 && !mayBeHeld {
 		// A caller that has lost its permission leaves too.
-		leaving, cancel := context.WithTimeout(permit.With(context.WithoutCancel(ctx), nil), leaveTimeout)
+		leaving, cancel := context.WithTimeout(reauth.With(context.WithoutCancel(ctx), nil), leaveTimeout)
 		defer cancel()
 		_, _ = q.deleteAt(leaving, w.key, w.claimed) // the caller gets the first error
 	}
@@ -188,7 +191,7 @@ func (q queue) await(ctx context.Context, p place) (_ *pb.ResponseHeader, modifi
 
 // awaitDelete waits until one of keys is deleted, at the revision from or later.
 func (q queue) awaitDelete(ctx context.Context, from int64, keys ...[]byte) error {
-	var watchers []flatapi.Watcher
+	var watchers []v3kv.Watcher
 	for _, key := range keys {
 		w, err := q.space.Watch(&pb.WatchCreateRequest{
 			Key: key, StartRevision: from, Filters: []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT},
@@ -199,7 +202,7 @@ func (q queue) awaitDelete(ctx context.Context, from int64, keys ...[]byte) erro
 		defer w.Close()
 		watchers = append(watchers, w)
 	}
-	for wake := make(wakeup, 1); ; {
+	for wake := wakeup.New(); ; {
 		for _, w := range watchers {
 			if events, err := w.Poll(nil, math.MaxInt64, wake); len(events) > 0 || err != nil {
 				return err

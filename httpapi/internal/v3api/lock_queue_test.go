@@ -8,19 +8,19 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // hangingSpace is a member that hangs before one transaction, until wake is closed.
 type hangingSpace struct {
-	flatapi.Space
+	v3kv.Space
 	before     int // transactions
 	hung, wake chan struct{}
 }
 
-func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatapi.Reserve) (*pb.TxnResponse, error) {
+func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve v3kv.Reserve) (*pb.TxnResponse, error) {
 	if s.before--; s.before == -1 {
 		close(s.hung)
 		<-s.wake
@@ -29,9 +29,9 @@ func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatap
 	return s.Space.Txn(ctx, r, reserve)
 }
 
-func startSpace(t *testing.T) flatapi.Space {
+func startSpace(t *testing.T) v3kv.Space {
 	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	var space flatapi.Space
+	var space v3kv.Space
 	poll.Until(t, "the flat key space has a leader", func() bool {
 		var err error
 		space, err = node.Flat()

@@ -21,8 +21,8 @@ type maintenanceService struct {
 	node node
 }
 
-// Status needs neither a quorum nor a flat space. Its version is etcd 3's even where /version says 2.3.8:
-// a client that asks here has chosen v3, and picks features by the answer.
+// Status needs neither a quorum nor a v3 key space. Its version is etcd 3's even where /version says 2.3.8:
+// a client that asks here has chosen v3, and picks features by the response.
 func (s maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	var r *pb.StatusResponse
 	if space, err := s.member.Flat(); err == nil {
@@ -42,7 +42,7 @@ func (s maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	return r, nil
 }
 
-// treeStatus describes a member without a flat space by its first key group, whose leader v2 shows.
+// treeStatus describes a member without a v3 key space by its first key group, whose leader v2 shows.
 func treeStatus(s cluster.Status) *pb.StatusResponse {
 	first := s.Groups[0]
 	r := &pb.StatusResponse{

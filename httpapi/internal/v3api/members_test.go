@@ -65,8 +65,8 @@ func answered[R any](resp R, err error) func(*testing.T) R {
 	}
 }
 
-// refusedWith returns a function that checks the code and the text of a call's error.
-func refusedWith(_ any, err error) func(*testing.T, error) {
+// rejectedWith returns a function that checks the code and the text of a call's error.
+func rejectedWith(_ any, err error) func(*testing.T, error) {
 	return func(t *testing.T, want error) {
 		t.Helper()
 		if fmt.Sprint(err) != want.Error() {
@@ -94,23 +94,23 @@ func TestV3MemberChanges(t *testing.T) {
 		o.expectGet(t, "/v2/members", http.StatusOK, `"clientURLs":["http://127.0.0.1:1000"]}`)
 		voter := answered(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(2)}))(t).Member.ID
 
-		refusedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{}))(t, rpctypes.ErrGRPCMemberBadURLs)
-		refusedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(1)}))(t, rpctypes.ErrGRPCPeerURLExist)
-		refusedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(3)}))(t, rpctypes.ErrGRPCMemberNotEnoughStarted)
-		refusedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(3), IsLearner: true}))(t, rpctypes.ErrGRPCTooManyLearners)
-		refusedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: learner}))(t, rpctypes.ErrGRPCLearnerNotReady)
-		refusedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: voter}))(t, rpctypes.ErrGRPCMemberNotLearner)
-		refusedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{}))(t, rpctypes.ErrGRPCMemberNotFound)
-		refusedWith(o.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: voter, PeerURLs: []string{"x"}}))(t, rpctypes.ErrGRPCMemberBadURLs)
-		refusedWith(o.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: voter, PeerURLs: urls(1)}))(t, rpctypes.ErrGRPCPeerURLExist)
-		refusedWith(o.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: o.id}))(t, rpctypes.ErrGRPCUnhealthy)
+		rejectedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{}))(t, rpctypes.ErrGRPCMemberBadURLs)
+		rejectedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(1)}))(t, rpctypes.ErrGRPCPeerURLExist)
+		rejectedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(3)}))(t, rpctypes.ErrGRPCMemberNotEnoughStarted)
+		rejectedWith(o.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: urls(3), IsLearner: true}))(t, rpctypes.ErrGRPCTooManyLearners)
+		rejectedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: learner}))(t, rpctypes.ErrGRPCLearnerNotReady)
+		rejectedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: voter}))(t, rpctypes.ErrGRPCMemberNotLearner)
+		rejectedWith(o.MemberPromote(ctx, &pb.MemberPromoteRequest{}))(t, rpctypes.ErrGRPCMemberNotFound)
+		rejectedWith(o.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: voter, PeerURLs: []string{"x"}}))(t, rpctypes.ErrGRPCMemberBadURLs)
+		rejectedWith(o.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: voter, PeerURLs: urls(1)}))(t, rpctypes.ErrGRPCPeerURLExist)
+		rejectedWith(o.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: o.id}))(t, rpctypes.ErrGRPCUnhealthy)
 		for _, target := range []uint64{0, learner, voter} {
-			refusedWith(o.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: target}))(t, rpctypes.ErrGRPCBadLeaderTransferee)
+			rejectedWith(o.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: target}))(t, rpctypes.ErrGRPCBadLeaderTransferee)
 		}
 
 		answered(o.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: learner, PeerURLs: urls(4)}))(t)
 		answered(o.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: voter}))(t)
-		refusedWith(o.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: voter}))(t, rpctypes.ErrGRPCMemberNotFound)
+		rejectedWith(o.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: voter}))(t, rpctypes.ErrGRPCMemberNotFound)
 		list := answered(o.MemberList(ctx, &pb.MemberListRequest{Linearizable: true}))(t).Members
 		if len(list) != 2 || !slices.ContainsFunc(list, func(m *pb.Member) bool { return m.IsLearner && slices.Equal(m.PeerURLs, urls(4)) }) {
 			t.Errorf("MemberList: %v", list)
@@ -118,8 +118,8 @@ func TestV3MemberChanges(t *testing.T) {
 	})
 }
 
-// A cluster below the version that has the flat key space answers what earlier releases did.
-func TestV3StatusWithoutFlatSpace(t *testing.T) {
+// A cluster below the version that has the v3 key space answers what earlier releases did.
+func TestV3StatusWithoutV3Space(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{})
@@ -225,7 +225,7 @@ func TestV3LearnerServesAndThenLeads(t *testing.T) {
 			code, _ := apitest.SendJSON(t, http.MethodGet, learner.url+"/readyz", "")
 			return code == http.StatusOK
 		})
-		refusedWith(learner.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: voter.id}))(t, rpctypes.ErrGRPCNotLeader)
+		rejectedWith(learner.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: voter.id}))(t, rpctypes.ErrGRPCNotLeader)
 
 		poll.Until(t, "it is promoted and leads", func() bool {
 			_, _ = voter.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: learner.id})

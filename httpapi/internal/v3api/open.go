@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 const (
@@ -50,15 +51,15 @@ type openCall struct {
 	// checksWatches marks a call of the service Watch, which checks the permission of each watch itself.
 	// wake tells it of a change.
 	checksWatches bool
-	wake          wakeup
+	wake          wakeup.Signal
 }
 
 // openCallKey is the context key of an *openCall.
 type openCallKey struct{}
 
-// errAuthEnabled ends a stream that was opened while auth was disabled. For etcd's Go client a refusal of a
+// errAuthEnabled ends a stream that was opened while auth was disabled. For etcd's Go client a rejection of a
 // stream is final, but after Unavailable it logs in and resumes its watches on a new one. It repeats a unary
-// call after the refusal itself.
+// call after the rejection itself.
 var errAuthEnabled = status.Error(codes.Unavailable, "etcdserver: auth was enabled; log in and watch again")
 
 // endedError is the cause with which an openCall was ended.
@@ -82,7 +83,7 @@ func (c *openCall) outcome(err error) error {
 
 // add gives c its context, and returns it.
 func (o *openCalls) add(ctx context.Context, c *openCall) *openCall {
-	c.wake = make(wakeup, 1)
+	c.wake = wakeup.New()
 	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(ctx, openCallKey{}, c))
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -10,13 +10,13 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// healthTimeout is how long a quorum may take to answer, as for /health.
+// healthTimeout is how long a quorum may take to respond, as for /health.
 const healthTimeout = time.Second
 
-// answerProbe answers the calls of "etcdctl endpoint health" where the flat key space cannot or may not be asked:
+// serveProbe serves the calls of "etcdctl endpoint health" where the v3 key space cannot or may not be asked:
 // the read of the key "health", and the list of alarms. Their results are empty. No other read gets an empty
 // result, which would look like lost data.
-func (s *Services) answerProbe(ctx context.Context, req any, hasSpace bool) (resp any, answered bool, err error) {
+func (s *Services) serveProbe(ctx context.Context, req any, hasSpace bool) (resp any, served bool, err error) {
 	switch r := req.(type) {
 	case *pb.RangeRequest:
 		if proto.Equal(r, &pb.RangeRequest{Key: []byte("health"), Serializable: r.Serializable}) {

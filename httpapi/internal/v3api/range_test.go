@@ -23,7 +23,7 @@ import (
 
 func TestV3Range(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
 		"range stream": testRangeStream, "large range": testLargeRange, "unread large range": testUnreadLargeRange,
 	})
 }
@@ -115,7 +115,7 @@ func TestLargeRangeOverSlowAndCutLink(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		members, world := clustertest.Start(t, clustertest.Options{}), simtest.Of(t)
-		apitest.AwaitFlat(t, members.Nodes[0])
+		apitest.AwaitV3(t, members.Nodes[0])
 		const timeout = 2 * time.Second
 		c := apitest.DialGRPC(t, apitest.ServeMember(t, members, 0, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20, WriteTimeout: timeout}}))
 		all := putLargeRange(c)

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // smallResponse is the size in bytes up to which a response is not counted in the memory budget. It is
@@ -22,7 +22,7 @@ var errResponseTooLarge = status.Error(codes.ResourceExhausted, "etcdserver: the
 // Reserve returns the limit for the response to one call. What it takes from the memory budget is held
 // until ctx ends, which it must when the response is sent. Its error is budget.ErrExhausted, ctx's, or a
 // status for a response above Config.MaxResponseBytes.
-func (s *Services) Reserve(ctx context.Context) flatapi.Reserve {
+func (s *Services) Reserve(ctx context.Context) v3kv.Reserve {
 	if s.config.Memory == nil {
 		return nil
 	}

@@ -14,20 +14,20 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/flatapi"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // Member is what the services need of a member. *cluster.Node implements it.
 type Member interface {
-	// Flat returns the flat key space. Its error says why the member has none yet.
-	Flat() (flatapi.Space, error)
+	// Flat returns the v3 key space. Its error says why the member has none yet.
+	Flat() (v3kv.Space, error)
 
-	access.FlatUsers
+	access.V3Users
 }
 
 // Config configures the services.
@@ -41,7 +41,7 @@ type Config struct {
 	Guard     *access.Guard     // knows who is calling
 	Passwords *password.Checker // hashes new passwords
 
-	Failures *failure.Reporter
+	Failures *reply.Reporter
 	Healthy  func(context.Context) error // returns nil if the member reaches a quorum
 	Audited  bool                        // a call's context may have an access.Record
 
@@ -59,7 +59,7 @@ type Config struct {
 
 // WatchLimit counts the watches of a member. *admission.Limiter implements it.
 type WatchLimit interface {
-	OpenWatch() *refusal.Error
+	OpenWatch() *apierror.Error
 	CloseWatch()
 }
 

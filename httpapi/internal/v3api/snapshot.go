@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/etcdversion"
-	"github.com/witan-kv/witan/internal/refusal"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -24,15 +24,15 @@ var errSnapshotStalled = status.Error(codes.Unavailable, "the client has not rea
 
 // BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
 type BackupLimit interface {
-	OpenBackup() *refusal.Error
+	OpenBackup() *apierror.Error
 	CloseBackup()
 }
 
 // Snapshot streams a backup of the whole cluster in the form that etcd's clients save
-// (docs/internals/v3-contract.md §12). It needs no flat space.
+// (docs/internals/v3-contract.md §12). It needs no v3 key space.
 func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
-	if refused := s.config.Backups.OpenBackup(); refused != nil {
-		return refused
+	if rejected := s.config.Backups.OpenBackup(); rejected != nil {
+		return rejected
 	}
 	defer s.config.Backups.CloseBackup()
 	ctx, begun := stream.Context(), time.Now()

@@ -34,7 +34,7 @@ const snapshotKeys = 4
 // filledNode starts a member that has snapshotKeys keys.
 func filledNode(t *testing.T) *cluster.Node {
 	t.Helper()
-	node := apitest.FlatNode(t)
+	node := apitest.V3Node(t)
 	o, random := operate(t, node, httpapi.Config{}), rand.NewChaCha8([32]byte{})
 	for i := range snapshotKeys {
 		put := &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 256<<10)}

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/flatapi"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // statuses has the errors of a member as etcd's clients know them. The code decides what the Go client does:
@@ -27,7 +27,7 @@ var statuses = []struct {
 	{cluster.ErrTimeout, rpctypes.ErrGRPCTimeout, true},
 	{cluster.ErrStopped, rpctypes.ErrGRPCStopped, false},
 	{cluster.ErrReadOnly, rpctypes.ErrGRPCNoSpace, false},
-	{budget.ErrExhausted, flatapi.Declined(budget.ErrExhausted.Error(), reply.MemoryRetry), false}, // after a write it comes as another status
+	{budget.ErrExhausted, v3kv.Declined(budget.ErrExhausted.Error(), reply.MemoryRetry), false}, // after a write it comes as another status
 	// The Go client takes these two for the end of its own context.
 	{context.Canceled, status.Error(codes.Canceled, context.Canceled.Error()), false},
 	{context.DeadlineExceeded, status.Error(codes.DeadlineExceeded, context.DeadlineExceeded.Error()), false},
@@ -41,7 +41,7 @@ func (s *Services) statusOf(ctx context.Context, method string, err error) error
 	if known, ok := errors.AsType[statusError](err); ok {
 		return known // without what was wrapped around it: clients match the text
 	}
-	if e, ok := errors.AsType[*refusal.Error](err); ok {
+	if e, ok := errors.AsType[*apierror.Error](err); ok {
 		return reply.Status(e)
 	}
 	for _, row := range statuses {

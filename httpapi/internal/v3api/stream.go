@@ -28,7 +28,7 @@ func (g *guardedStream) SendMsg(m any) error {
 	if !g.call.checksWatches {
 		rights, err := g.call.caller.AwaitRights(g.call.ctx)
 		if err == nil {
-			err = g.call.permit(&rights)
+			err = g.call.authorize(&rights)
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (g *guardedStream) RecvMsg(m any) error {
 	if err != nil {
 		return err
 	}
-	return g.services.permit(g.call.ctx, &rights, g.call.route, m)
+	return g.services.authorize(g.call.ctx, &rights, g.call.route, m)
 }
 
 // record notes a request for the audit log.
@@ -66,7 +66,7 @@ func (g *guardedStream) record(m any) {
 		create := r.GetCreateRequest()
 		rights, _ := g.call.caller.LocalRights()
 		n := watchNeed(create)
-		g.audit.Watch(create.Key, create.RangeEnd, n.permit(&rights))
+		g.audit.Watch(create.Key, create.RangeEnd, n.authorize(&rights))
 	}
 }
 
@@ -85,16 +85,16 @@ func (c *openCall) keepNeeding(req any) {
 	}
 }
 
-// permit returns nil if the call may stay open.
-func (c *openCall) permit(r *access.V3Rights) error {
+// authorize returns nil if the call may stay open.
+func (c *openCall) authorize(r *access.V3Rights) error {
 	if c.checksWatches && !errors.Is(r.NoKeys, access.ErrV3KeysLocked) {
-		return nil // as in etcd, it is each watch that is refused
+		return nil // as in etcd, it is each watch that is rejected
 	}
-	if err := permitClass(r, c.route); err != nil {
+	if err := authorizeClass(r, c.route); err != nil {
 		return err
 	}
 	if n := c.need.Load(); n != nil {
-		return n.permit(r)
+		return n.authorize(r)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (c *openCall) permit(r *access.V3Rights) error {
 // enforce ends the call if the caller may no longer make it. It does not block.
 func (c *openCall) enforce() {
 	rights, _ := c.caller.LocalRights()
-	if err := c.permit(&rights); err != nil {
+	if err := c.authorize(&rights); err != nil {
 		c.end(err)
 	}
 	c.wake.Wake()

@@ -1,19 +1,28 @@
 package v3api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
-	"sync"
-	"sync/atomic"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/v3kv"
+)
+
+const (
+	noWatch        = -1        // the id in a response that belongs to no single watch
+	unreadRequests = 16        // how many requests of a stream are read ahead
+	keptEvents     = 1024      // the capacity up to which a stream keeps its array of events
+	fragmentMargin = 512 << 10 // by how much a fragment may be larger than a request, as in etcd
 )
 
 // watchService is etcd's service Watch (docs/internals/v3-contract.md §6).
@@ -22,11 +31,28 @@ type watchService struct {
 	*Services
 }
 
-// unreadRequests is how many requests of a stream are read ahead.
-const unreadRequests = 16
+// watchStream is one call of Watch. Every response is sent from this file. watchSet and progress keep
+// state for it, and never call it.
+type watchStream struct {
+	config   *Config
+	space    v3kv.Space
+	stream   pb.Watch_WatchServer
+	call     *openCall // its wake starts a round
+	requests chan *pb.WatchRequest
+
+	watches  watchSet
+	rights   access.V3Rights // which allow all of watches
+	progress progress
+
+	// Reused from one response or round to the next. Encodings do not keep what they are sent.
+	header   *pb.ResponseHeader // of this round
+	present  int64              // the member's revision when the round began
+	response pb.WatchResponse
+	events   []*mvccpb.Event
+}
 
 // Watch serves all watches of a stream with two goroutines. One only receives. The other does
-// everything else, so responses are in order without further means.
+// everything else, in rounds, so responses are in order without further means.
 func (s watchService) Watch(stream pb.Watch_WatchServer) error {
 	space, err := s.member.Flat()
 	if err != nil {
@@ -35,108 +61,23 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	call := ctx.Value(openCallKey{}).(*openCall)
-	ws := &watchStream{
-		config: &s.config, space: space, stream: stream, call: call, watches: map[int64]*watch{},
-		requests: make(chan *pb.WatchRequest, unreadRequests), wake: call.wake,
-	}
-	if s.config.Memory != nil {
-		ws.memory = s.config.Memory.Share()
-	}
-	defer ws.close()
-	defer context.AfterFunc(ctx, ws.wake.Wake)()
+	ws := &watchStream{config: &s.config, space: space, stream: stream, call: call, requests: make(chan *pb.WatchRequest, unreadRequests)}
+	ws.watches.init(&s.config, call.wake)
+	defer ws.watches.close()
+	defer ws.progress.close()
+	defer context.AfterFunc(ctx, call.wake.Wake)()
 	go func() {
 		if err := ws.receive(ctx); !errors.Is(err, io.EOF) { // a stream that is half closed lives on
 			cancel(err)
 		}
 	}()
 	for {
-		if <-ws.wake; ctx.Err() != nil {
+		if <-call.wake; ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if err := ws.round(); err != nil {
 			return err
 		}
-	}
-}
-
-// wakeup tells one goroutine that it has work. Its capacity is 1.
-type wakeup chan struct{}
-
-// Wake implements flatapi.Waker.
-func (w wakeup) Wake() {
-	select {
-	case w <- struct{}{}:
-	default:
-	}
-}
-
-// watchStream is one call of Watch. It works in rounds, see round.
-type watchStream struct {
-	config   *Config
-	space    flatapi.Space
-	stream   pb.Watch_WatchServer
-	call     *openCall
-	requests chan *pb.WatchRequest
-	wake     wakeup // starts a round
-
-	// mu guards the fields below, and the watches. A round holds it except while it sends, so that
-	// timers can work while the client stalls. Lock order: mu, those of the watchers, wokenMu.
-	mu        sync.Mutex
-	watches   map[int64]*watch
-	compacted map[int64]bool // ids of watches that a compaction has ended, and the client has not
-	nextID    int64
-	rights    access.V3Rights // which allow all of watches
-	memory    budget.Share    // for long keys
-	lagging   []*watch        // due and far behind; they take turns
-	progress  progress
-	stall     stall
-	closed    bool
-
-	// Reused from one response or round to the next. Encodings do not keep what they are sent.
-	header   *pb.ResponseHeader // of this round
-	present  int64              // the member's revision when the round began
-	response pb.WatchResponse
-	events   []*mvccpb.Event
-	spare    []*watch
-
-	wokenMu sync.Mutex
-	woken   []*watch // due since the last round
-}
-
-// watch is one watch of a stream.
-type watch struct {
-	flatapi.Watcher
-	stream *watchStream
-	id     int64
-	need   need
-	floor  int64 // the revision before its start
-	memory int   // its part of stream.memory
-
-	// due is set from a call of Wake until the next poll. The watch is then in exactly one list:
-	// woken, lagging, or that of the round.
-	due atomic.Bool
-
-	fragment  bool
-	notify    bool // it has asked for progress_notify
-	active    bool // it was sent events since the last interval
-	idle      bool // it is owed a notification
-	replaying bool // it began in the past, and has not reached the present yet
-	dropped   bool // its buffers are dropped, and it was not polled since
-	ended     bool
-}
-
-// Wake implements flatapi.Waker.
-func (w *watch) Wake() {
-	if w.due.Swap(true) {
-		return
-	}
-	s := w.stream
-	s.wokenMu.Lock()
-	s.woken = append(s.woken, w)
-	first := len(s.woken) == 1
-	s.wokenMu.Unlock()
-	if first {
-		s.wake.Wake()
 	}
 }
 
@@ -149,24 +90,254 @@ func (s *watchStream) receive(ctx context.Context) error {
 		}
 		select {
 		case s.requests <- r:
-			s.wake.Wake()
+			s.call.wake.Wake()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// close frees all that the stream holds.
-func (s *watchStream) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.closed = true
-	for _, w := range s.watches {
-		s.remove(w)
+// round responds to the requests that have arrived, and sends one response to each watch that is due.
+// Watches that lag get as much time as the others took, and at least one turn. So neither starves.
+func (s *watchStream) round() error {
+	s.watches.mu.Lock()
+	defer s.watches.mu.Unlock()
+	requests := len(s.requests) // before the header, whose revision must not be older than a request
+	s.header = s.space.Header()
+	s.present = s.header.Revision
+	if err := s.authorize(); err != nil {
+		return err
 	}
-	for _, t := range []*time.Timer{s.progress.retry, s.progress.interval, s.stall.timer} {
-		if t != nil {
-			t.Stop()
+	for range requests {
+		if err := s.handle(<-s.requests); err != nil {
+			return err
 		}
 	}
+	s.progress.plan(s.space, &s.watches, s.present)
+
+	var began time.Time
+	if s.watches.anyLagging() {
+		began = time.Now()
+	}
+	if err := s.serveWoken(); err != nil {
+		return err
+	}
+	if s.watches.anyLagging() {
+		if err := s.serveLagging(began); err != nil {
+			return err
+		}
+	}
+	revision, owed := s.progress.takeReady()
+	for range owed {
+		if err := s.send(&pb.WatchResponse{WatchId: noWatch}, revision); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// handle responds to one request. As in etcd, one of an unknown kind is ignored.
+func (s *watchStream) handle(r *pb.WatchRequest) error {
+	switch {
+	case r.GetCreateRequest() != nil:
+		return s.create(r.GetCreateRequest())
+	case r.GetCancelRequest() != nil:
+		if id := r.GetCancelRequest().WatchId; s.watches.cancel(id) {
+			return s.send(&pb.WatchResponse{WatchId: id, Canceled: true}, s.present)
+		}
+	case r.GetProgressRequest() != nil:
+		s.progress.ask(s.present)
+	}
+	return nil
+}
+
+func (s *watchStream) create(r *pb.WatchCreateRequest) error {
+	if reason := s.rejectReason(r); reason != "" {
+		return s.send(&pb.WatchResponse{WatchId: noWatch, Created: true, Canceled: true, CancelReason: reason}, s.present)
+	}
+	id := s.watches.claimID(r.WatchId)
+	created := &pb.WatchResponse{WatchId: id, Created: true}
+	w, err := s.watches.add(s.space, id, r)
+	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
+		if err := s.send(created, s.present); err != nil {
+			return err
+		}
+	}
+	if err != nil {
+		return s.fail(id, err)
+	}
+	s.progress.replan()
+	return s.send(created, w.Revision())
+}
+
+// rejectReason returns why no watch can be created for r, in etcd's words, or "".
+func (s *watchStream) rejectReason(r *pb.WatchCreateRequest) string {
+	n := watchNeed(r)
+	switch forbidden := n.authorize(&s.rights); {
+	case r.StartRevision < 0:
+		return rpctypes.ErrCompacted.Error()
+	case forbidden != nil:
+		return forbidden.Error() // with gRPC's prefix: clients compare the whole text before they log in again
+	case len(r.RangeEnd) > 0 && !keyrange.IsOpen(r.RangeEnd) && bytes.Compare(r.Key, r.RangeEnd) >= 0:
+		return "mvcc: watcher range is empty"
+	case r.WatchId != 0 && s.watches.byID[r.WatchId] != nil:
+		return "mvcc: duplicate watch ID provided on the WatchStream"
+	}
+	return ""
+}
+
+// serveWoken serves the watches that became due, and queues those of them that lag.
+func (s *watchStream) serveWoken() error {
+	woken := s.watches.takeWoken()
+	defer clear(woken)
+	for _, w := range woken {
+		if w.ended {
+			continue
+		}
+		if w.Lagging() {
+			s.watches.pushLagging(w)
+			s.progress.replan() // the others shall not be held back for it
+		} else if err := s.serve(w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// serveLagging serves lagging watches for as long as has passed since began, or one if that is zero.
+func (s *watchStream) serveLagging(began time.Time) error {
+	var until time.Time
+	if !began.IsZero() {
+		until = time.Now().Add(time.Since(began))
+	}
+	for more := true; more; more = s.watches.anyLagging() && time.Now().Before(until) {
+		if w := s.watches.popLagging(); !w.ended {
+			if err := s.serve(w); err != nil {
+				return err
+			}
+		}
+	}
+	s.call.wake.Wake() // for the others, and for a progress request that has waited for these
+	return nil
+}
+
+// serve polls w once, and sends its events, or else the notification that it is owed.
+func (s *watchStream) serve(w *watch) error {
+	upTo := s.progress.limit()
+	events, err := w.poll(s.events, upTo)
+	if err != nil {
+		s.watches.remove(w)
+		return s.fail(w.id, err)
+	}
+	s.progress.polled(w)
+	var revision int64 // of the header; some clients resume from it, so no event up to it may be unsent
+	if w.replaying {
+		revision = min(w.Position(), upTo)
+		w.replaying = revision < w.Revision()
+	}
+	if len(events) == 0 {
+		if !w.idle || w.replaying || w.floor > s.present || w.Lagging() { // none while far behind, or before its start
+			return nil
+		}
+		w.idle = false
+		return s.send(&pb.WatchResponse{WatchId: w.id}, min(w.Position(), upTo))
+	}
+	if err := s.authorize(); err != nil || w.ended {
+		clear(events)
+		return err
+	}
+	w.active, w.idle = true, false
+	err = s.sendEvents(w, events, max(revision, events[len(events)-1].Kv.ModRevision))
+	if clear(events); cap(events) <= keptEvents {
+		s.events = events[:0]
+	}
+	return err
+}
+
+// sendEvents sends events in one response, or in fragments if w has asked for that.
+func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int64) error {
+	r := &s.response
+	r.WatchId = w.id
+	for len(events) > 0 {
+		n := len(events)
+		if w.fragment && n > 1 {
+			n = fitting(events, s.config.MaxRequestBytes+fragmentMargin)
+		}
+		r.Events, r.Fragment, events = events[:n], n < len(events), events[n:]
+		if err := s.send(r, revision); err != nil {
+			return err
+		}
+	}
+	r.Events = nil
+	return nil
+}
+
+// fitting returns how many of events fit into a response of limit bytes, and at least 1.
+func fitting(events []*mvccpb.Event, limit int) int {
+	const responseBytes, tagBytes = 64, 6 // at most, for the fields around the events and around each
+	size := responseBytes
+	for i, e := range events {
+		if size += tagBytes + proto.Size(e); size >= limit {
+			return max(i, 1)
+		}
+	}
+	return len(events)
+}
+
+// fail tells the client that a compaction has ended the watch id. Any other error of a watch ends
+// the stream, and is returned.
+func (s *watchStream) fail(id int64, err error) error {
+	if errors.Is(err, v3kv.ErrWatchEnded) {
+		return rpctypes.ErrGRPCStopped
+	}
+	compacted, ok := errors.AsType[*v3kv.CompactedError](err)
+	if !ok {
+		return err
+	}
+	s.watches.markCompacted(id)
+	return s.send(&pb.WatchResponse{WatchId: id, Canceled: true, CompactRevision: compacted.Revision}, 0)
+}
+
+// authorize brings s.rights up to date, and cancels the watches that they no longer allow. Events that
+// were polled before it may be sent to the others: no revocation had been acknowledged when they were written.
+func (s *watchStream) authorize() error {
+	rights, current := s.call.caller.LocalRights()
+	if !current {
+		var err error
+		s.watches.beginWait() // events pile up as behind a client that does not read
+		rights, err = s.call.caller.AwaitRights(s.call.ctx)
+		if s.watches.endWait(); err != nil {
+			return err
+		}
+	}
+	if errors.Is(rights.NoKeys, access.ErrV3KeysLocked) {
+		return rights.NoKeys
+	}
+	if s.rights.AllKeys && errors.Is(rights.NoKeys, rpctypes.ErrGRPCUserEmpty) {
+		return errAuthEnabled
+	}
+	changed := rights.Version != s.rights.Version
+	if s.rights = rights; !changed {
+		return nil
+	}
+	ids, reason := s.watches.removeForbidden(&s.rights)
+	if reason == nil {
+		return nil
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		if err := s.send(&pb.WatchResponse{WatchId: id, Canceled: true, CancelReason: reason.Error()}, s.present); err != nil {
+			return err
+		}
+	}
+	return s.rights.NoKeys // a caller that is no longer accepted needs a new stream for other credentials
+}
+
+// send sends r with a header that has revision.
+func (s *watchStream) send(r *pb.WatchResponse, revision int64) error {
+	r.Header = s.header
+	r.Header.Revision = revision
+	s.watches.beginWait()
+	defer s.watches.endWait()
+	return s.stream.Send(r)
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // watchedMember is a real member behind gRPC. Tests write to its key space directly.
 type watchedMember struct {
-	flatapi.Space
+	v3kv.Space
 	t       *testing.T
 	ctx     context.Context // ends a test that would hang
 	server  *httpapi.Server
@@ -37,7 +37,7 @@ func serveWatchedMember(t *testing.T, members *clustertest.Cluster, c httpapi.Co
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	c.Limits.WriteTimeout = time.Hour // tests pause their clients
-	space, server := apitest.AwaitFlat(t, members.Nodes[0]), httpapi.NewServer(members.Nodes[0], c)
+	space, server := apitest.AwaitV3(t, members.Nodes[0]), httpapi.NewServer(members.Nodes[0], c)
 	return &watchedMember{Space: space, t: t, ctx: ctx, server: server, address: apitest.RunOn(t, server, simtest.Listen(t, members.Host(0)))}
 }
 

@@ -29,7 +29,7 @@ func TestV3WatchStream(t *testing.T) {
 		})
 		conn := m.connect()
 
-		// Ids and refusals.
+		// Ids and rejections.
 		s := m.openWatches(conn)
 		for _, fields := range []string{
 			`key:"a"`, `key:"x" watch_id:1`, `key:"x" watch_id:1`, `key:"b" range_end:"b"`, `key:"x" start_revision:-1`, `key:"y"`,

@@ -7,21 +7,21 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/v3auth"
 )
 
 func TestV3Whoami(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		m := apitest.StartTwoAPIs(t)
-		for _, p := range []flatauth.Permission{
+		for _, p := range []v3auth.Permission{
 			{Key: []byte("app/x"), Read: true}, // inside the role's prefix
 			{Key: []byte("one"), Write: true},
 			{Key: []byte("z"), RangeEnd: []byte{0}, Read: true},
 		} {
-			m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app", Permission: p})
+			m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "app", Permission: p})
 		}
 		address := apitest.Serve(t, m.Node, httpapi.Config{BcryptCost: 4})
 		const (
@@ -55,7 +55,7 @@ func TestV3Whoami(t *testing.T) {
 				resp, body = apitest.Request(t, address, "GET", "/v3/auth/whoami", "", headers...)
 				return resp.StatusCode < http.StatusInternalServerError
 			})
-			if refused := resp.StatusCode == http.StatusUnauthorized; refused != (c.want == "") || !refused && strings.TrimSpace(body) != c.want {
+			if rejected := resp.StatusCode == http.StatusUnauthorized; rejected != (c.want == "") || !rejected && strings.TrimSpace(body) != c.want {
 				t.Errorf("v2 %t, v3 %t, %q: %s\ngot  %s\nwant %s", c.v2, c.v3, c.credentials, resp.Status, body, c.want)
 			}
 		}

@@ -8,19 +8,19 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// ErrorOf returns what the client is told of a gRPC status, a refusal, a *reply.V3Error or a context's error.
+// ErrorOf returns what the client is told of a gRPC status, a rejection, a *reply.V3Error or a context's error.
 func ErrorOf(err error) *reply.V3Error {
 	if e, ok := errors.AsType[*reply.V3Error](err); ok {
 		return e
 	}
-	if e, ok := errors.AsType[*refusal.Error](err); ok {
+	if e, ok := errors.AsType[*apierror.Error](err); ok {
 		return reply.V3(e)
 	}
 	if errors.Is(err, budget.ErrExhausted) {
-		return reply.V3(refusal.New(refusal.Unavailable, err.Error()).Retry(reply.MemoryRetry))
+		return reply.V3(apierror.New(apierror.Unavailable, err.Error()).Retry(reply.MemoryRetry))
 	}
 	s, ok := status.FromError(err)
 	if !ok {

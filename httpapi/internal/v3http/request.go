@@ -17,7 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // Context returns the context of the call that r stands for, with its metadata, its peer and the deadline
@@ -83,7 +83,7 @@ func parseTimeout(text string) (_ time.Duration, ok bool) {
 	return min(time.Duration(n), longest/unit) * unit, true
 }
 
-// CheckOrigin refuses a POST, PUT, DELETE or WebSocket that a browser sends for a page of an origin that
+// CheckOrigin rejects a POST, PUT, DELETE or WebSocket that a browser sends for a page of an origin that
 // cors does not allow. One POST of any Content-Type,
 // which needs no preflight request, can delete all keys or remove a member.
 //
@@ -97,7 +97,7 @@ func CheckOrigin(r *http.Request, cors httpserver.CORS, authEnabled func() bool)
 	if !cors.IsForeignWrite(r) || slices.Contains(cors, "*") && (!ambient || !authEnabled()) {
 		return nil
 	}
-	return reply.V3(refusal.New(refusal.Forbidden, "a page of another origin may not call the v3 API; name the origin in --cors to allow it"))
+	return reply.V3(apierror.New(apierror.Forbidden, "a page of another origin may not call the v3 API; name the origin in --cors to allow it"))
 }
 
 // IsWebSocket reports whether r asks for an upgrade to a WebSocket.

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
-	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/internal/apierror"
 )
 
 // objectBytes is about the memory that a decoded message takes without its keys and values.
@@ -49,7 +49,7 @@ func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error
 	return nil
 }
 
-// reserve takes the memory for decoding text. If waiting could not help, the refusal is final.
+// reserve takes the memory for decoding text. If waiting could not help, the rejection is final.
 func (s *Server) reserve(text []byte, share *budget.Share) error {
 	need := len(text) + objectBytes*bytes.Count(text, []byte("{"))
 	if share.Take(need) {
@@ -57,13 +57,13 @@ func (s *Server) reserve(text []byte, share *budget.Share) error {
 	}
 	// The request holds its text already: twice, in a buffer that may be twice as long.
 	if limit := s.config.Memory.Limit(); int64(need+4*len(text)) > limit-limit/4 {
-		return reply.V3(refusal.Newf(refusal.TooLarge,
+		return reply.V3(apierror.Newf(apierror.TooLarge,
 			"the request needs up to %d bytes of memory, more than three quarters of --max-buffer-bytes %d; split it", need+4*len(text), limit))
 	}
 	return budget.ErrExhausted
 }
 
-// unmarshal ignores unknown fields, but refuses an unknown name of an enum's value: a misspelled
+// unmarshal ignores unknown fields, but rejects an unknown name of an enum's value: a misspelled
 // comparison must not become another one. protojson ignores either both or neither.
 func unmarshal(text []byte, m proto.Message) error {
 	if trimmed := bytes.TrimSpace(text); len(trimmed) == 0 || string(trimmed) == "null" || protojson.Unmarshal(text, m) == nil {

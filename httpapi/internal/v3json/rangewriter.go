@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
-// rangeWriter is the flatapi.RangeWriter of a request. It writes the text that encode would.
+// rangeWriter is the v3kv.RangeWriter of a request. It writes the text that encode would.
 type rangeWriter struct {
 	w    http.ResponseWriter
 	o    object // its buffer is nil before Begin

@@ -26,7 +26,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // Config configures a Server.
@@ -134,7 +134,7 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	share := s.config.Memory.Share()
 	defer share.Close()
 	parts, call := &rangeWriter{w: w}, &budget.Request{Context: ctx}
-	response, err := m.unary(m.service, flatapi.WithRangeWriter(call, parts), func(request any) error {
+	response, err := m.unary(m.service, v3kv.WithRangeWriter(call, parts), func(request any) error {
 		err := s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
 		call.Held = httpserver.BodyMemory(r) + share.Held()
 		return err

@@ -14,7 +14,7 @@ import (
 func TestRESTKeyInQuery(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		address := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
 		for _, key := range []string{"config/a", "/config/a", "/config//b", "..", "a+b &c"} {
 			target := "/v3/keys?key=" + url.QueryEscape(key)
 			apitest.Expect(t, address, "PUT "+target, "of "+key, http.StatusCreated, "", "If-None-Match: *")

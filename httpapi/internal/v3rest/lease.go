@@ -64,8 +64,8 @@ func (q *request) releaseLease(id int64) {
 	}
 }
 
-// isRefusal reports whether a write has failed so that it certainly is not applied, now or later.
-func isRefusal(err error) bool {
+// isRejection reports whether a write has failed so that it certainly is not applied, now or later.
+func isRejection(err error) bool {
 	switch errorOf(err).Status {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusPreconditionFailed,
 		http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage:

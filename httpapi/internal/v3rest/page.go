@@ -12,7 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // A page is built in memory, because its headers say where the next one starts. It ends at the first of
@@ -63,7 +63,7 @@ func (q *request) readPage(p *page) error {
 
 // visit takes the next key of the range, and reports whether the walk must go on. Every page moves on
 // by at least one key.
-func (p *page) visit(c flatapi.Cursor) bool {
+func (p *page) visit(c v3kv.Cursor) bool {
 	name, isPrefix := p.nameOf(c.Key())
 	if isPrefix {
 		if c.Skip(len(name)); name <= string(p.after) { // an earlier page has it
@@ -100,7 +100,7 @@ func (p *page) isFull() bool {
 }
 
 // add appends the key at c, unless a search does not find it.
-func (p *page) add(c flatapi.Cursor) (err error) {
+func (p *page) add(c v3kv.Cursor) (err error) {
 	if found, err := p.finds(c); err != nil || !found {
 		return err
 	}
@@ -120,7 +120,7 @@ func (p *page) add(c flatapi.Cursor) (err error) {
 	return err
 }
 
-func (p *page) finds(c flatapi.Cursor) (bool, error) {
+func (p *page) finds(c v3kv.Cursor) (bool, error) {
 	if p.search == nil {
 		return true, nil
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
-// flatPages follows the pages of a prefix, and returns their names without it. Sub-prefixes are in
+// v3Pages follows the pages of a prefix, and returns their names without it. Sub-prefixes are in
 // brackets, and a bar ends each page but the last. between runs after each page.
-func flatPages(t *testing.T, address, prefix, query string, between func()) string {
+func v3Pages(t *testing.T, address, prefix, query string, between func()) string {
 	t.Helper()
 	var names []string
 	nameOf := func(text *string, raw *[]byte) string {
@@ -68,7 +68,7 @@ func testRESTLevelsAndSearches(t *testing.T, node *cluster.Node) {
 		{"level/", "q=level/a%3Fb&match=glob", "a.b a/b"},
 		{"level/", "q=%FF", "\xff/x"},
 	} {
-		if got := strings.TrimRight(flatPages(t, address, tt.prefix, tt.query, func() {}), " "); got != tt.want {
+		if got := strings.TrimRight(v3Pages(t, address, tt.prefix, tt.query, func() {}), " "); got != tt.want {
 			t.Errorf("%s?%s: got %q, want %q", tt.prefix, tt.query, got, tt.want)
 		}
 	}
@@ -79,7 +79,7 @@ func testRESTLevelsAndSearches(t *testing.T, node *cluster.Node) {
 	h, _ := apitest.Expect(t, address, leased+"&leases=true", "", 200, `","ttl":8`)
 
 	remove := func() { apitest.Expect(t, address, "DELETE /v3/keys/level/?prefix=true", "", 200, "") }
-	if got, want := flatPages(t, address, "level/a/", "delimiter=/&limit=1", remove), " | b | [c/]"; got != want {
+	if got, want := v3Pages(t, address, "level/a/", "delimiter=/&limit=1", remove), " | b | [c/]"; got != want {
 		t.Errorf("while the keys are deleted: got %q, want %q", got, want)
 	}
 	apitest.Expect(t, address, "POST /v3/lease/revoke", `{"ID":`+leaseOf(t, address, leased, h.Get("X-Witan-Revision"))+`}`, 200, "")
@@ -102,7 +102,7 @@ func testRESTSearchIsBounded(t *testing.T, node *cluster.Node) {
 	for i := range 12 {
 		apitest.Expect(t, address, fmt.Sprintf("PUT /v3/keys/%s%02d", prefix, i), "", 201, "")
 	}
-	if got := flatPages(t, address, prefix, "match=glob&q="+strings.Repeat("*", 1000)+"11", func() {}); got != "| 11" {
+	if got := v3Pages(t, address, prefix, "match=glob&q="+strings.Repeat("*", 1000)+"11", func() {}); got != "| 11" {
 		t.Errorf("got %q", got)
 	}
 }

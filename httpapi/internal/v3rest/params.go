@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/search"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 const (
@@ -96,7 +97,7 @@ type params struct {
 	condition  condition
 }
 
-// parseParams refuses a request of which any part would be ignored.
+// parseParams rejects a request of which any part would be ignored.
 func parseParams(r *http.Request) (params, error) {
 	key, ok := route.V3Key(r.URL.Path)
 	if !ok { // the path had to be cleaned to get here, and then the key is not known
@@ -160,7 +161,7 @@ func (p *params) parseHeaders(r *http.Request) (err error) {
 	return err
 }
 
-// check refuses parameters that contradict each other.
+// check rejects parameters that contradict each other.
 func (p *params) check(r *http.Request) error {
 	switch {
 	case len(p.key) == 0 && !p.prefix:
@@ -188,14 +189,5 @@ func (p *params) keys() (key, end []byte) {
 	if !p.prefix {
 		return p.key, nil
 	}
-	key, end = p.key, []byte{0} // to the end
-	if len(key) == 0 {
-		key = []byte{0} // the first key
-	}
-	for i, c := range slices.Backward(p.key) {
-		if c < 0xff {
-			return key, append(slices.Clone(p.key[:i]), c+1)
-		}
-	}
-	return key, end
+	return keyrange.PrefixRequest(p.key)
 }

@@ -29,7 +29,7 @@ import (
 // TestV3OverHTTP runs its parts each on a member of its own: some count all leases or revisions.
 func TestV3OverHTTP(t *testing.T) {
 	t.Parallel()
-	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+	apitest.RunParts(t, apitest.V3Node, apitest.Parts{
 		"bad parameters":       testBadRESTParameters,
 		"leases of keys":       testRESTLeases,
 		"audit":                testRESTAudit,

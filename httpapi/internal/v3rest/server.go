@@ -1,4 +1,4 @@
-// Package v3rest serves /v3/keys: the flat key space with plain keys and values (docs/v3.md).
+// Package v3rest serves /v3/keys: the v3 key space with plain keys and values (docs/v3.md).
 //
 // It is a view, and has no state. Each request becomes calls of the services in package v3api, through
 // the interceptors that gRPC's calls pass.

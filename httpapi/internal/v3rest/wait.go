@@ -18,14 +18,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // waiter serves a request with wait=true.
 type waiter struct {
 	*request
 	stream  grpc.ServerStream
-	watcher flatapi.Watcher
+	watcher v3kv.Watcher
 	share   budget.Share // for the events that are being sent
 	begun   bool         // the response's header is written
 }
@@ -37,15 +37,15 @@ func (q *request) wait() error {
 	create.Key, create.RangeEnd = q.keys()
 	t := &waiter{request: q, share: q.config.Memory.Share()}
 	defer t.share.Close()
-	var compacted *flatapi.CompactedError
+	var compacted *v3kv.CompactedError
 	r := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	err := callStream(q, pb.Watch_Watch_FullMethodName, r, func(stream grpc.ServerStream, r *pb.WatchRequest) error {
 		t.stream = stream
 		err := t.follow(stream.Context(), r.GetCreateRequest())
-		if errors.Is(err, flatapi.ErrWatchEnded) {
+		if errors.Is(err, v3kv.ErrWatchEnded) {
 			return rpctypes.ErrGRPCStopped
 		}
-		compacted, _ = errors.AsType[*flatapi.CompactedError](err)
+		compacted, _ = errors.AsType[*v3kv.CompactedError](err)
 		return err
 	})
 	if compacted != nil {

@@ -25,7 +25,7 @@ func (q *request) put() error {
 	kv := &mvccpb.KeyValue{Key: q.key, Lease: r.Lease}
 	done, err := q.callPut(r)
 	if err != nil {
-		if q.ttl != 0 && isRefusal(err) { // otherwise the key may be on the lease, now or later
+		if q.ttl != 0 && isRejection(err) { // otherwise the key may be on the lease, now or later
 			q.releaseLease(kv.Lease)
 		}
 		return err

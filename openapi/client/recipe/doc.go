@@ -8,12 +8,12 @@
 // A process holds a [Lease]: a key with a TTL that it renews. A process
 // can be paused for longer than the TTL at any moment, also between checking its
 // lease and acting on it. No lock can prevent that. The protected resource has
-// to refuse the late action: by [Lease.Token], or for keys by [Lease.Guard].
+// to reject the late action: by [Lease.Token], or for keys by [Lease.Guard].
 //
 // # Cancellation
 //
 // Nothing is created under a context that has ended. A call whose context ends
-// while it creates its key waits for the answer and removes the key, so it may
+// while it creates its key waits for the response and removes the key, so it may
 // return later than its deadline. If the cluster fails at that moment, the key
 // can stay until its TTL is over.
 package recipe

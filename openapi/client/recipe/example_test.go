@@ -18,7 +18,7 @@ func ExampleLock() {
 	}
 	defer func() { _ = lease.Release(ctx) }()
 
-	// The write is refused if the lock was lost, however long this process was paused.
+	// The write is rejected if the lock was lost, however long this process was paused.
 	if _, err := c.Batch(lease.Context(), lease.Guard(), client.Op{Op: client.OpSet, Key: "/billing/state", Value: "closed"}); err != nil {
 		log.Print(err)
 	}

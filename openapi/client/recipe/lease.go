@@ -150,7 +150,7 @@ func (l *Lease) Key() string { return l.key }
 
 // Token returns the fencing token: every later holder of the same lock,
 // leadership or job has a higher one. Send it with each action; the resource
-// refuses a token below the highest it has seen. For several holders at once, see [Semaphore].
+// rejects a token below the highest it has seen. For several holders at once, see [Semaphore].
 func (l *Lease) Token() uint64 { return l.token }
 
 // Guard returns a check that makes a [client.Client.Batch] fail unless the

@@ -38,7 +38,7 @@ func (k Lock) semaphore() Semaphore {
 }
 
 // join creates a lease with a random name in dir. Unlike an in-order key, it
-// can be found and removed when the answer to its creation is lost. The name
+// can be found and removed when the response to its creation is lost. The name
 // ends with suffix, which tells the others this contender's terms; see numberIn.
 func join(ctx context.Context, c *client.Client, dir, suffix string, ttl time.Duration, value string) (*Lease, error) {
 	// With several groups, keys in the root are not created in one order.

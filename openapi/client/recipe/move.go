@@ -20,7 +20,7 @@ func move(ctx context.Context, c *client.Client, from *client.Node, to string, c
 			return events, err
 		})
 		if e, ok := errors.AsType[*client.Error](err); ok && unknown && isGone(e) && e.Op != nil && *e.Op == len(checks) {
-			return nil // the attempt whose answer was lost has removed the key
+			return nil // the attempt whose response was lost has removed the key
 		}
 		return err
 	}

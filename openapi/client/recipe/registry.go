@@ -26,7 +26,7 @@ var ErrNotListed = errors.New("no such instance is listed")
 //
 // An instance that is paused for longer than TTL leaves the list and comes back
 // when it runs again. One that has died stays until its TTL is over, so a
-// listed address may not answer.
+// listed address may not respond.
 type Registry struct {
 	Client *client.Client
 	Dir    string

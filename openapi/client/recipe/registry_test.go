@@ -62,7 +62,7 @@ func TestAddressesOfEntries(t *testing.T) {
 	}
 }
 
-func TestRegistryRefusesBeforeItWrites(t *testing.T) {
+func TestRegistryRejectsBeforeItWrites(t *testing.T) {
 	_, weight := Registry{}.RegisterWith(t.Context(), "a:1", Attributes{Weight: new(256)})
 	for i, err := range []error{weight, Registry{TTL: time.Millisecond}.Register(t.Context(), "a:1"), Registry{}.SetWeight(t.Context(), "a:1", -1)} {
 		if err == nil {

@@ -22,7 +22,7 @@ const limitMarker = ".limit-"
 // same Dir has the limit 1. A release wakes the first waiter, which wakes the next.
 //
 // Each holder has a [Lease.Token] of its own, and several are valid at once. So
-// a resource cannot refuse all but the highest: fence with [Lease.Guard].
+// a resource cannot reject all but the highest: fence with [Lease.Guard].
 type Semaphore struct {
 	Client *client.Client
 	Dir    string

@@ -23,7 +23,7 @@ func TestTopic(t *testing.T) {
 	endpoint := witantest.Start(t, "--groups", "4").URL
 	for name, test := range map[string]func(fixture){
 		"order": testTopicOrder, "resume": testTopicResume, "standby": testTopicStandby, "missed": testTopicMissed,
-		"chain": testTopicChain, "lost answers": testTopicLostAnswers, "cost": testTopicCost, "refusals": testTopicRefusals,
+		"chain": testTopicChain, "lost answers": testTopicLostAnswers, "cost": testTopicCost, "refusals": testTopicRejections,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -306,7 +306,7 @@ func testTopicCost(f fixture) {
 	}
 }
 
-func testTopicRefusals(f fixture) {
+func testTopicRejections(f fixture) {
 	must(f.client.Set(f.ctx, f.dir+"/_subscribers/ahead/position", "999999999999", nil))
 	must(f.client.Set(f.ctx, f.dir+"/file", "", nil))
 	for want, err := range map[string]error{

@@ -107,7 +107,7 @@ func (m *Member) Restart(flags ...string) {
 	}
 }
 
-// AwaitHealthy waits until the member's /health answers with 200.
+// AwaitHealthy waits until the member's /health responds with 200.
 func (m *Member) AwaitHealthy() {
 	m.t.Helper()
 	probe := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}

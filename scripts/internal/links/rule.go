@@ -11,7 +11,7 @@ type Rule struct {
 	Drop bool
 	// Hold keeps bytes back until the rule ends, like packet loss with TCP retransmission.
 	Hold bool
-	// Reset ends connections with RST and refuses new ones.
+	// Reset ends connections with RST and rejects new ones.
 	Reset bool
 	// HalfOpen does not forward the close of a connection, so the receiver keeps it open.
 	HalfOpen bool

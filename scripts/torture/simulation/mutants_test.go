@@ -16,7 +16,7 @@ var buildMutants = flag.Bool("mutants", false, "compile each mutant of the serve
 // mutants are faults that are put into the server on purpose: in file, right becomes wrong.
 var mutants = []struct{ name, file, right, wrong, checks string }{
 	{
-		"a quorum read skips ReadIndex", "cluster/read.go",
+		"a quorum read skips ReadIndex", "cluster/internal/v2groups/read.go",
 		"r.Quorum || r.Seen > frontier", "r.Seen > frontier",
 		"linearizable",
 	},

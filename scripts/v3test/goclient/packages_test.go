@@ -99,7 +99,7 @@ func TestMirror(t *testing.T) {
 	}
 }
 
-// The ordering package refuses an answer that is older than one before it. It goes by the header's revision.
+// The ordering package rejects an answer that is older than one before it. It goes by the header's revision.
 func TestOrdering(t *testing.T) {
 	t.Parallel()
 	cluster, ctx := servers.Start(t, 3), servers.Context(t)

@@ -22,7 +22,7 @@ type Checkpoint[H Head] struct {
 }
 
 // layout is the version of the whole on-disk format. It is stored in the byte before the checkpoint
-// record. A database without that byte begins with 1 or 2, and is refused as too old.
+// record. A database without that byte begins with 1 or 2, and is rejected as too old.
 const layout = formats.LayoutHistory
 
 // oldestLayout is the oldest layout that this release reads. The layouts up to the current one

@@ -15,15 +15,15 @@ import (
 // A store whose keys fit is covered as a whole. Beyond that, the spans that spare the disk the least
 // work are evicted, and a scan that meets much garbage brings its range back (View.scanDisk).
 type rangeCache struct {
-	spans   []*span // disjoint, ascending
+	spans   []*cachedSpan // disjoint, ascending
 	deleted deletionLog
 	hand    int // the span that eviction looks at next
 	bytes   int64
 	limit   int64
 }
 
-// span is the content of the range [from, to).
-type span struct {
+// cachedSpan, a span for short, is the content of the range [from, to).
+type cachedSpan struct {
 	from, to string
 	entries  []Mutation // ascending. Value is empty if it is longer than maxSpanValue
 
@@ -65,10 +65,10 @@ func spanEntry(m Mutation) Mutation {
 func entryBytes(m *Mutation) int64 { return int64(len(m.Key) + len(m.Value) + entryOverhead) }
 
 // ownBytes is what a span is charged beside its entries.
-func (s *span) ownBytes() int64 { return int64(len(s.from) + len(s.to) + spanOverhead) }
+func (s *cachedSpan) ownBytes() int64 { return int64(len(s.from) + len(s.to) + spanOverhead) }
 
 // search returns the position of the first entry at or after key, and whether it has that key.
-func (s *span) search(key string) (int, bool) {
+func (s *cachedSpan) search(key string) (int, bool) {
 	i := sort.Search(len(s.entries), func(i int) bool { return s.entries[i].Key >= key })
 	return i, i < len(s.entries) && s.entries[i].Key == key
 }
@@ -93,7 +93,7 @@ func (c *rangeCache) get(key string, at uint64) (Version, bool) {
 	return Version{Tombstone: true}, at >= max(s.since, s.deleted)
 }
 
-// apply records the newest version of a key, and reports whether get can now answer for it.
+// apply records the newest version of a key, and reports whether get can now serve it.
 func (c *rangeCache) apply(m Mutation) bool {
 	i, covered := c.search(m.Key)
 	if !covered {
@@ -130,7 +130,7 @@ func (c *rangeCache) apply(m Mutation) bool {
 func (c *rangeCache) split(i int) {
 	s := c.spans[i]
 	half := len(s.entries) / 2
-	upper := &span{
+	upper := &cachedSpan{
 		from: s.entries[half].Key, to: s.to, entries: slices.Clone(s.entries[half:]),
 		since: s.since, deleted: s.deleted, newest: s.newest,
 	}
@@ -187,7 +187,7 @@ func (c *rangeCache) add(l *load, changes []Mutation) {
 		to = min(to, c.spans[i].from)
 	}
 	since := l.at
-	spans := []*span{{from: l.from}}
+	spans := []*cachedSpan{{from: l.from}}
 	for _, m := range mergeMutations(changes, l.entries) {
 		if m.Key >= to {
 			break
@@ -198,7 +198,7 @@ func (c *rangeCache) add(l *load, changes []Mutation) {
 		}
 		s := spans[len(spans)-1]
 		if len(s.entries) == maxSpanEntries {
-			s.to, s = m.Key, &span{from: m.Key}
+			s.to, s = m.Key, &cachedSpan{from: m.Key}
 			spans = append(spans, s)
 		}
 		m = spanEntry(m)

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// counters is a state machine that is not a tree: named numbers under flat keys. One command may
+// counters is a state machine that is not a tree: named numbers under v3 keys. One command may
 // change several of them, at one index.
 type counters struct {
 	*replicated.Store[countersHead]

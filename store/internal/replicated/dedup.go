@@ -10,8 +10,8 @@ import (
 )
 
 // Sessions holds one session per proposing member (envelope.ID.Origin), so that a proposal that is in the
-// log twice is applied once (Raft dissertation, section 6.3). Refusals are recorded too: the client
-// may have seen the refusal, so a second copy must not succeed.
+// log twice is applied once (Raft dissertation, section 6.3). Rejections are recorded too: the client
+// may have seen the rejection, so a second copy must not succeed.
 type Sessions map[uint64]*session
 
 // session records the applied proposals of one boot of a member. The first command of a later boot

@@ -34,7 +34,7 @@ type Machine[H AnyHead] struct {
 	Head func(h *H) *Head
 
 	// Encode and Decode convert a checkpoint to its record and back. The record must hold every field
-	// but Bounds.Start. Decode must refuse the records of other machines: nothing else keeps their
+	// but Bounds.Start. Decode must reject the records of other machines: nothing else keeps their
 	// databases and snapshots out.
 	Encode func(*Checkpoint[H]) []byte
 	Decode func(record string) (Checkpoint[H], error)

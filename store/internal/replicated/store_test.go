@@ -187,7 +187,7 @@ func TestDigestTellsDifferences(t *testing.T) {
 	}
 }
 
-func TestMachinesRefuseEachOther(t *testing.T) {
+func TestMachinesRejectEachOther(t *testing.T) {
 	t.Parallel()
 	o := options(t)
 	tree, err := store.Open(store.Options{Dir: o.Dir, Groups: 1, MemoryBytes: o.MemoryBytes})

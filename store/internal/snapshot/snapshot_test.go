@@ -134,7 +134,7 @@ func TestEveryCutAndFlippedBitIsFound(t *testing.T) {
 	}
 }
 
-func TestImpossibleContentIsRefused(t *testing.T) {
+func TestImpossibleContentIsRejected(t *testing.T) {
 	for name, stream := range map[string]string{
 		"an unknown format":           sealed("WITN\x7f" + sampleBody + "\x04"),
 		"a wrong count":               sealed("WITN\x02" + sampleBody + "\x03"),

@@ -19,32 +19,32 @@ type change struct {
 	value int // stands for a value of this size
 }
 
-// span selects the keys from start up to, but not including, end.
-type span struct {
+// keyFilter selects the keys from start up to, but not including, end.
+type keyFilter struct {
 	start, end string
 	access     *atomic.Uint32 // nil allows everything
 }
 
-var everything = span{start: "", end: "\xff"}
+var everything = keyFilter{start: "", end: "\xff"}
 
-func only(key string) span { return span{start: key, end: key + "\x00"} }
+func only(key string) keyFilter { return keyFilter{start: key, end: key + "\x00"} }
 
 type (
-	flatHub     = Hub[change, span]
-	flatWatcher = Watcher[change, span]
+	v3Hub     = Hub[change, keyFilter]
+	v3Watcher = Watcher[change, keyFilter]
 )
 
-type flatRules struct{}
+type v3Rules struct{}
 
-func (flatRules) Index(c change) uint64          { return c.rev }
-func (flatRules) Size(c change) int              { return 1 + c.value }
-func (flatRules) Matches(s *span, c change) bool { return s.start <= c.key && c.key < s.end }
-func (flatRules) Redact(_ *span, c change) change {
+func (v3Rules) Index(c change) uint64               { return c.rev }
+func (v3Rules) Size(c change) int                   { return 1 + c.value }
+func (v3Rules) Matches(s *keyFilter, c change) bool { return s.start <= c.key && c.key < s.end }
+func (v3Rules) Redact(_ *keyFilter, c change) change {
 	c.value = 0
 	return c
 }
 
-func (flatRules) Access(s *span) Access {
+func (v3Rules) Access(s *keyFilter) Access {
 	if s.access == nil {
 		return Allowed
 	}
@@ -52,23 +52,23 @@ func (flatRules) Access(s *span) Access {
 }
 
 // list is a Registry that tries every watcher.
-type list []*flatWatcher
+type list []*v3Watcher
 
-func (l *list) Add(w *flatWatcher) {
+func (l *list) Add(w *v3Watcher) {
 	if slices.Contains(*l, w) {
 		panic("a watcher was added twice")
 	}
 	*l = append(*l, w)
 }
 
-func (l *list) Remove(w *flatWatcher) {
+func (l *list) Remove(w *v3Watcher) {
 	i := slices.Index(*l, w) // Delete panics if w was not added
 	*l = slices.Delete(*l, i, i+1)
 }
 
-func (l *list) AppendMatching(dst []*flatWatcher, c change) []*flatWatcher {
+func (l *list) AppendMatching(dst []*v3Watcher, c change) []*v3Watcher {
 	for _, w := range *l {
-		if (flatRules{}).Matches(w.Filter(), c) {
+		if (v3Rules{}).Matches(w.Filter(), c) {
 			dst = append(dst, w)
 		}
 	}
@@ -80,9 +80,9 @@ type compactedError uint64
 
 func (e compactedError) Error() string { return fmt.Sprint("compacted up to ", uint64(e)) }
 
-// flat is a hub with its history, which is also its Source.
-type flat struct {
-	*flatHub
+// fixture is a hub with its history, which is also its Source.
+type fixture struct {
+	*v3Hub
 	registry list
 
 	historyMu sync.Mutex
@@ -90,13 +90,13 @@ type flat struct {
 	oldest    uint64
 }
 
-func newFlat(tailBytes int) *flat {
-	f := &flat{revs: [][]change{nil}}
-	f.flatHub = New(Config[change, span]{Rules: flatRules{}, Registry: &f.registry, Source: f, TailBytes: tailBytes})
+func newV3(tailBytes int) *fixture {
+	f := &fixture{revs: [][]change{nil}}
+	f.v3Hub = New(Config[change, keyFilter]{Rules: v3Rules{}, Registry: &f.registry, Source: f, TailBytes: tailBytes})
 	return f
 }
 
-func (f *flat) Read(s *span, q Query) (found []change, next uint64, err error) {
+func (f *fixture) Read(s *keyFilter, q Query) (found []change, next uint64, err error) {
 	f.historyMu.Lock()
 	defer f.historyMu.Unlock()
 	if q.From < f.oldest {
@@ -109,12 +109,12 @@ func (f *flat) Read(s *span, q Query) (found []change, next uint64, err error) {
 }
 
 // of returns the changes that s selects.
-func (s span) of(changes []change) []change {
-	return slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return !flatRules{}.Matches(&s, c) })
+func (s keyFilter) of(changes []change) []change {
+	return slices.DeleteFunc(slices.Clone(changes), func(c change) bool { return !v3Rules{}.Matches(&s, c) })
 }
 
 // record adds a revision to the history that writes values of one size to keys.
-func (f *flat) record(value int, keys ...string) []change {
+func (f *fixture) record(value int, keys ...string) []change {
 	f.historyMu.Lock()
 	defer f.historyMu.Unlock()
 	changes := make([]change, len(keys))
@@ -126,13 +126,13 @@ func (f *flat) record(value int, keys ...string) []change {
 }
 
 // commit records a revision and publishes it.
-func (f *flat) commit(value int, keys ...string) []change {
+func (f *fixture) commit(value int, keys ...string) []change {
 	changes := f.record(value, keys...)
 	f.Publish(changes[0].rev, changes...)
 	return changes
 }
 
-func (f *flat) mustWatch(t testing.TB, s span, from uint64, stream bool) *flatWatcher {
+func (f *fixture) mustWatch(t testing.TB, s keyFilter, from uint64, stream bool) *v3Watcher {
 	t.Helper()
 	w, err := f.Watch(s, from, stream)
 	if err != nil {
@@ -156,7 +156,7 @@ type wakeFlag struct{ atomic.Bool }
 func (f *wakeFlag) Wake() { f.Store(true) }
 
 // poll returns w's next event, and catches up as far as that takes.
-func poll(w *flatWatcher) (c change, ok bool, err error) {
+func poll(w *v3Watcher) (c change, ok bool, err error) {
 	for {
 		var again wakeFlag
 		if c, ok, err = w.Poll(&again); ok || err != nil || !again.Load() {
@@ -166,7 +166,7 @@ func poll(w *flatWatcher) (c change, ok bool, err error) {
 }
 
 // expect reads one revision after the other from w, and then wants nothing more but the error end.
-func expect(t *testing.T, w *flatWatcher, end error, revs ...[]change) {
+func expect(t *testing.T, w *v3Watcher, end error, revs ...[]change) {
 	t.Helper()
 	for _, want := range revs {
 		c, ok, err := poll(w)

@@ -46,7 +46,7 @@ func New[E, F any](c Config[E, F]) *Hub[E, F] {
 // if from is 0. Unless it is a stream, it ends after the first index that has a match. The caller
 // closes it. The only error is ErrEnded, if the hub is closed.
 //
-// The tail may reach further back than the Source. So a caller that must refuse a cleared index
+// The tail may reach further back than the Source. So a caller that must reject a cleared index
 // alike on every member asks its history first.
 func (h *Hub[E, F]) Watch(filter F, from uint64, stream bool) (*Watcher[E, F], error) {
 	h.mu.Lock()

@@ -9,8 +9,8 @@ import (
 )
 
 func TestWatchersGetTheirRangeOfARevision(t *testing.T) {
-	f := newFlat(1 << 20)
-	all, middle := f.mustWatch(t, everything, 0, true), f.mustWatch(t, span{start: "b", end: "d"}, 0, true)
+	f := newV3(1 << 20)
+	all, middle := f.mustWatch(t, everything, 0, true), f.mustWatch(t, keyFilter{start: "b", end: "d"}, 0, true)
 	one, none := f.mustWatch(t, only("d"), 0, true), f.mustWatch(t, only("x"), 0, true)
 	once, future := f.mustWatch(t, everything, 0, false), f.mustWatch(t, everything, 2, true)
 	first, second := f.record(0, "c", "b", "a", "d"), f.record(0, "d", "e")
@@ -36,7 +36,7 @@ func TestNoLimitSplitsARevision(t *testing.T) {
 	sizes := []int{PageEvents - 1, 2, 1, QueueEvents, QueueEvents + 1, 100, 100, 100, 3 * PageEvents, 1, 7}
 	for _, tail := range []int{0, 150, 1000, 1 << 20} {
 		t.Run(fmt.Sprint("a tail of ", tail), func(t *testing.T) {
-			f := newFlat(tail)
+			f := newV3(tail)
 			prompt, slow := f.mustWatch(t, everything, 0, true), f.mustWatch(t, everything, 0, true)
 			var revs [][]change
 			for _, n := range sizes {
@@ -69,7 +69,7 @@ func TestQueueHoldsWholeRevisionsWithinItsLimits(t *testing.T) {
 		"one huge event always fits": {[]rev{{1, 2 * QueueBytes}, {1, 0}}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlat(0)
+			f := newV3(0)
 			w := f.mustWatch(t, everything, 0, true)
 			var revs [][]change
 			for _, r := range c.revs {
@@ -88,7 +88,7 @@ func TestQueueHoldsWholeRevisionsWithinItsLimits(t *testing.T) {
 
 // The publisher's work for a watcher ends where the watcher's queue would.
 func TestHugeRevisionCostsThePublisherOneQueuePerWatcher(t *testing.T) {
-	f := newFlat(0)
+	f := newV3(0)
 	keys := numbered(20_000)
 	wide, narrow := f.mustWatch(t, everything, 0, true), f.mustWatch(t, only(keys[9999]), 0, true)
 	rev := f.commit(0, keys...)
@@ -105,19 +105,19 @@ func TestHugeRevisionCostsThePublisherOneQueuePerWatcher(t *testing.T) {
 // Whatever happens after the first event of a revision was read, the others follow.
 func TestBegunRevisionIsCompleted(t *testing.T) {
 	for name, c := range map[string]struct {
-		then func(*flat, *flatWatcher)
+		then func(*fixture, *v3Watcher)
 		end  error
 	}{
-		"the watcher is closed": {func(_ *flat, w *flatWatcher) { w.Close() }, ErrEnded},
-		"the hub is closed":     {func(f *flat, w *flatWatcher) { w.DropBuffered(); f.Close() }, ErrEnded},
-		"buffers are dropped and the history is compacted": {func(f *flat, w *flatWatcher) {
+		"the watcher is closed": {func(_ *fixture, w *v3Watcher) { w.Close() }, ErrEnded},
+		"the hub is closed":     {func(f *fixture, w *v3Watcher) { w.DropBuffered(); f.Close() }, ErrEnded},
+		"buffers are dropped and the history is compacted": {func(f *fixture, w *v3Watcher) {
 			w.DropBuffered()
 			f.commit(0, "x")
 			f.oldest = 3
 		}, compactedError(3)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlat(0)
+			f := newV3(0)
 			w := f.mustWatch(t, everything, 0, true)
 			rev := f.commit(0, "a", "b", "c")
 			f.commit(0, "d", "e")
@@ -135,7 +135,7 @@ func TestBegunRevisionIsCompleted(t *testing.T) {
 }
 
 func TestOneDecisionCoversARevision(t *testing.T) {
-	f, s := newFlat(0), everything
+	f, s := newV3(0), everything
 	s.access = new(atomic.Uint32)
 	s.access.Store(uint32(Redacted))
 	w := f.mustWatch(t, s, 0, true)
@@ -155,11 +155,11 @@ func TestOneDecisionCoversARevision(t *testing.T) {
 // Readers race with the publisher, and never see a part of a revision.
 func TestReadersRaceWithThePublisher(t *testing.T) {
 	const revisions = 300
-	f := newFlat(200)
+	f := newV3(200)
 	keys := numbered(40)
 	var readers sync.WaitGroup
 	for n := 10; n < len(keys); n += 10 {
-		w := f.mustWatch(t, span{start: keys[0], end: keys[n]}, 0, true)
+		w := f.mustWatch(t, keyFilter{start: keys[0], end: keys[n]}, 0, true)
 		readers.Go(func() {
 			for rev := uint64(1); rev <= revisions; rev++ {
 				c, err := w.Next(t.Context())

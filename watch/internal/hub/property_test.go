@@ -12,7 +12,7 @@ import (
 // filter over all revisions.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &model{flat: newFlat(rapid.SampledFrom([]int{0, 10, 400, 1 << 30}).Draw(t, "tail"))}
+		m := &model{fixture: newV3(rapid.SampledFrom([]int{0, 10, 400, 1 << 30}).Draw(t, "tail"))}
 		t.Repeat(map[string]func(*rapid.T){
 			"publish": m.publish,
 			"skip":    func(t *rapid.T) { m.Skip(m.revision(t)[0].rev) },
@@ -40,12 +40,12 @@ func TestAgainstModel(t *testing.T) {
 }
 
 type model struct {
-	*flat
+	*fixture
 	watchers []*modelWatcher
 }
 
 type modelWatcher struct {
-	*flatWatcher
+	*v3Watcher
 	next uint64   // the first revision that it has not begun
 	rest []change // what it still owes of the revision before
 	over bool     // it must begin no other revision
@@ -76,14 +76,14 @@ func (m *model) watch(t *rapid.T) {
 	first := rapid.IntRange(0, len(modelKeys)-1).Draw(t, "first key")
 	last := rapid.IntRange(first, len(modelKeys)-1).Draw(t, "last key")
 	from := rapid.Uint64Range(0, m.Last()+3).Draw(t, "from")
-	w, err := m.Watch(span{start: modelKeys[first], end: modelKeys[last] + "\x00"}, from, rapid.Bool().Draw(t, "stream"))
+	w, err := m.Watch(keyFilter{start: modelKeys[first], end: modelKeys[last] + "\x00"}, from, rapid.Bool().Draw(t, "stream"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if from == 0 {
 		from = m.Last() + 1
 	}
-	m.watchers = append(m.watchers, &modelWatcher{flatWatcher: w, next: from})
+	m.watchers = append(m.watchers, &modelWatcher{v3Watcher: w, next: from})
 }
 
 func (m *model) pick(t *rapid.T) *modelWatcher {
@@ -102,7 +102,7 @@ func (m *model) read(t *rapid.T, w *modelWatcher, whole bool) bool {
 	if at := w.Position(); len(due) > 0 && at >= due[0].rev {
 		t.Fatalf("the position %d has passed %v", at, due[0])
 	}
-	c, ok, err := poll(w.flatWatcher)
+	c, ok, err := poll(w.v3Watcher)
 	switch {
 	case errors.Is(err, compactedError(m.oldest)) && w.next < m.oldest && len(w.rest) == 0:
 		w.over = true

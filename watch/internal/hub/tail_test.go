@@ -5,7 +5,7 @@ import "testing"
 func TestTailEvictsWholeIndexes(t *testing.T) {
 	const limit = 100
 	for _, c := range []struct{ events, value, fit int }{{1, 0, 100}, {1, 9, 10}, {3, 9, 3}, {7, 9, 1}, {11, 9, 1}, {1, 100 * limit, 1}} {
-		f := newFlat(limit)
+		f := newV3(limit)
 		tl := &f.tail
 		for rev := uint64(1); rev <= 300; rev++ {
 			f.commit(c.value, numbered(c.events)...)

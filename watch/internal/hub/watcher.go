@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"sync"
+
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 // ErrEnded means that a watcher will return no more events, or that the hub is closed.
@@ -29,11 +31,11 @@ type Watcher[E, F any] struct {
 	stream bool // it does not end after its first index
 
 	// Owned by the reader.
-	begun  bool   // page starts with the rest of the index of the event that was returned last
-	access Access // under which that event was returned
-	holds  uint8  // how often the next event was held back because access was undecided
-	page   []E    // returned before the queue; it ends with the end of an index
-	wake   wakeup // created by the first Next
+	begun  bool          // page starts with the rest of the index of the event that was returned last
+	access Access        // under which that event was returned
+	holds  uint8         // how often the next event was held back because access was undecided
+	page   []E           // returned before the queue; it ends with the end of an index
+	wake   wakeup.Signal // the Waker of Next, created by its first call
 
 	// mu guards the fields below. It is taken after hub.mu. live and done are written under both
 	// locks, and may be read under either.
@@ -53,16 +55,6 @@ type Watcher[E, F any] struct {
 // publisher's goroutine, under the locks of the hub and the watcher. It must not block,
 // and must not call either of them.
 type Waker interface{ Wake() }
-
-// wakeup is the Waker of Next.
-type wakeup chan struct{}
-
-func (w wakeup) Wake() {
-	select {
-	case w <- struct{}{}:
-	default:
-	}
-}
 
 // Filter returns the watcher's filter.
 func (w *Watcher[E, F]) Filter() *F { return &w.filter }
@@ -97,7 +89,7 @@ func (w *Watcher[E, F]) Position() uint64 {
 // once, and also ends the watcher.
 func (w *Watcher[E, F]) Next(ctx context.Context) (E, error) {
 	if w.wake == nil {
-		w.wake = make(wakeup, 1)
+		w.wake = wakeup.New()
 	}
 	var none E
 	for {

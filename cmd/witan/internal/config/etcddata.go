@@ -21,9 +21,9 @@ func firstExisting(dir string, names ...string) string {
 	return ""
 }
 
-// RefuseEtcdData returns an error if dir is a data directory of etcd. It names the steps that bring the data
+// RejectEtcdData returns an error if dir is a data directory of etcd. It names the steps that bring the data
 // into witan. A directory with witan's files is witan's, even if etcd was started on it and added its own.
-func RefuseEtcdData(dir string) error {
+func RejectEtcdData(dir string) error {
 	path := EtcdData(dir)
 	if path == "" || firstExisting(dir, "identity.json", "raft", "group-0") != "" {
 		return nil

@@ -247,7 +247,7 @@ func TestFileOfEtcd(t *testing.T) {
 	want, _ := parse(t, []string{"--strict-reconfig-check=false"}, nil)
 	c.Peers = nil // set by Validate
 	want.EnablePprof = true
-	want.Flat.CompactionRetention, want.Flat.Retention.Age = "1", time.Hour
+	want.V3.CompactionRetention, want.V3.Retention.Age = "1", time.Hour
 	if diff := sameSettings(want, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -21,7 +21,7 @@ import (
 //	alias     a second, hidden name
 //	key       the key in the section's block of the configuration file
 //	path      "true" if the value has a path; implied by a name that ends in -dir or -file
-//	refuse    why it is an error to set the flag
+//	reject    why it is an error to set the flag
 //
 // A field of type section starts a section.
 //
@@ -56,7 +56,7 @@ type Config struct {
 	MaxLearners       int  `flag:"max-learners" alias:"experimental-max-learners" default:"-1" validate:"min=-1" help:"refuse to add a learner when there are so many, -1 for no limit"`
 	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
 
-	Flat Flat
+	V3   V3
 	GRPC GRPC
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
@@ -223,7 +223,7 @@ type peerTLSSide struct {
 
 // legacyFlags are flags of etcd that have been replaced by others, or that ask for an unsupported
 // way to start. If they were ignored, the member would listen on other addresses or start alone,
-// so each is either translated (applyLegacy) or refused.
+// so each is either translated (applyLegacy) or rejected.
 type legacyFlags struct {
 	_ section `env:"WITAN ETCD"`
 

@@ -9,7 +9,7 @@ import (
 )
 
 // maxRequestBytes is the most that --max-request-bytes can raise the limit to. etcd only warns above it, so
-// a higher value is lowered and not refused.
+// a higher value is lowered and not rejected.
 const maxRequestBytes = cluster.MaxRequestBytes
 
 // GRPC holds the flags for the connections of the v3 API.

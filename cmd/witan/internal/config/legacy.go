@@ -54,7 +54,7 @@ func allAddresses(address string) string {
 }
 
 // legacyErrors reports legacy addresses that are set together with their replacement, and flags
-// that are refused.
+// that are rejected.
 func (c *Config) legacyErrors() []error {
 	var errs []error
 	for _, f := range c.addressFlags() {

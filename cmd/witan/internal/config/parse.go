@@ -65,7 +65,7 @@ func (c *Config) derive() {
 	}
 	if c.InitialCluster == nil && c.Discovery == "" && c.DiscoverySRV == "" {
 		// etcd does this for a name other than "default"; there is no reason to
-		// refuse the default name with other peer URLs.
+		// reject the default name with other peer URLs.
 		for _, u := range c.AdvertisePeer {
 			c.InitialCluster = append(c.InitialCluster, c.Name+"="+u)
 		}

@@ -21,7 +21,7 @@ func (c *Config) ValidateStart() error {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
 	var errs []error
-	if err := RefuseEtcdData(c.DataDir); err != nil { // an empty member next to it would look like an upgrade that lost all keys
+	if err := RejectEtcdData(c.DataDir); err != nil { // an empty member next to it would look like an upgrade that lost all keys
 		errs = append(errs, fmt.Errorf("--data-dir: %w", err))
 	}
 	if c.IsGateway() && !hasData {

@@ -115,7 +115,7 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 	if hasHTTPS(urls) {
 		failIf(d.CertFile == "" && !d.Auto, "listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls")
 		verifies := d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0
-		unverifiable := prefix == "peer-" && d.SelfSigned() // a CA file would be refused too
+		unverifiable := prefix == "peer-" && d.SelfSigned() // a CA file would be rejected too
 		failIf(verifies && unverifiable, "--auto-tls makes self-signed certificates, which no peer can verify; "+
 			"leave out --client-cert-auth, allowed names and revocation lists, or use --cert-file, --key-file and --trusted-ca-file instead")
 		failIf(verifies && !unverifiable && d.CAFile == "",

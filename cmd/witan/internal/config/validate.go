@@ -18,7 +18,7 @@ import (
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets
-// Peers, BackupS3, MemoryBytes and Flat.Retention.
+// Peers, BackupS3, MemoryBytes and V3.Retention.
 func (c *Config) Validate() error {
 	errs := c.invalidFields()
 	if c.Heartbeat*5 > c.Election {
@@ -29,7 +29,7 @@ func (c *Config) Validate() error {
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
-	if err := c.Flat.parseRetention(); err != nil {
+	if err := c.V3.parseRetention(); err != nil {
 		errs = append(errs, err)
 	}
 	var err error

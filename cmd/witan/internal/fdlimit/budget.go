@@ -110,7 +110,7 @@ func (b *Budget) rebalance() time.Duration {
 }
 
 // evict shuts down reading on the n newest connections, and returns how many of them were not
-// evicted before. The server sees EOF: it answers pending requests and ends watches.
+// evicted before. The server sees EOF: it responds to pending requests and ends watches.
 func (b *Budget) evict(n int) (evicted int) {
 	if n <= 0 {
 		return 0

@@ -12,7 +12,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// roleTimeout bounds the request for a role's credentials, which gets no answer outside of AWS.
+// roleTimeout bounds the request for a role's credentials, which gets no response outside of AWS.
 const roleTimeout = 5 * time.Second
 
 // syntaxError matches the errors of the INI parser, which quote a line that may hold a secret.

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// serveRoles answers for the hosts role.test, which has a role, and norole.test, which has none.
+// serveRoles responds for the hosts role.test, which has a role, and norole.test, which has none.
 func serveRoles(w http.ResponseWriter, r *http.Request) bool {
 	switch {
 	case r.Host == "norole.test":

@@ -22,7 +22,7 @@ func readAll(t *testing.T, l *Location) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// misbehave answers a download of the store as fault says.
+// misbehave responds to a download of the store as fault says.
 func misbehave(s *fakeStore, fault string, w http.ResponseWriter, r *http.Request) {
 	switch fault {
 	case "silent":
@@ -38,9 +38,9 @@ func misbehave(s *fakeStore, fault string, w http.ResponseWriter, r *http.Reques
 	case "wrong-range":
 		r.Header.Set("Range", "bytes=1-")
 	}
-	answer := httptest.NewRecorder()
-	s.s3.ServeHTTP(answer, r)
-	for name, values := range answer.Header() {
+	response := httptest.NewRecorder()
+	s.s3.ServeHTTP(response, r)
+	for name, values := range response.Header() {
 		w.Header()[name] = values
 	}
 	if fault == "replaced" {
@@ -49,16 +49,16 @@ func misbehave(s *fakeStore, fault string, w http.ResponseWriter, r *http.Reques
 	if strings.HasPrefix(fault, "chunked") {
 		w.Header().Del("Content-Length")
 	}
-	w.WriteHeader(answer.Code)
+	w.WriteHeader(response.Code)
 	if strings.HasSuffix(fault, "break") || fault == "stall" {
-		_, _ = w.Write(answer.Body.Next(1000))
+		_, _ = w.Write(response.Body.Next(1000))
 		w.(http.Flusher).Flush()
 		if fault == "stall" {
 			<-r.Context().Done()
 		}
 		panic(http.ErrAbortHandler)
 	}
-	_, _ = w.Write(answer.Body.Bytes())
+	_, _ = w.Write(response.Body.Bytes())
 }
 
 func TestDownloadResumes(t *testing.T) {

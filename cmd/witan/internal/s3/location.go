@@ -26,7 +26,7 @@ type Location struct {
 	path   string // without slashes at its ends
 	query  string
 
-	bundleErr error // why AWS_CA_BUNDLE is not in use; it matters only if a certificate is refused
+	bundleErr error // why AWS_CA_BUNDLE is not in use; it matters only if a certificate is rejected
 }
 
 // IsURL reports whether text is meant as a location and not as a local path.

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	s := newStore(t, "AWS_ENDPOINT_URL", "http://id:secret@host")
 	for text, want := range map[string]string{
 		"/var/backups":                              "write s3://",

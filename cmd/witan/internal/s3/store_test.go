@@ -21,7 +21,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// fakeStore is an S3 server with the bucket "bucket". It answers for every host name, over pipes
+// fakeStore is an S3 server with the bucket "bucket". It responds for every host name, over pipes
 // in memory, so a test reaches no network whatever endpoint or credentials it uses.
 type fakeStore struct {
 	s3    http.Handler

@@ -16,7 +16,7 @@ const partBytes = 8 << 20
 
 // Save uploads what write writes, as it is written, under the given name below l.
 // The object appears only if write returns nil. When ctx ends, Save does not wait for
-// the upload to be aborted, which takes minutes if the store does not answer.
+// the upload to be aborted, which takes minutes if the store does not respond.
 func (l *Location) Save(ctx context.Context, name string, write func(io.Writer) error) error {
 	u := &upload{ctx: ctx, client: l.client, bucket: l.bucket, key: l.key(name)}
 	err := write(u)

@@ -92,7 +92,7 @@ func TestFailedUploadLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestRefusedUploadEndsTheWriter(t *testing.T) {
+func TestRejectedUploadEndsTheWriter(t *testing.T) {
 	l := newStore(t).location(t, "s3://missing?endpoint=store.test")
 	err := l.Save(t.Context(), "a", func(w io.Writer) error { _, err := io.Copy(w, rand.Reader); return err })
 	if err == nil || !strings.Contains(err.Error(), "bucket does not exist") {

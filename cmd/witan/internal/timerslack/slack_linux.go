@@ -14,7 +14,7 @@ const (
 
 // Widen raises the timer slack of all threads, and of those that they start. It keeps a slack that
 // is not the kernel's default, because someone has chosen it, such as with systemd's
-// TimerSlackNSec=. It does nothing where that is refused, or in a build with cgo.
+// TimerSlackNSec=. It does nothing where that is rejected, or in a build with cgo.
 func Widen() {
 	if slack, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err == nil && time.Duration(slack) == kernelDefault {
 		_ = set(widened)

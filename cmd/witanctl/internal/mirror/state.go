@@ -10,13 +10,13 @@ import (
 
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/stored"
+	"github.com/witan-kv/witan/internal/strictjson"
 )
 
 // state records the progress of a copy. If it exists, the destination belongs to this copy and may
 // be overwritten.
 type state struct {
-	stored.Format
+	strictjson.Format
 	// Source and Destination are each a cluster id followed by a prefix. Format 2 marks those of v3,
 	// whose indexes are revisions.
 	Source      string `json:"source"`
@@ -39,7 +39,7 @@ func (j *job) loadState(ctx context.Context) error {
 		return fmt.Errorf("read the state: %w", err)
 	}
 	var saved state
-	if err := stored.DecodeFormat(data, &saved, formats.MirrorStateFlat); err != nil {
+	if err := strictjson.DecodeFormat(data, &saved, formats.MirrorStateV3); err != nil {
 		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", j.stateFile+j.stateKey, err)
 	}
 	if saved.Source != j.state.Source || saved.Destination != j.state.Destination {
@@ -82,7 +82,7 @@ func (j *job) checkState(ctx context.Context) error {
 func (j *job) saveState(ctx context.Context, index uint64) error {
 	j.state.Format.Format, j.state.Index, j.started = formats.MirrorState, index, true
 	if j.toV3 {
-		j.state.Format.Format = formats.MirrorStateFlat
+		j.state.Format.Format = formats.MirrorStateV3
 	}
 	data, err := json.Marshal(j.state)
 	switch {

@@ -90,7 +90,7 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 }
 
 func printStatus(app *cli.App, members []*doctor.Member) error {
-	if app.V3() && !doctor.AddFlatSpaces(members) && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
+	if app.V3() && !doctor.AddV3Status(members) && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
 		app.Warnf("The cluster does not serve the v3 API yet; docs/operations.md says how to upgrade it.")
 	}
 	if app.JSON() {
@@ -114,7 +114,7 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 		if m.State == doctor.StateReady {
 			color = cli.Green
 		}
-		if m.Answered() {
+		if m.Responded() {
 			figures = []any{cmp.Or(m.Version, "-"), ledGroups(m), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
 		}
 		if m.IsLearner { // it leads nothing
@@ -160,7 +160,7 @@ func ledGroups(m *doctor.Member) string {
 var flatColumns = []string{"REVISION", "COMPACTED", "KEYS", "LEASES", "SIZE", "HISTORY", "QUOTA", "ALARMS", "HASH"}
 
 // flatFigures returns the cells of flatColumns.
-func flatFigures(s *doctor.FlatSpace, size func(uint64) any) []any {
+func flatFigures(s *doctor.V3Space, size func(uint64) any) []any {
 	if s == nil {
 		return slices.Repeat([]any{"-"}, len(flatColumns))
 	}

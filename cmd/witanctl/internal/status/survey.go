@@ -36,7 +36,7 @@ func (o outside) Endpoints(m doctor.Identity) []string {
 }
 
 // Ask implements doctor.Asker.
-func (o outside) Ask(ctx context.Context, endpoint string, q doctor.Question) (doctor.Answer, error) {
+func (o outside) Ask(ctx context.Context, endpoint string, q doctor.Question) (doctor.Response, error) {
 	c := o.cluster
 	if q.AsGuest {
 		c = c.AsGuest()
@@ -46,5 +46,5 @@ func (o outside) Ask(ctx context.Context, endpoint string, q doctor.Question) (d
 		probe = c.ProbeByPost
 	}
 	answer, err := probe(ctx, endpoint, q.Path)
-	return doctor.Answer(answer), err
+	return doctor.Response(answer), err
 }

@@ -101,7 +101,7 @@ func (d *detector) topField(name string, v value) error {
 	switch {
 	case !slices.Contains(strings.Fields(topNames), name):
 		return errDecided
-	case name == "format" && v.text == formats.DumpFlat:
+	case name == "format" && v.text == formats.DumpV3:
 		return d.decide(FlatDump)
 	case name == "format" && strings.HasPrefix(v.text, dumpFormatPrefix):
 		return d.decide(Dump)

@@ -20,7 +20,7 @@ import (
 const dumpFormatPrefix = "witan-dump/"
 
 // dumpKinds has the format of each layout's dump, and the name of its last field.
-var dumpKinds = [...]struct{ format, last string }{Nested: {formats.Dump, "index"}, Flat: {formats.DumpFlat, "revision"}}
+var dumpKinds = [...]struct{ format, last string }{Nested: {formats.Dump, "index"}, Flat: {formats.DumpV3, "revision"}}
 
 // DumpNode is a node in a dump.
 type DumpNode struct {

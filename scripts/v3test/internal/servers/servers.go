@@ -52,7 +52,7 @@ func StartTLS(t *testing.T, members int) *procs.Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	NeedWitan(t) // etcd's JSON gateway refuses a certificate with a common name
+	NeedWitan(t) // etcd's JSON gateway rejects a certificate with a common name
 	c := config(t, members, flags)
 	c.HTTPS = true
 	return ready(t, c)

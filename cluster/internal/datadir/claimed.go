@@ -1,0 +1,23 @@
+package datadir
+
+import "sync"
+
+// Claimed is the data directory of a running member.
+type Claimed struct {
+	Path     string
+	Lock     *Lock
+	Identity *Identity
+
+	mu sync.Mutex // held to change and save Identity, once the background work has begun
+}
+
+// UpdateIdentity changes the identity and saves it.
+func (d *Claimed) UpdateIdentity(change func(*Identity)) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.Lock.Check(); err != nil {
+		return err
+	}
+	change(d.Identity)
+	return d.Identity.Save(d.Path)
+}

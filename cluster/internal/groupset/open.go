@@ -1,0 +1,107 @@
+package groupset
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/groupstore"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/store"
+)
+
+// OpenStores opens the store of every group, and sets up Disk and Keys.
+func (s *Set) OpenStores(ctx context.Context) (err error) {
+	s.Disk = datadir.NewDiskSpace(s.Dir.Lock, s.storeCount(), s.halt, s.Log)
+	s.Keys.ReadOnly = s.Disk.Low
+	if err := s.Disk.Check(); err != nil {
+		return err
+	}
+	if _, s.diskSize, err = datadir.FreeSpace(s.Dir.Path); err != nil {
+		return err
+	}
+	for _, r := range s.Dir.Identity.StoreReplicas() {
+		if r.Kind == groupid.TreeKind {
+			err = s.openKeyGroup(ctx, r)
+		} else {
+			_, err = s.openV3Group(ctx, r)
+		}
+		if err != nil {
+			return fmt.Errorf("cluster: group %s: %w", r.Name(), err)
+		}
+	}
+	s.Keys.MergeGroups(s.tailBytes(1))
+	return nil
+}
+
+// storeCount returns the number of stores that the member has, or will have when its cluster has gained
+// the v3 group. They share the disk.
+func (s *Set) storeCount() int { return s.Dir.Identity.Groups + 1 }
+
+func (s *Set) openKeyGroup(ctx context.Context, r datadir.Replica) error {
+	st, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(), store.Open)
+	if err != nil {
+		return err
+	}
+	g := s.Keys.AddGroup(s.groupConfig(r), st, s.tailBytes(s.Dir.Identity.Groups))
+	s.add(&Group{Group: g.Group, begin: r, store: st, CheckEntry: s.Keys.CheckEntry})
+	return nil
+}
+
+func (s *Set) openV3Group(ctx context.Context, r datadir.Replica) (*Group, error) {
+	if err := r.CheckKind(); err != nil {
+		return nil, err
+	}
+	m, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(), v3group.Open)
+	if err != nil {
+		return nil, err
+	}
+	g := &Group{begin: r, store: m, CheckEntry: m.CheckEntry}
+	m.Config = s.v3Config(g)
+	g.Group = m.NewGroup(s.groupConfig(r))
+	g.V3 = m.Group
+	s.add(g)
+	return g, nil
+}
+
+// v3Config completes V3Config for g.
+func (s *Set) v3Config(g *Group) v3group.Config {
+	c, id := s.V3Config, s.Dir.Identity
+	c.ClusterID, c.TailBytes, c.Disk, c.DiskBytes = id.ClusterID, s.tailBytes(1), s.Disk, int64(s.diskSize)
+	c.Alone = func() (bool, <-chan struct{}) { return s.Members.State.OnlyMember(id.MemberID) }
+	c.Admit, c.ClusterVersion = s.Members.CheckStaying, s.Members.State.ClusterVersion
+	c.StoreBytes = func() int64 { return s.StoreBytes(g) }
+	return c
+}
+
+func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
+	return raftgroup.Config{
+		Replica:   replica.New(r.Entry, s.Meta.Config),
+		Auth:      s.Auth,
+		BootCount: s.Dir.Identity.Boots,
+		Lineage:   r.Lineage,
+		LogBytes:  raftgroup.LogBytes(s.storeCount(), s.diskSize),
+
+		HistoryBytes: raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize),
+
+		Halt:    func(err error) error { return s.haltGroup(r.Name(), err) },
+		Latency: raftgroup.Latency{Proposal: s.Latency.Proposal, Apply: s.Latency.Apply, Snapshot: s.Latency.Snapshot},
+		Log:     s.Log.With().Any("group", r.Label()).Logger(),
+	}
+}
+
+func (s *Set) storePeers() groupstore.Peers {
+	return groupstore.Peers{Transport: s.Members.Transport, URLs: s.RebuildFrom}
+}
+
+func (s *Set) storeConfig() *groupstore.Config {
+	return &groupstore.Config{
+		DataDir: s.Dir.Path, Identity: s.Dir.Identity, EventHistory: s.EventHistory,
+		MemoryLimit: s.MemoryLimit, BeforeWrite: s.Disk.BeforeWrite, Headroom: s.Disk.Room, StoreRoom: s.Disk.StoreRoom,
+		Logger: s.Logger, ReplaceOutdated: s.ReplaceOutdated && !s.Life.Reached(lifecycle.OpeningLog),
+	}
+}

@@ -1,0 +1,65 @@
+// Package peerhandler responds to what other members send to the peer port: it validates raft messages,
+// passes posts on, describes this member, and serves copies of its stores.
+package peerhandler
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+// Handler has the callbacks of a member's peer port. All fields are required. It is safe for concurrent use.
+//
+// The port opens before the replicas exist, so the raft log and the stores may be used only from
+// lifecycle.StartingReplicas on.
+type Handler struct {
+	Life     *lifecycle.State
+	Groups   *groupset.Set
+	Members  *membership.Manager
+	Auth     *authlease.Lease
+	Upgrader *upgrade.Upgrader
+
+	reporter atomic.Pointer[func(context.Context) []byte]
+}
+
+// Release returns what this member says about itself in a handshake.
+func (h *Handler) Release() peer.Release {
+	r := h.Upgrader.Release()
+	groups, _ := h.Groups.Running()
+	r.Added = max(len(groups)-h.Members.Identity.Groups, 0)
+	return r
+}
+
+// DescribeData tells other initial members whether this member is empty.
+func (h *Handler) DescribeData() peer.Data {
+	switch opened := h.Life.Reached(lifecycle.OpeningLog); {
+	case h.Members.Directory.Published() || h.Members.Directory.Founding() != 0 || len(h.Members.Identity.Contacts) > 0:
+		return peer.DataSome
+	case h.Members.Identity.Lineage != "":
+		return peer.DataRestored
+	case !opened && h.Members.Identity.Boots > 1:
+		return peer.DataUnread
+	case opened && slices.ContainsFunc(h.Groups.Keys.Stores(), func(st *store.Store) bool { _, applied := st.Position(); return applied > 0 }):
+		return peer.DataSome
+	}
+	return peer.DataNone
+}
+
+// ServeReports sets the source of Report.
+func (h *Handler) ServeReports(report func(context.Context) []byte) { h.reporter.Store(&report) }
+
+// Report tells another member how this one is. It is nil before ServeReports.
+func (h *Handler) Report(ctx context.Context) []byte {
+	if report := h.reporter.Load(); report != nil {
+		return (*report)(ctx)
+	}
+	return nil
+}

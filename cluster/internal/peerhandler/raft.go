@@ -1,0 +1,99 @@
+package peerhandler
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+var _ peer.Replicas = (*Handler)(nil)
+
+// Position implements peer.Replicas.
+func (h *Handler) Position(shard uint64) (peer.Position, bool) {
+	if !h.Life.Reached(lifecycle.StartingReplicas) {
+		return peer.Position{}, false // raft does not run yet
+	}
+	return h.Groups.Host.Position(shard)
+}
+
+// Log implements peer.Replicas.
+func (h *Handler) Log(shard, index uint64) (last, term uint64, ok bool) {
+	if !h.Life.Reached(lifecycle.StartingReplicas) {
+		return 0, 0, false
+	}
+	log, err := h.Groups.Host.GetLogReader(shard)
+	if err != nil {
+		return 0, 0, false
+	}
+	if _, last = log.GetRange(); index <= last {
+		term, _ = log.Term(index) // 0 if it is gone
+	}
+	return last, term, true
+}
+
+// Votes implements peer.Replicas.
+func (h *Handler) Votes(shard uint64) bool {
+	return slices.Contains(replica.VotersByShard(h.Groups.Host)[shard], h.Members.Identity.MemberID)
+}
+
+// Behind implements peer.Replicas.
+func (h *Handler) Behind(shard, last, expected uint64) {
+	group := groupid.Meta()
+	if g := h.Groups.ByShard(shard); g != nil {
+		group = g.Entry
+	}
+	h.Life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
+		group.Name(), last, expected, datadir.RejoinAdvice))
+}
+
+// CheckProposal implements peer.Replicas.
+func (h *Handler) CheckProposal(shard, member uint64, c *peer.Claim, command []byte) error {
+	if shard == groupid.MetaShard {
+		return membership.CheckCommand(command)
+	}
+	err := h.Groups.ByShard(shard).CheckEntry(command, member, c.Boots) // it has a Position, so it is in the list
+	if err == nil && c.Posts {
+		// Its raft forwards only what was queued there while it led. That may be long ago, if its disk stalled.
+		return peer.ErrRelayed
+	}
+	return err
+}
+
+// ReceivePost passes a post to the part that it is for, or drops it if that part has not started.
+func (h *Handler) ReceivePost(member uint64, c *peer.Claim, shard uint64, post []byte) error {
+	if shard == groupid.MetaShard && h.Life.Reached(lifecycle.CatchingUp) {
+		return h.Auth.Receive(member, post)
+	}
+	g := h.Groups.ByShard(shard)
+	if g == nil || !h.Groups.Runs(g) {
+		return nil
+	}
+	return g.Receive(member, post, func(entry []byte) error { return g.CheckEntry(entry, member, c.Boots) })
+}
+
+// HearLeader passes on a heartbeat that raft has yet to see.
+func (h *Handler) HearLeader(shard, leader, term uint64) {
+	if r := h.Groups.ReplicaOf(shard); r != nil && h.Life.Reached(lifecycle.Serving) {
+		r.HearLeader(leader, term)
+	}
+}
+
+// HearAnnouncement passes on that a member has announced itself as the leader.
+func (h *Handler) HearAnnouncement(shard, leader, term uint64) {
+	if r := h.Groups.ReplicaOf(shard); r != nil && h.Life.Reached(lifecycle.Serving) {
+		r.HearAnnouncement(leader, term)
+	}
+}
+
+// FitSnapshot makes a snapshot smaller that another member needs.
+func (h *Handler) FitSnapshot(shard uint64, room int64) {
+	if g := h.Groups.ByShard(shard); g != nil {
+		g.FitSnapshot(room)
+	}
+}

@@ -1,0 +1,126 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+)
+
+// catchUpPause is the pause between two attempts. It is short because most attempts fail by a
+// timeout.
+const catchUpPause = 50 * time.Millisecond
+
+// catchUp waits until this member has applied all entries that were committed before it started, so
+// that no client reads the state from before the restart. It then publishes the member's name and
+// client URLs.
+func (s *starter) catchUp(ctx context.Context) error {
+	s.cfg.Waiting("it catches up with its cluster")
+	ctx, stop := s.untilRejected(ctx)
+	defer stop()
+	for {
+		err := s.catchUpOnce(ctx)
+		if err := s.saveBootstrapID(); err != nil {
+			return err
+		}
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case errors.Is(err, replica.ErrStopped): // a group has removed this member
+			return s.Members.AwaitRemoval(ctx)
+		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, membership.ErrRolledBack):
+			return err
+		}
+		// Package healthlog reports the missing members.
+		s.cfg.Log.Debug().Err(err).Msg("not caught up yet")
+		select {
+		case <-time.After(catchUpPause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (s *starter) catchUpOnce(ctx context.Context) error {
+	groups, err := s.Groups.Current(ctx)
+	if err != nil {
+		return fmt.Errorf("cluster: catch up: %w", err)
+	}
+	for _, g := range groups {
+		if err := g.DropLogStart(ctx); err != nil {
+			return fmt.Errorf("cluster: group %s: drop the beginning of the log: %w", g.Name(), err)
+		}
+	}
+	if err := s.seedAuth(ctx); err != nil {
+		return err
+	}
+	if err := s.renumber(ctx, groups); err != nil {
+		return fmt.Errorf("cluster: renumber the restored cluster: %w", err)
+	}
+	s.warnIfRenamed()
+	if err := s.Members.Publish(ctx, s.cfg.Name, s.cfg.ClientURLs, s.processNonce); err != nil {
+		return err
+	}
+	if s.id.Published {
+		return nil
+	}
+	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Published = true })
+}
+
+// seedAuth moves the users and roles of a restored cluster from the identity into the meta group's
+// log, where members that join later find them. It runs before any client is served.
+func (s *starter) seedAuth(ctx context.Context) (err error) {
+	tree, v3 := s.id.Auth, s.id.FlatAuth
+	if tree == nil && v3 == nil {
+		return nil
+	}
+	if tree != nil {
+		err = s.Members.SeedAuth(ctx, tree)
+	}
+	if v3 != nil && err == nil {
+		if v3.Enabled && len(v3.TokenKey) == 0 { // a backup has none
+			v3 = v3.WithTokenKey(authlease.NewTokenKey())
+		}
+		err = s.Members.SeedV3Auth(ctx, v3)
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: restore users and roles: %w", err)
+	}
+	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Auth, id.FlatAuth = nil, nil })
+}
+
+// untilRejected returns a context that also ends when this member fails, is removed, or must open
+// again to make room for a snapshot, with the reason as its cause.
+func (s *starter) untilRejected(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	watching := make(chan struct{})
+	reopenAt, mayReopen := s.reopenAfter()
+	go func() {
+		defer close(watching)
+		for ctx.Err() == nil {
+			select {
+			case <-s.Life.Removed():
+				cancel(s.Members.RemovedError())
+			case err := <-s.Life.Failed():
+				cancel(err)
+			case <-s.noRoom:
+				if mayReopen && time.Now().After(reopenAt) {
+					cancel(errNoSnapshotRoom)
+				}
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return ctx, func() { cancel(nil); <-watching }
+}
+
+func isAny(err error, targets ...error) bool {
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
+}

@@ -1,0 +1,118 @@
+package startup
+
+import (
+	"context"
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
+	"github.com/witan-kv/witan/cluster/internal/leadership"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/metrics"
+	"github.com/witan-kv/witan/cluster/internal/peerhandler"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
+	"github.com/witan-kv/witan/internal/formats"
+)
+
+// createParts creates the parts and connects them. It opens and starts nothing.
+func (s *starter) createParts() {
+	c, id, latency := s.cfg, s.id, metrics.NewLatencies()
+	table := membership.NewState(id)
+	directory := membership.NewDirectory(id, table, s.Life)
+	s.rejections = bootstrap.NewRejectionHandler(&c.Config, id, directory, s.Life)
+	s.Peers = new(peerhandler.Handler) // filled below: it and the transport need each other
+	transport := s.newTransport(directory, latency)
+	meta := replica.New(groupid.Meta(), replica.Config{
+		Self: id.MemberID, Timeout: c.RequestTimeout, ElectionTimeout: c.ElectionTimeout, Tick: c.GroupSet.Timing.Tick,
+		Stopped: s.Life.Stopped(), Post: transport.Post, PostBulk: transport.PostBulk,
+	})
+	s.Members = &membership.Manager{
+		Identity: id, State: table, Directory: directory, MetaGroup: meta,
+		Transport: transport, Dialer: c.Dialer, Strict: c.StrictReconfig, Life: s.Life, Log: c.Log,
+		MaxLearners: c.MaxLearners, OffersV3: c.OfferedVersion >= formats.ClusterGroups,
+		Barrier: func(ctx context.Context, shard uint64) error { return s.Groups.Barrier(ctx, shard) },
+	}
+	s.Auth = authlease.New(s.Members)
+	s.Upgrader = upgrade.New(upgrade.Config{
+		Members: s.Members, Offered: c.OfferedVersion, Directory: id.Required(), Log: c.Log,
+		Require: func(version int) error {
+			return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Require(version) })
+		},
+	})
+	s.Groups = groupset.New(c.GroupSet, groupset.Deps{
+		Dir: &s.dir, Life: s.Life, Meta: meta, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader, Latency: latency, Log: c.Log,
+		RebuildFrom: rebuildSources(c, id), ReplaceOutdated: s.replaceOutdated,
+	})
+	s.Mover = &leadership.Mover{Main: s.Groups.MainReplica, Replicas: s.Groups.Replicas, Members: s.Members}
+	*s.Peers = peerhandler.Handler{Life: s.Life, Groups: s.Groups, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader}
+}
+
+// rebuildSources returns the peer URLs at which to ask for a copy of a damaged store. The stores
+// are opened before the member table is loaded, so the URLs come from the identity and the flags.
+func rebuildSources(cfg *Config, id *datadir.Identity) []string {
+	var urls []string
+	add := func(more []string) {
+		for _, u := range more {
+			if !slices.Contains(urls, u) && !slices.Contains(cfg.PeerURLs, u) {
+				urls = append(urls, u)
+			}
+		}
+	}
+	for _, c := range id.Contacts {
+		add(c.PeerURLs)
+	}
+	for _, p := range cfg.InitialCluster {
+		add(p.URLs)
+	}
+	for _, m := range id.Members {
+		if m.ID != id.MemberID {
+			add(m.PeerURLs)
+		}
+	}
+	return urls
+}
+
+// startBackground starts the goroutines that run until Close.
+func (s *starter) startBackground() {
+	ctx, stop := context.WithCancel(context.Background())
+	s.stop = stop
+	table, transport, replicas := s.Members.State, s.Members.Transport, s.Groups.Replicas
+	s.Groups.Start(ctx)
+	s.wg.Go(func() { s.Members.WatchRemovals(ctx) })
+	s.wg.Go(func() { s.rejections.Run(ctx) })
+	s.wg.Go(func() { s.runUpgrader(ctx) })
+	monitor := healthlog.Monitor{
+		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport, FailedDials: s.failedDials,
+		Life: s.Life, Started: s.Started, ElectionTimeout: s.cfg.ElectionTimeout,
+		Waiting: s.cfg.Waiting, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
+		Flags: s.cfg.memberFlags(), Restored: s.id.Lineage != "" && !s.id.Published,
+	}
+	s.wg.Go(func() { monitor.Run(ctx) })
+	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })
+	balancer := leadership.Balancer{
+		Groups: s.Groups.BalancedReplicas, Members: table, Directory: s.Members.Directory,
+		Transport: transport, Dialer: s.cfg.Dialer, ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log,
+	}
+	s.wg.Go(func() { balancer.Run(ctx) })
+	s.wg.Go(func() { leadership.RemindNonVoters(ctx, replicas, table, transport, s.cfg.ElectionTimeout/2) })
+	s.wg.Go(func() { leadership.Announce(ctx, replicas, table, transport, s.cfg.ElectionTimeout/4) })
+	s.Auth.OnChange(s.Groups.Keys.EndDeniedWatches)
+	s.wg.Go(func() { s.Auth.Run(ctx) })
+	s.wg.Go(func() { s.Auth.AskLeader(ctx) })
+	s.wg.Go(func() { s.Groups.MonitorDisk(ctx) })
+}
+
+// runUpgrader runs the upgrader from the end of the start until ctx ends.
+func (s *starter) runUpgrader(ctx context.Context) {
+	select {
+	case <-s.Life.Entered(lifecycle.Serving):
+		s.Upgrader.Run(ctx)
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,53 @@
+package startup
+
+import (
+	"fmt"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/metrics"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// newTransport returns the transport for this member's raft messages.
+func (s *starter) newTransport(directory *membership.Directory, latency metrics.Latencies) *peer.Transport {
+	id, h := s.id, s.Peers
+	return peer.New(peer.Config{
+		Cluster: id.ClusterID, Self: id.MemberID, Groups: id.Groups, Founding: directory.Founding, Dialer: s.cfg.Dialer,
+		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce, Dialed: s.failedDials.Record,
+		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement,
+		SnapshotRoom: func() int64 { return s.Groups.Disk.SnapshotRoom() }, NoRoom: s.makeRoom, TooLarge: h.FitSnapshot,
+		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
+		Origin:   peer.Origin{Instance: id.Instance, Boots: id.Boots},
+		Instance: directory.Instance, Admit: directory.Admit, Refused: s.rejections.Refused, Replicas: h,
+		Logger: s.cfg.Logger.With().Str("component", "peer").Logger(),
+	})
+}
+
+// silenceTicks is how long a leader may send no heartbeat before it counts as silent.
+const silenceTicks = 6
+
+// openPeerPort serves the peer port. Raft connections are rejected until raft runs.
+func (s *starter) openPeerPort() error {
+	s.server = peer.NewServer(s.Members.Transport, peer.Info{
+		Cluster: peer.Target(s.id.ClusterID),
+		Members: s.Members.State.PeerMembers,
+		Version: func() any { return s.cfg.PeerVersions(s.Life.Reached(lifecycle.Serving), s.Members.State) },
+		Running: s.Members.Directory.Published,
+		InSync:  s.Groups.InSync,
+		Resting: s.Mover.Resting,
+		Data:    s.Peers.DescribeData,
+		Join:    s.Members.Join,
+		Store:   s.Peers.SendStore,
+		Report:  s.Peers.Report,
+	}, s.cfg.Log)
+	listeners, err := s.cfg.Listen()
+	for _, l := range listeners {
+		s.wg.Go(func() {
+			if err := s.server.Serve(l); err != nil {
+				s.Life.Fail(fmt.Errorf("cluster: serve peers on %s: %w", l.Addr(), err))
+			}
+		})
+	}
+	return err
+}

@@ -1,0 +1,153 @@
+package v2groups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/store"
+)
+
+// Read is cluster.Read, which explains the fields.
+type Read struct {
+	Key               store.Key
+	Recursive, Quorum bool
+	Seen, At          uint64
+	History           *store.RevisionQuery
+}
+
+// ErrIndexNotReached means that WaitIndex has timed out.
+var ErrIndexNotReached = errors.New("this member has not reached the requested index in time; try again, or ask another member")
+
+// Get reads a key or a directory. The caller closes Response.Tree.
+func (k *Keyspace) Get(ctx context.Context, r Read) (Response, error) {
+	if rejected := r.Key.CheckLength(); rejected != nil {
+		return k.reject(rejected)
+	}
+	if err := k.WaitSeen(ctx, r.Seen); err != nil {
+		return Response{}, err
+	}
+	if r.At != 0 {
+		return k.getAt(ctx, r)
+	}
+	if r.Key.IsRoot() && k.Sharded() && r.History == nil {
+		return k.getRoot(ctx, r)
+	}
+	g := k.Route(r.Key)
+	// r.Seen may be an index of another group, which g need never reach. A linearizable read is at
+	// least as new as anything the client has seen.
+	if frontier := g.Store.Frontier(); r.Quorum || r.Seen > frontier || g.Unapplied.Below(r.Key, frontier) {
+		if err := g.ReadIndex(ctx); err != nil {
+			return Response{}, err
+		}
+	}
+	if r.History != nil {
+		return getHistory(g, r.Key, *r.History)
+	}
+	found, rejected := g.Store.Read(r.Key, r.Recursive)
+	a := Response{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: g.Term()}
+	if rejected != nil {
+		return a, rejected
+	}
+	return a, nil
+}
+
+// getHistory reads a page of the past changes of a key.
+func getHistory(g *Group, k store.Key, q store.RevisionQuery) (Response, error) {
+	page, err := g.Store.Revisions(k, q)
+	if err != nil {
+		return Response{}, fmt.Errorf("cluster: read history: %w", err)
+	}
+	return Response{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: g.Term()}, nil
+}
+
+// RootReadWait is how long a plain read of the root waits for the closed index. After that it
+// returns older data, because plain reads must work without a quorum.
+const RootReadWait = 500 * time.Millisecond
+
+// getRoot reads the root, which spans all groups, as it was at one closed index.
+func (k *Keyspace) getRoot(ctx context.Context, r Read) (Response, error) {
+	if r.Quorum {
+		if err := k.ReadIndex(ctx); err != nil {
+			return Response{}, err
+		}
+	}
+	target := max(k.Acknowledged(), r.Seen)
+	if r.Quorum {
+		ctx, cancel := context.WithTimeoutCause(ctx, k.Groups[0].Timeout, replica.ErrTimeout)
+		defer cancel()
+		if err := k.WaitClosed(ctx, target); err != nil {
+			return Response{}, err
+		}
+	} else {
+		ctx, cancel := context.WithTimeoutCause(ctx, RootReadWait, replica.ErrTimeout)
+		defer cancel()
+		_ = k.WaitClosed(ctx, target) // on failure, read at the older closed index
+	}
+	at := k.ClosedIndex()
+	found, rejected := store.ReadRoot(k.Stores(), r.Recursive, at)
+	if rejected != nil {
+		return Response{Index: at}, rejected
+	}
+	g := k.Groups[0]
+	_, raftIndex := g.Store.Position()
+	return Response{Event: found.Event, Tree: found.Tree, Index: at, RaftIndex: raftIndex, Term: g.Term()}, nil
+}
+
+// getAt reads a node as it was right after the index r.At.
+func (k *Keyspace) getAt(ctx context.Context, r Read) (Response, error) {
+	if r.Quorum && r.At > k.Frontier() {
+		if err := k.ReadIndex(ctx); err != nil {
+			return Response{}, err
+		}
+	}
+	if r.At > k.Frontier() {
+		return k.reject(&store.Error{Code: store.CodeIndexNaN, Cause: fmt.Sprintf(
+			`"atIndex" is above what this member has seen; add minIndex=%d to wait for it`, r.At)})
+	}
+	if err := k.WaitIndex(ctx, r.Key, r.At, 0); err != nil {
+		return Response{}, err
+	}
+	g := k.Route(r.Key)
+	var found store.Reading
+	var rejected *store.Error
+	if r.Key.IsRoot() {
+		found, rejected = store.ReadRoot(k.Stores(), r.Recursive, r.At)
+	} else {
+		found, rejected = g.Store.ReadAt(r.Key, r.Recursive, r.At)
+	}
+	if rejected != nil {
+		return Response{Index: rejected.Index}, rejected
+	}
+	_, raftIndex := g.Store.Position()
+	return Response{Event: found.Event, Tree: found.Tree, Index: r.At, RaftIndex: raftIndex, Term: g.Term()}, nil
+}
+
+// maxIndexPoll is the longest interval at which WaitIndex checks the frontier. It polls so that
+// waiting clients cost the apply goroutine nothing.
+const maxIndexPoll = 50 * time.Millisecond
+
+// WaitIndex waits until this member has all changes at or below key up to index. After timeout,
+// where 0 means the request timeout, it returns ErrIndexNotReached.
+func (k *Keyspace) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(timeout, k.Groups[0].Timeout), ErrIndexNotReached)
+	defer cancel()
+	for pause := time.Millisecond / 2; k.Frontier() < index; pause = min(pause+pause/2, maxIndexPoll) {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-k.Groups[0].Stopped:
+			return replica.ErrStopped
+		}
+	}
+	if !key.IsRoot() && k.Route(key).Store.Frontier() >= index {
+		return nil
+	}
+	// Another group has reached index. Until the key's group has passed it too, that group can
+	// still make a change with a lower index.
+	return k.WaitClosed(ctx, index)
+}

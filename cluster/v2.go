@@ -1,0 +1,88 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// Answer is the result of Do, Get or Watch, with the indexes for the response headers.
+type Answer struct {
+	Event     *store.Event   // nil for a watch and for a rejected request
+	Batch     []*store.Event // the events of a store.OpBatch, in place of Event
+	Tree      *store.Tree    // contents of the directory that was read, or nil; the caller closes it
+	Index     uint64         // X-Etcd-Index
+	RaftIndex uint64         // X-Raft-Index: the log position applied on this member
+	Term      uint64         // X-Raft-Term
+
+	History *store.RevisionPage // the result for Read.History, in place of Event
+}
+
+// Errors of requests, other than *store.Error. Compare with errors.Is.
+var (
+	// ErrTimeout means that no result came in time. A write may still happen.
+	ErrTimeout = replica.ErrTimeout
+	// ErrTimeoutLeader replaces ErrTimeout if the leader was lost during the request.
+	ErrTimeoutLeader = replica.ErrTimeoutLeader
+	// ErrStopped means that the member is closing.
+	ErrStopped = replica.ErrStopped
+	// ErrIndexTooHigh rejects an X-Etcd-Index that no member can have sent.
+	ErrIndexTooHigh = v2groups.ErrIndexTooHigh
+	// ErrIndexNotReached means that WaitIndex has timed out.
+	ErrIndexNotReached = v2groups.ErrIndexNotReached
+	// ErrReadOnly rejects writes other than deletes, because the disk is nearly full.
+	ErrReadOnly = v2groups.ErrReadOnly
+)
+
+// Do replicates cmd and returns when this member has applied it; a member that lags may take the
+// leader's word for the renewal of a TTL. seen is the client's X-Etcd-Index,
+// or 0; the change gets a higher index (docs/internals/design.md §3).
+//
+// A *store.Error means that the command was rejected, and comes with a valid Answer.Index. After a
+// timeout, ErrStopped or the end of ctx, the command may still be applied.
+func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, error) {
+	if err := n.members.CheckStaying(); err != nil {
+		return Answer{}, err
+	}
+	r, err := n.keys.Do(ctx, &cmd, seen)
+	return Answer(r), err
+}
+
+// ReadOnly reports whether writes other than deletes are rejected with ErrReadOnly.
+func (n *Node) ReadOnly() bool { return n.groups.Disk.Low() }
+
+// Read is a request for Get.
+type Read struct {
+	Key       store.Key
+	Recursive bool
+	Quorum    bool   // linearizable, by ReadIndex; otherwise from local state
+	Seen      uint64 // the client's X-Etcd-Index: the response is not older (docs/internals/design.md §3)
+	At        uint64 // read the tree as it was right after this index; 0 means now
+
+	// History, if set, asks for the past changes of the key and not for its node.
+	History *store.RevisionQuery
+}
+
+// Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller
+// must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
+func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
+	found, err := n.keys.Get(ctx, v2groups.Read(r))
+	return Answer(found), err
+}
+
+// WaitIndex waits until this member has all changes at or below key up to index. After timeout,
+// where 0 means the request timeout, it returns ErrIndexNotReached.
+func (n *Node) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+	return n.keys.WaitIndex(ctx, key, index, timeout)
+}
+
+// Watch registers a watcher on this member. The caller must close it. Every matching event above
+// Answer.Index is delivered, so a client can resume from there.
+func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answer, error) {
+	w, r, err := n.keys.Watch(req)
+	return w, Answer(r), err
+}

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+)
+
+// V3 holds the flags for the key space of the v3 API.
+type V3 struct {
+	_ section `title:"Keys of the v3 API" env:"WITAN ETCD"`
+
+	CompactionMode      string `flag:"auto-compaction-mode" default:"periodic" validate:"omitempty,oneof=periodic revision" help:"periodic or revision: what --auto-compaction-retention counts"`
+	CompactionRetention string `flag:"auto-compaction-retention" alias:"experimental-auto-compaction-retention" help:"history to keep: hours, a time such as 30m, or revisions; 0 for all (default an hour and 100000 revisions)"`
+	QuotaBytes          int    `flag:"quota-backend-bytes" help:"size of keys and values above which puts are refused, 0 for what the disk holds"`
+	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"most operations in a transaction"`
+
+	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" validate:"min=0" help:"time after which an idle watch that asks for it is told the revision; at least 100ms is used"`
+
+	Retention cluster.Retention // the first two flags; set by Config.Validate
+}
+
+// parseRetention sets Retention. As in etcd, a bare number counts hours or revisions, by the mode.
+func (f *V3) parseRetention() error {
+	f.Retention = cluster.Retention{}
+	text := f.CompactionRetention
+	if text == "" {
+		return nil
+	}
+	number, notNumber := strconv.ParseInt(text, 10, 64)
+	age, notTime := time.ParseDuration(text)
+	switch byRevision := f.CompactionMode == "revision"; {
+	case notNumber == nil && number == 0 || notTime == nil && age == 0:
+		f.Retention.All = true
+	case byRevision && notNumber == nil && number > 0:
+		f.Retention.Revisions = number
+	case byRevision:
+		return fmt.Errorf("--auto-compaction-retention: %q is not a number of revisions, which --auto-compaction-mode=revision needs", text)
+	case notNumber == nil && number > 0 && number <= math.MaxInt64/int64(time.Hour):
+		f.Retention.Age = time.Duration(number) * time.Hour
+	case notTime == nil && age > 0:
+		f.Retention.Age = age
+	default:
+		return fmt.Errorf("--auto-compaction-retention: %q is not a number of hours, or a time such as 30m", text)
+	}
+	return nil
+}

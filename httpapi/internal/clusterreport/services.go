@@ -1,0 +1,35 @@
+package clusterreport
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/services"
+	"github.com/witan-kv/witan/internal/service"
+)
+
+// loginPatience is how long a report waits for the check of a password.
+const loginPatience = 500 * time.Millisecond
+
+// readableBy returns the entries below /services that the sender of r may read: none if the credentials
+// are wrong, or cannot be checked now. They are the one part of a report that is not public.
+func (s *Server) readableBy(r *http.Request, skipped []service.Skipped) (readable []service.Skipped) {
+	if len(skipped) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), loginPatience)
+	defer cancel()
+	guard := s.config.Guard
+	check := guard.Authorize(route.ByKey, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if grant, err := guard.CallerOf(r.Context()).Grant(r.Context()); err == nil {
+			readable = services.Readable(grant.Grant, skipped)
+		}
+	}))
+	if r.Header.Get("Authorization") != "" { // no password is tried without an entry in the audit log
+		check = guard.Audit(route.ByKey, check)
+	}
+	record(check, r.WithContext(ctx))
+	return readable
+}

@@ -1,0 +1,48 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func v3Member(name string, raftIndex uint64, hash string) *Member {
+	m := &Member{Identity: Identity{Name: name}, Added: []Replica{{Kind: v3Kind, RaftIndex: raftIndex, Hash: hash}}}
+	m.readMetrics("witan_v3_revision 7\nwitan_v3_keys 3")
+	return m
+}
+
+func TestHashesAreComparedAtTheSameLogEntry(t *testing.T) {
+	members := []*Member{v3Member("", 5, "a"), v3Member("", 5, "a"), v3Member("", 6, "b"), v3Member("", 7, "c"), v3Member("", 7, "d")}
+	AddV3Status(members)
+	for i, want := range []string{"same", "same", "", "differs", "differs"} {
+		if got := members[i].V3.Hash; got != want {
+			t.Errorf("member %d: %q, want %q", i, got, want)
+		}
+	}
+	if earlier := (&Member{metrics: map[string]float64{}}); AddV3Status([]*Member{earlier}) || earlier.V3 != nil {
+		t.Error("a member of an earlier release is shown with v3's figures")
+	}
+}
+
+func TestAuthInOneAPI(t *testing.T) {
+	a, b := []*Member{v3Member("a", 0, "")}, []*Member{v3Member("b", 0, "")}
+	on, off := &caller{Enabled: true}, &caller{}
+	for _, tt := range []struct {
+		access access
+		want   string
+	}{
+		{access{guest: off}, "[{note authentication is off"},
+		{access{guest: on}, "[]"}, // an earlier release
+		{access{guest: on, v3: authStatus{true}}, "[]"},
+		{access{guest: on, locked: a}, "[{warning authentication is on in v2 only, and the keys of v3, which has 3, are refused"},
+		{access{guest: off, v3: authStatus{true}, locked: a}, "[{note authentication is on in v3 only, and the keys of v2 are refused"},
+		{access{guest: off, v3: authStatus{true}, open: a}, "[{warning authentication is on in v3 only, and everybody may read and write the keys of v2"},
+		{access{guest: on, open: a, locked: b}, "open to everybody at a but refused at b"},
+	} {
+		var f Findings
+		if f.checkAccess(nil, tt.access); len(f) > 1 || !strings.Contains(fmt.Sprint(f), tt.want) {
+			t.Errorf("found %v, want %q", f, tt.want)
+		}
+	}
+}
