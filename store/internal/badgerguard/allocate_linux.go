@@ -20,7 +20,7 @@ import (
 // one variable of golang.org/x/sys, where we install a hook.
 
 // mapper holds the functions that x/sys maps files with. The struct must be a prefix of the one
-// in x/sys; TestMappedFilesHaveBlocks fails otherwise.
+// in x/sys.
 //
 //go:linkname mapper golang.org/x/sys/unix.mapper
 var mapper *struct {
@@ -30,10 +30,18 @@ var mapper *struct {
 	munmap func(addr, length uintptr) error
 }
 
+var (
+	errHooked = errors.New("the hook was called")
+	hookWorks bool // unix.Mmap calls mapper.mmap; otherwise only a full disk would show it
+)
+
 // init makes every shared, writable mapping call allocateForMmap first. x/sys reads the function
 // without a lock, so it must be replaced before any goroutine can map a file.
 func init() { //nolint:gochecknoinits // any later moment races
 	mmap := mapper.mmap
+	mapper.mmap = func(_, _ uintptr, _, _, _ int, _ int64) (uintptr, error) { return 0, errHooked }
+	_, err := unix.Mmap(-1, 0, 1, 0, 0) // without the hook the kernel rejects these arguments
+	hookWorks = errors.Is(err, errHooked)
 	mapper.mmap = func(addr, length uintptr, prot, flags, fd int, offset int64) (uintptr, error) {
 		if prot&unix.PROT_WRITE != 0 && flags&unix.MAP_SHARED != 0 {
 			if err := allocateForMmap(fd, int64(length)); err != nil {
@@ -56,6 +64,9 @@ type openDir struct {
 
 // registerDir creates dir and enables the hook for its files until unregister is called.
 func registerDir(dir string, room func(), overflow *atomic.Int64) (unregister func(), err error) {
+	if !hookWorks {
+		return nil, errors.New("store: this program was built with a version of golang.org/x/sys that it cannot use")
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}

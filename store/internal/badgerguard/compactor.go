@@ -97,7 +97,7 @@ func (c *compactor) compactDue() error {
 	}
 	for level := 1; level < c.last; level++ {
 		tables := c.tablesOf(level)
-		excess := sizeOf(tables) - levelTargets(c.levelsController()).targetSz[level]
+		excess := sizeOf(tables) - c.levelTargets().targetSz[level]
 		slices.SortFunc(tables, func(a, b *table.Table) int { return cmp.Compare(a.MaxVersion(), b.MaxVersion()) })
 		n := 0
 		for ; excess > 0; n++ {
@@ -108,6 +108,17 @@ func (c *compactor) compactDue() error {
 		}
 	}
 	return nil
+}
+
+// levelTargets returns the sizes that Badger now aims at, and the level into which it compacts level 0.
+func (c *compactor) levelTargets() (t targets) {
+	for _, l := range c.Badger.Levels() {
+		t.targetSz, t.fileSz = append(t.targetSz, l.TargetSize), append(t.fileSz, l.TargetFileSize)
+		if l.IsBaseLevel {
+			t.baseLevel = l.Level
+		}
+	}
+	return t
 }
 
 // compactorID is the number under which Badger logs our compactions. Its own are lower.
@@ -143,7 +154,7 @@ func (c *compactor) drainFullLevelZero() error {
 func (c *compactor) drainLevelZero() error {
 	rest := c.tablesOf(0)
 	for n := len(rest); n > 0; n = min(n, len(rest)) {
-		m := c.mergeInto(0, levelTargets(c.levelsController()).baseLevel, rest[:n])
+		m := c.mergeInto(0, c.levelTargets().baseLevel, rest[:n])
 		e, err := c.estimate(m)
 		if err != nil {
 			return err
@@ -232,7 +243,7 @@ func (c *compactor) run(m merge) error {
 		return err
 	}
 	def := compactDef{
-		compactorId: compactorID, t: levelTargets(c.levelsController()),
+		compactorId: compactorID, t: c.levelTargets(),
 		thisLevel: c.levelHandler(m.from), nextLevel: c.levelHandler(m.to), top: m.upper, bot: m.lower,
 	}
 	def.thisRange.left, def.thisRange.right = rangeOf(slices.Concat(m.upper, m.lower))

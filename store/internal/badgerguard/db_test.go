@@ -76,7 +76,7 @@ func (d *testDB) get(key string) (value string, version uint64) {
 	return string(b), item.Version()
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -121,10 +121,7 @@ func TestFreeBuffers(t *testing.T) {
 	t.Parallel()
 	d := mustOpen(t, t.TempDir())
 	defer d.Close()
-	pool := bufferPool(d.Badger)
-	if pool == nil {
-		t.Fatal("Badger has no pool of buffers any more, or another one")
-	}
+	pool := d.bufferPool()
 	for range 3 {
 		pool.Return(z.NewAllocator(1<<20, "test"))
 	}

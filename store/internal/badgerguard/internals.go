@@ -1,8 +1,10 @@
 package badgerguard
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -10,6 +12,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/skl"
 	"github.com/dgraph-io/badger/v4/table"
+	"github.com/dgraph-io/ristretto/v2/z"
 )
 
 // Badger has no API to flush its memtable, or to compact chosen tables. Flatten never rewrites the
@@ -19,14 +22,38 @@ import (
 // TestInternalsMatchBadgerSource compares the declarations below with Badger's. Other tests use every
 // field that is found by name.
 
+// privateFields has the paths from badger.DB to the fields that this package finds by name.
+var privateFields = strings.Fields(`allocPool imm lock lc.levels.RWMutex lc.levels.tables mt.opt.MemTableSize
+	mt.sl.arena.buf mt.sl.arena.n opt.maxBatchCount opt.maxBatchSize orc.Mutex orc.discardTs vlog.discardStats
+	vlog.filesLock vlog.filesMap.lock vlog.filesMap.MmapFile.Data vlog.maxFid vlog.numEntriesWritten vlog.opt
+	vlog.writableLogOffset`)
+
+// checkFields returns an error if Badger lacks a field, which would otherwise show only on a full disk. A
+// running program cannot see the layouts of the copied structs.
+func checkFields(paths []string) error {
+	for _, path := range paths {
+		t := reflect.TypeFor[badger.DB]()
+		for name := range strings.SplitSeq(path, ".") {
+			for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+				t = t.Elem()
+			}
+			var f reflect.StructField
+			if t.Kind() == reflect.Struct {
+				f, _ = t.FieldByName(name)
+			}
+			if t = f.Type; t == nil {
+				return fmt.Errorf("store: this program was built with a version of Badger that it cannot use: it has no field %s", path)
+			}
+		}
+	}
+	return nil
+}
+
 //go:linkname stopCompactions github.com/dgraph-io/badger/v4.(*DB).stopCompactions
 func stopCompactions(*badger.DB)
 
 //go:linkname startCompactions github.com/dgraph-io/badger/v4.(*DB).startCompactions
 func startCompactions(*badger.DB)
-
-//go:linkname levelTargets github.com/dgraph-io/badger/v4.(*levelsController).levelTargets
-func levelTargets(*levelsController) targets
 
 //go:linkname runCompactDef github.com/dgraph-io/badger/v4.(*levelsController).runCompactDef
 func runCompactDef(s *levelsController, id, l int, cd compactDef) error
@@ -149,6 +176,9 @@ func (d *DB) valueLogEnd() int64 {
 func (d *DB) garbageCounts() garbageCounts {
 	return private(d.Badger, "vlog", "discardStats").Interface().(garbageCounts)
 }
+
+// bufferPool returns Badger's pool of up to eight table buffers, each several times the size of a memtable.
+func (d *DB) bufferPool() *z.AllocatorPool { return *field[*z.AllocatorPool](d.Badger, "allocPool") }
 
 // discardTs returns the argument of the last call of SetDiscardTs.
 func (d *DB) discardTs() uint64 {

@@ -12,6 +12,15 @@ import (
 	"github.com/witan-kv/witan/internal/dirglob"
 )
 
+func TestMissingFieldIsNamed(t *testing.T) {
+	must(t, checkFields(privateFields))
+	for _, path := range []string{"gone", "lc.levels.gone", "vlog.maxFid.gone"} {
+		if err := checkFields([]string{"imm", path}); err == nil || !strings.HasSuffix(err.Error(), path) {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
+
 // badgerSourceFiles returns the Go files of the version of Badger that go.mod selects.
 func badgerSourceFiles(t *testing.T) (files []string) {
 	t.Helper()
@@ -68,7 +77,7 @@ func typesOf(list *ast.FieldList) string {
 func TestInternalsMatchBadgerSource(t *testing.T) {
 	ours, theirs := declarations(t, "internals.go"), declarations(t, badgerSourceFiles(t)...)
 	for _, name := range []string{
-		"stopCompactions", "startCompactions", "levelTargets", "runCompactDef",
+		"stopCompactions", "startCompactions", "runCompactDef",
 		"targets", "compactionPriority", "keyRange", "compactDef", "bitDelete", "bitValuePointer",
 	} {
 		if ours[name] == "" || ours[name] != theirs[name] {

@@ -23,14 +23,11 @@ const (
 const (
 	logValueLogSyncFailed = "Error while curlf sync"
 	logFlushFailed        = "error flushing memtable to disk"
-	logDropFlushFailed    = "While trying to flush memtable"
 	logWriteFailed        = "writeRequests"
 )
 
 // failureFormats are the warnings and errors after which the database must not be written.
-var failureFormats = []string{
-	logValueLogSyncFailed, logFlushFailed, logDropFlushFailed, logWriteFailed, logCompactionFailed,
-}
+var failureFormats = []string{logValueLogSyncFailed, logFlushFailed, logWriteFailed, logCompactionFailed}
 
 // logger is the badger.Logger of a DB. It passes the messages above to the guards, and all
 // messages to the log. Info and debug messages are logged one level lower, because Badger reports

@@ -20,7 +20,7 @@ import (
 type manifest struct {
 	sets    []*pb.ManifestChangeSet
 	end     int64 // offset after the last valid set
-	corrupt bool  // the next set is invalid, not just truncated; Badger will refuse the file
+	corrupt bool  // the next set is invalid, not just truncated; Badger will reject the file
 
 	missing bool // the file does not exist
 }

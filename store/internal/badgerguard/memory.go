@@ -2,11 +2,7 @@ package badgerguard
 
 import (
 	"os"
-	"reflect"
 	"strings"
-
-	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/ristretto/v2/z"
 
 	"github.com/witan-kv/witan/internal/dirglob"
 )
@@ -46,20 +42,10 @@ func (d *DB) Oversized() bool { return d.oversized }
 // 128 MiB they were 30 of the 80 MiB in use.
 func (d *DB) FreeBuffers() {
 	const fresh = 512 // size of the buffer that an empty pool allocates
-	pool := bufferPool(d.Badger)
-	for kept := pool != nil; kept; {
+	pool := d.bufferPool()
+	for kept := true; kept; {
 		b := pool.Get(fresh, "")
 		kept = b.Allocated() > fresh
 		b.Release()
 	}
-}
-
-// bufferPool returns Badger's pool of up to eight table buffers, each several times the size of a
-// memtable. Badger has no API for it. The result is nil if the private field has changed.
-func bufferPool(db *badger.DB) *z.AllocatorPool {
-	field := reflect.ValueOf(db).Elem().FieldByName("allocPool")
-	if !field.IsValid() || field.Type() != reflect.TypeFor[*z.AllocatorPool]() {
-		return nil
-	}
-	return (*z.AllocatorPool)(field.UnsafePointer())
 }

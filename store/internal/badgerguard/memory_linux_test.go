@@ -5,7 +5,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
+	"runtime"
+	"runtime/debug"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -115,4 +118,27 @@ func TestUnusedArenaIsReleased(t *testing.T) {
 	}
 	d.set("/a", large("v"))
 	must(t, d.VerifyValues())
+}
+
+// BenchmarkOpenUnused reports the memory of a database that is never written.
+func BenchmarkOpenUnused(b *testing.B) {
+	resident := func() int {
+		debug.FreeOSMemory()
+		statm, err := os.ReadFile("/proc/self/statm")
+		must(b, err)
+		pages, _ := strconv.Atoi(strings.Fields(string(statm))[1])
+		return pages * os.Getpagesize()
+	}
+	b.ReportAllocs()
+	total := 0
+	for b.Loop() {
+		before := resident()
+		runtime.KeepAlive(strings.Repeat("used pages", 2<<20)) // Go clears an arena only if it gets such pages
+		runtime.GC()
+		d, err := Open(BadgerOptions(b.TempDir()).WithValueThreshold(ValueThreshold), Options{SmallStart: true})
+		must(b, err)
+		total += resident() - before
+		must(b, d.Close())
+	}
+	b.ReportMetric(float64(total)/float64(b.N), "resident-B")
 }

@@ -68,6 +68,9 @@ func BadgerOptions(dir string) badger.Options {
 // The caller must have locked the directory and checked that it is writable, because every error
 // from Badger that is not a disk error is reported as ErrDamaged.
 func Open(o badger.Options, opt Options) (_ *DB, err error) {
+	if err := checkFields(privateFields); err != nil {
+		return nil, err
+	}
 	d := &DB{dir: o.Dir, room: opt.Room, threshold: int(o.ValueThreshold), failure: newFirstError()}
 	d.valueWrites = newValueWrites()
 	if d.headroom = opt.Headroom; d.headroom == nil {

@@ -31,7 +31,7 @@ func cleanOrphans(dir string) error {
 		}
 		switch {
 		case info.Size() == 0:
-			// The file was created but never written. Badger would refuse to open it.
+			// The file was created but never written. Badger would fail to open it.
 			if err := os.Remove(path); err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/poll"
@@ -155,9 +156,12 @@ func TestCompactWithin(t *testing.T) {
 func TestRestOnlyWhileNothingIsDue(t *testing.T) {
 	d := openSmall(t, t.TempDir())
 	defer d.mustClose()
-	if _, err := d.CompactWithin(limitedTo(1<<30), 0.5); err != nil || !d.Rest() || !d.takenOver {
+	_, err := d.CompactWithin(limitedTo(1<<30), 0.5)
+	others := runtime.NumGoroutine() - d.Badger.Opts().NumCompactors
+	if err != nil || !d.Rest() || !d.takenOver {
 		t.Fatalf("an empty database does not rest: %v", err)
 	}
+	poll.Until(t, "the compactors have ended", func() bool { return runtime.NumGoroutine() <= others })
 	for n := range d.Badger.Opts().NumLevelZeroTables {
 		d.set(numbered(n), "value")
 		d.flush()

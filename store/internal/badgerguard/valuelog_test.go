@@ -227,7 +227,7 @@ func TestDamagedLogIsNotRewritten(t *testing.T) {
 	}
 }
 
-// While an iterator is open the log stays on disk, and Badger refuses to rewrite it again.
+// While an iterator is open the log stays on disk, and Badger does not rewrite it again.
 func TestLogIsRewrittenOnce(t *testing.T) {
 	t.Parallel()
 	d := withGarbage(t)
