@@ -21,7 +21,7 @@ type client struct {
 	position  int       // index in cycle of the next request
 	pick      picker
 
-	latency histogram
+	latency *histogram
 }
 
 func dial(ctx context.Context, addr string) (*client, error) {
@@ -66,11 +66,11 @@ func (c *client) run(until time.Time) error {
 			return err
 		}
 		if status/100 != 2 {
-			return refusal(r, status)
+			return rejection(r, status)
 		}
-		answered := time.Now()
-		c.latency.add(answered.Sub(now))
-		now = answered
+		received := time.Now()
+		c.latency.add(received.Sub(now))
+		now = received
 	}
 	return nil
 }
@@ -86,12 +86,12 @@ func (c *client) call(r request) ([]byte, error) {
 	}
 	status, body, err := c.responses.nextWithBody()
 	if err == nil && status/100 != 2 {
-		err = fmt.Errorf("%w: %s", refusal(r, status), body)
+		err = fmt.Errorf("%w: %s", rejection(r, status), body)
 	}
 	return body, err
 }
 
-func refusal(r request, status int) error {
+func rejection(r request, status int) error {
 	line, _, _ := bytes.Cut(r.bytes, []byte(" HTTP/"))
 	return fmt.Errorf("%s was answered with status %d", line, status)
 }
@@ -131,14 +131,14 @@ func (cs clients) run(ctx context.Context, until time.Time) (*histogram, error) 
 // timed is each, and returns the latencies that f has recorded.
 func (cs clients) timed(ctx context.Context, f func(*client) error) (*histogram, error) {
 	err := cs.each(ctx, func(c *client) error {
-		c.latency = histogram{}
+		c.latency = newHistogram()
 		return f(c)
 	})
-	var all histogram
+	all := newHistogram()
 	for _, c := range cs {
-		all.merge(&c.latency)
+		all.Merge(c.latency.Histogram)
 	}
-	return &all, err
+	return all, err
 }
 
 // each calls f for all connections at once, and returns the first error. It closes them if ctx ends.

@@ -17,7 +17,7 @@ const (
 )
 
 // queries returns the measurement of a closed loop: each socket asks for a random service when its
-// last query is answered. A query that is lost or lacks an instance ends the run.
+// last query has its response. A query that is lost or lacks an instance ends the run.
 func queries(network string, qtype uint16) measurement {
 	return func(ctx context.Context, t *target, u turn) (sample, error) {
 		var cs clients
@@ -58,9 +58,9 @@ func (c *client) query(qtype uint16, until time.Time) error {
 		if n < dnsFirstLabel || binary.BigEndian.Uint16(response[dnsAnswerCount:]) != dnsInstances {
 			return fmt.Errorf("service %d: the response %x does not have %d answers", service, response[:n], dnsInstances)
 		}
-		answered := time.Now()
-		c.latency.add(answered.Sub(now))
-		now = answered
+		received := time.Now()
+		c.latency.add(received.Sub(now))
+		now = received
 	}
 	return nil
 }

@@ -105,7 +105,7 @@ func measureFsync(dir string) (times fsyncTimes, err error) {
 		return times, err
 	}
 	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
-	var h histogram
+	h := newHistogram()
 	block := make([]byte, 512)
 	for range 300 {
 		started := time.Now()

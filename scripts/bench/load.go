@@ -57,7 +57,7 @@ func (t *target) sendAll(ctx context.Context, n int, s requestTemplate, valueSiz
 }
 
 // load returns the measurement of a closed loop: each connection repeats the cycle, and sends a
-// request when the last one is answered. The random keys depend on the round, but not on the server.
+// request when the last one has its response. The random keys depend on the round, but not on the server.
 func load(cycle ...requestTemplate) measurement {
 	return func(ctx context.Context, t *target, u turn) (sample, error) {
 		cs, err := dialAll(ctx, t.addrs(), u.connections)
@@ -133,9 +133,9 @@ func newLoadSample(latency *histogram, elapsed time.Duration, before, after cpuT
 	client := after.client - before.client
 	machine := float64(after.at.Sub(before.at)) * float64(runtime.NumCPU())
 	return sample{
-		Cost:    microseconds(servers) / float64(latency.total),
-		Busiest: microseconds(busiest) / float64(latency.total),
-		Rate:    float64(latency.total) / elapsed.Seconds(),
+		Cost:    microseconds(servers) / float64(latency.TotalCount()),
+		Busiest: microseconds(busiest) / float64(latency.TotalCount()),
+		Rate:    float64(latency.TotalCount()) / elapsed.Seconds(),
 		P50:     microseconds(latency.quantile(0.5)),
 		P99:     microseconds(latency.quantile(0.99)),
 		Others:  max(0, float64(after.machine.busy-before.machine.busy-servers-client)/machine),

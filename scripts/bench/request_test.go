@@ -37,7 +37,7 @@ func TestRequest(t *testing.T) {
 		t.Errorf("got %q", r.bytes)
 	}
 
-	// A server that refuses must not look fast.
+	// A server that rejects must not look fast.
 	if body, err := c.call(r); err == nil || string(body) != "404 page not found\n" {
 		t.Errorf("a single request: %q, %v", body, err)
 	}

@@ -41,7 +41,7 @@ var (
 	errEnded    = errors.New("answer has no more events")
 )
 
-// next reads one answer to its end and returns its status.
+// next reads one response to its end and returns its status.
 func (r *responseReader) next() (status int, err error) {
 	head, err := r.head()
 	if err != nil {
@@ -273,7 +273,7 @@ func (r *responseReader) line() ([]byte, error) {
 	}
 }
 
-// parseStatus returns the status of an answer's head.
+// parseStatus returns the status of a response's head.
 func parseStatus(head []byte) (int, error) {
 	const prefix = "HTTP/1.1 "
 	if len(head) < len(prefix)+3 || string(head[:len(prefix)]) != prefix {

@@ -12,7 +12,7 @@ import (
 // start times.
 const retryPause = time.Millisecond
 
-// start starts all members and waits until each answers a quorum read.
+// start starts all members and waits until each serves a quorum read.
 func (c *cluster) start(ctx context.Context) error {
 	if err := c.StartContext(ctx); err != nil {
 		return err
@@ -25,7 +25,7 @@ func (c *cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// awaitRead repeats a quorum read until m answers it.
+// awaitRead repeats a quorum read until m serves it.
 func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()

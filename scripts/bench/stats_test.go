@@ -46,7 +46,7 @@ func TestRatioComparesRounds(t *testing.T) {
 
 func TestHistogramQuantiles(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var h histogram
+	h := newHistogram()
 	var exact []time.Duration
 	for range 50_000 {
 		d := time.Duration(math.Exp(random.Float64() * 20)) // 1 ns to 0.5 s, all scales alike
@@ -57,7 +57,7 @@ func TestHistogramQuantiles(t *testing.T) {
 	for _, q := range []float64{0, 0.001, 0.25, 0.5, 0.9, 0.99, 0.999, 1} {
 		want := exact[min(int(q*float64(len(exact))), len(exact)-1)]
 		got := h.quantile(q)
-		if off := math.Abs(float64(got-want)) / float64(want); off > 1.0/subBuckets {
+		if off := math.Abs(float64(got-want)) / float64(want); off > 1.0/128 {
 			t.Errorf("quantile %v: got %v, want %v", q, got, want)
 		}
 	}
@@ -79,7 +79,7 @@ func TestHistogramEdges(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			var h histogram
+			h := newHistogram()
 			for _, v := range tt.values {
 				h.add(v)
 			}
@@ -88,50 +88,22 @@ func TestHistogramEdges(t *testing.T) {
 			}
 		})
 	}
-	var h histogram
+	h := newHistogram()
 	h.add(time.Hour)
 	if got := h.quantile(0.5); got < 18*time.Minute || got > 19*time.Minute {
 		t.Errorf("too long a value: got %v, want the longest that is counted", got)
 	}
 }
 
-func TestHistogramBucketsFollowEachOther(t *testing.T) {
-	last := -1
-	for v := time.Duration(0); v < 1<<16; v++ {
-		b := bucketOf(v)
-		if b != last && b != last+1 {
-			t.Fatalf("%v is in bucket %d, the value before it in %d", v, b, last)
-		}
-		last = b
-	}
-}
-
-func TestHistogramMerge(t *testing.T) {
-	var a, b, both histogram
-	for i := range 1000 {
-		d := time.Duration(i) * time.Microsecond
-		both.add(d)
-		if i%3 == 0 {
-			a.add(d)
-		} else {
-			b.add(d)
-		}
-	}
-	a.merge(&b)
-	if a != both {
-		t.Error("two merged histograms differ from one that saw everything")
-	}
-}
-
 func TestNewLoadSample(t *testing.T) {
-	var latency histogram
+	latency := newHistogram()
 	for range 1000 {
 		latency.add(100 * time.Microsecond)
 	}
 	before := cpuTimes{at: time.Now(), members: []time.Duration{time.Second, 0}}
 	after := cpuTimes{at: before.at.Add(4 * time.Second), members: []time.Duration{1020 * time.Millisecond, 30 * time.Millisecond},
 		client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
-	s := newLoadSample(&latency, 2*time.Second, before, after)
+	s := newLoadSample(latency, 2*time.Second, before, after)
 	if s.Rate != 500 || s.Cost != 50 || s.Busiest != 30 || s.P50 < 99 || s.P50 > 101 || s.P99 != s.P50 {
 		t.Errorf("got %+v", s)
 	}

@@ -27,7 +27,7 @@ type caller struct {
 	random   *rand.Rand
 	revision int64         // of its own key
 	interval time.Duration // between the starts of its calls; with 0 it does not pause
-	latency  histogram
+	latency  *histogram
 }
 
 // values is where callers cut their values from, so that no two are alike.
@@ -88,15 +88,15 @@ func together(callers []*caller, f func(*caller) error) (*histogram, error) {
 	errs := make([]error, len(callers))
 	var wg sync.WaitGroup
 	for i, c := range callers {
-		c.latency = histogram{}
+		c.latency = newHistogram()
 		wg.Go(func() { errs[i] = f(c) })
 	}
 	wg.Wait()
-	var all histogram
+	all := newHistogram()
 	for _, c := range callers {
-		all.merge(&c.latency)
+		all.Merge(c.latency.Histogram)
 	}
-	return &all, cmp.Or(errs...)
+	return all, cmp.Or(errs...)
 }
 
 // repeat calls op until the given time, at least once. The calls have no deadline, which would cost the
@@ -115,9 +115,9 @@ func repeat(ctx context.Context, callers []*caller, op operation, until time.Tim
 			if err := op(ctx, c); err != nil {
 				return err
 			}
-			answered := time.Now()
-			c.latency.add(answered.Sub(now))
-			now = answered
+			received := time.Now()
+			c.latency.add(received.Sub(now))
+			now = received
 		}
 		return nil
 	})

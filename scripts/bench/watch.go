@@ -64,8 +64,8 @@ func (f *fanOut) close() {
 
 // run repeats the cycle until the given time, at least once, and returns the latencies.
 func (f *fanOut) run(ctx context.Context, until time.Time) (*histogram, error) {
-	var latency histogram
-	for latency.total == 0 || time.Now().Before(until) {
+	latency := newHistogram()
+	for latency.TotalCount() == 0 || time.Now().Before(until) {
 		f.pending.Store(int64(len(f.arrived)))
 		sent := time.Now()
 		if err := f.write(); err != nil {
@@ -78,7 +78,7 @@ func (f *fanOut) run(ctx context.Context, until time.Time) (*histogram, error) {
 			latency.add(arrived.Sub(sent))
 		}
 	}
-	return &latency, nil
+	return latency, nil
 }
 
 // ready says that one more watcher is waiting.
@@ -109,7 +109,7 @@ type watcher struct {
 	request   request
 }
 
-// watcherBuffer is enough for the head of an answer and a short event, bytes.
+// watcherBuffer is enough for the head of a response and a short event, bytes.
 const watcherBuffer = 2 << 10
 
 // dialWatchers connects n watchers, watcher i for key i mod keys.

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strconv"
 
+	automemlimit "github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/rs/zerolog"
 )
 
@@ -25,16 +26,16 @@ func Find(given int64) Limit {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		goMemLimit = debug.SetMemoryLimit(-1)
 	}
-	return choose(given, goMemLimit, os.DirFS("/"))
+	return choose(given, goMemLimit, os.DirFS("/"), automemlimit.FromCgroup)
 }
 
 // choose implements Find. given and goMemLimit are 0 if not set. root is the root of the file
 // system.
-func choose(given, goMemLimit int64, root fs.FS) Limit {
+func choose(given, goMemLimit int64, root fs.FS, hardLimit automemlimit.Provider) Limit {
 	machine := machineMemory(root)
 	m := Limit{Bytes: machine / 2, source: "half of the machine's memory"}
-	if n, file := cgroupMemory(root); n < machine {
-		m = Limit{Bytes: n, source: file}
+	if n, source := cgroupMemory(root, hardLimit); n < machine {
+		m = Limit{Bytes: n, source: source}
 	}
 	if goMemLimit != 0 && goMemLimit < m.Bytes {
 		m = Limit{Bytes: goMemLimit, source: "GOMEMLIMIT"}

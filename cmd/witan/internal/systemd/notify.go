@@ -2,23 +2,14 @@ package systemd
 
 import (
 	"fmt"
-	"net"
-	"os"
+
+	"github.com/coreos/go-systemd/v22/daemon"
 )
 
 // Notify sends a state such as "READY=1" to systemd. It does nothing unless the unit has
 // Type=notify.
 func Notify(state string) error {
-	socket := os.Getenv("NOTIFY_SOCKET")
-	if socket == "" {
-		return nil
-	}
-	conn, err := net.Dial("unixgram", socket)
-	if err != nil {
-		return fmt.Errorf("notifying systemd: %w", err)
-	}
-	defer func() { _ = conn.Close() }()
-	if _, err := conn.Write([]byte(state)); err != nil {
+	if _, err := daemon.SdNotify(false, state); err != nil {
 		return fmt.Errorf("notifying systemd: %w", err)
 	}
 	return nil

@@ -1,10 +1,9 @@
 package systemd
 
 import (
-	"os"
-	"strconv"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/rs/zerolog"
 )
 
@@ -15,8 +14,8 @@ import (
 // and systemd restarts the process. The probe must not wait for other members,
 // because a restart does not bring back a quorum.
 func StartWatchdog(probe func(), log zerolog.Logger) (stop func()) {
-	timeout := watchdogTimeout()
-	if timeout == 0 {
+	timeout, _ := daemon.SdWatchdogEnabled(false) // 0 if the setting is invalid
+	if timeout <= 0 {
 		return func() {}
 	}
 	stopping, stopped := make(chan struct{}), make(chan struct{})
@@ -26,7 +25,7 @@ func StartWatchdog(probe func(), log zerolog.Logger) (stop func()) {
 		defer ticker.Stop()
 		for {
 			probe()
-			if err := Notify("WATCHDOG=1"); err != nil {
+			if err := Notify(daemon.SdNotifyWatchdog); err != nil {
 				log.Warn().Err(err).Msg("the watchdog of systemd was not notified")
 			}
 			select {
@@ -40,17 +39,4 @@ func StartWatchdog(probe func(), log zerolog.Logger) (stop func()) {
 		close(stopping)
 		<-stopped
 	}
-}
-
-// watchdogTimeout returns how long systemd waits for a keep-alive message of
-// this process, or 0 if it expects none.
-func watchdogTimeout() time.Duration {
-	if pid := os.Getenv("WATCHDOG_PID"); pid != "" && pid != strconv.Itoa(os.Getpid()) {
-		return 0
-	}
-	timeout, err := time.ParseDuration(os.Getenv("WATCHDOG_USEC") + "us")
-	if err != nil || timeout < time.Microsecond {
-		return 0
-	}
-	return timeout
 }

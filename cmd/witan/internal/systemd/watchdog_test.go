@@ -11,22 +11,25 @@ import (
 	"github.com/rs/zerolog"
 )
 
-func TestWatchdogTimeout(t *testing.T) {
+func TestWatchdogSettings(t *testing.T) {
+	t.Setenv("NOTIFY_SOCKET", "")
 	for _, tt := range []struct {
 		usec, pid string
-		want      time.Duration
+		want      bool
 	}{
-		{"", "", 0},
-		{"-1", "", 0},
-		{"18446744073709551615", "", 0},
-		{"30000000", "", 30 * time.Second},
-		{"30000000", strconv.Itoa(os.Getpid()), 30 * time.Second},
-		{"30000000", strconv.Itoa(os.Getpid() + 1), 0},
+		{"", "", false},
+		{"-1", "", false},
+		{"18446744073709551615", "", false},
+		{"30000000", "", true},
+		{"30000000", strconv.Itoa(os.Getpid()), true},
+		{"30000000", strconv.Itoa(os.Getpid() + 1), false},
 	} {
 		t.Setenv("WATCHDOG_USEC", tt.usec)
 		t.Setenv("WATCHDOG_PID", tt.pid)
-		if got := watchdogTimeout(); got != tt.want {
-			t.Errorf("WATCHDOG_USEC=%q WATCHDOG_PID=%q: %v, want %v", tt.usec, tt.pid, got, tt.want)
+		probed := false
+		StartWatchdog(func() { probed = true }, zerolog.Nop())()
+		if probed != tt.want {
+			t.Errorf("WATCHDOG_USEC=%q WATCHDOG_PID=%q: probed %v, want %v", tt.usec, tt.pid, probed, tt.want)
 		}
 	}
 }
