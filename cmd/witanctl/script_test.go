@@ -29,12 +29,12 @@ func TestScripts(t *testing.T) { runScripts(t, "script/*", "--groups", "4") }
 
 func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
 
-// TestFlatScripts runs the commands for many keys on those of v3.
-func TestFlatScripts(t *testing.T) { runScripts(t, "flat/*", "--max-txn-ops", "8") }
+// TestV3TreeScripts runs the commands for many keys on those of v3.
+func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops", "8") }
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
 
-func TestFlatUsers(t *testing.T) { runScripts(t, "flatusers", "--bcrypt-cost", "4") }
+func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") }
 
 // runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each
 // gets a new member with these flags. $DEAD is an address at which nothing listens.

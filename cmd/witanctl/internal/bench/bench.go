@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -28,7 +28,7 @@ type benchmark struct {
 	duration           time.Duration
 	quorum             bool
 	dir                string
-	scratch            keyspace.Scratch
+	scratch            kvclient.Scratch
 }
 
 // Commands returns the commands of this package.
@@ -68,7 +68,7 @@ func (b *benchmark) run(ctx context.Context, workloads []string) (err error) {
 	if b.clients < 1 || b.clients > maxClients || b.valueSize < 0 || b.valueSize > maxValueSize || b.duration <= 0 {
 		return cli.Usagef("--clients must be 1 to %d, --value-size 0 to %d, and --duration positive", maxClients, maxValueSize)
 	}
-	s, err := keyspace.Open(ctx, b.app)
+	s, err := kvclient.Open(ctx, b.app)
 	if err != nil {
 		return err
 	}

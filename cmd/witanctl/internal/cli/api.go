@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// API is the value of --api: 2 for the tree of v2, 3 for the flat keys of v3.
+// API is the value of --api: 2 for the tree of v2, 3 for the v3 keys of v3.
 type API int
 
 // String implements pflag.Value.
@@ -60,7 +60,7 @@ const (
 )
 
 // BothAPIs marks a command that asks App.V3, or that is the same for both APIs, and
-// returns it. A command without a mark refuses --api 3. Subcommands inherit the mark.
+// returns it. A command without a mark rejects --api 3. Subcommands inherit the mark.
 func BothAPIs(cmd *cobra.Command) *cobra.Command { return annotate(cmd, apisAnnotation, bothAPIs) }
 
 // OnlyV3 marks a command of etcdctl v3, and returns it. It needs no --api, and has

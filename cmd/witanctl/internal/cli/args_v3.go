@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // V3Args returns a PreRunE that wants between least and most arguments, with etcdctl v3's exit code.
@@ -38,7 +40,7 @@ func (c *Consistency) Bind(flags *pflag.FlagSet) {
 	flags.StringVar((*string)(c), "consistency", "l", "l for a linearizable read; s for a serializable one, which needs no quorum and may be stale")
 }
 
-// Serializable reports whether the member may answer from its own state.
+// Serializable reports whether the member may respond from its own state.
 func (c Consistency) Serializable() (bool, error) {
 	if c != "l" && c != "s" {
 		return false, Failf(ExitBadFeature, "unknown consistency flag %q; give l or s", c)
@@ -46,17 +48,17 @@ func (c Consistency) Serializable() (bool, error) {
 	return c == "s", nil
 }
 
-// Span is the flags with which KEY [RANGE_END] names a range of v3's keys.
-type Span struct{ Prefix, FromKey bool }
+// V3Range is the flags with which KEY [RANGE_END] names a range of v3's keys.
+type V3Range struct{ Prefix, FromKey bool }
 
 // Bind defines the flags.
-func (s *Span) Bind(flags *pflag.FlagSet) {
+func (s *V3Range) Bind(flags *pflag.FlagSet) {
 	flags.BoolVar(&s.Prefix, "prefix", false, "all keys that begin with KEY")
 	flags.BoolVar(&s.FromKey, "from-key", false, "all keys from KEY on, in the order of their bytes")
 }
 
 // Range returns the range in the terms of the API, where an end of "" is one key, and one of "\x00" is open.
-func (s Span) Range(args []string) (key, end string, _ error) {
+func (s V3Range) Range(args []string) (key, end string, _ error) {
 	switch {
 	case len(args) == 0:
 		return "", "", BadArgsf("a key is required")
@@ -68,10 +70,11 @@ func (s Span) Range(args []string) (key, end string, _ error) {
 		return args[0], Arg(args, 1, ""), nil
 	case len(args) == 2:
 		return "", "", BadArgsf("too many arguments: --prefix and --from-key take no end of the range")
-	case args[0] == "":
-		return "\x00", "\x00", nil
-	case s.Prefix:
-		return args[0], clientv3.GetPrefixRangeEnd(args[0]), nil
 	}
-	return args[0], "\x00", nil
+	keys := keyrange.Range{Start: args[0]}
+	if s.Prefix {
+		keys = keyrange.Prefix(args[0])
+	}
+	from, to := keys.Request()
+	return string(from), string(to), nil
 }

@@ -39,45 +39,45 @@ func (a *App) prober(c Connection, config *tls.Config) *Cluster {
 	return &Cluster{app: a, config: client.Config{TLS: config, Timeout: c.Timeout, Transport: c.transport(a, config)}}
 }
 
-// Answer is the result of a probe.
-type Answer struct {
+// ProbeResponse is the result of a probe.
+type ProbeResponse struct {
 	Status int
 	Header http.Header
 	Body   []byte
 }
 
 // Probe gets a path that needs no user from one endpoint, within
-// --total-timeout. An answer of any status is no error.
-func (c *Cluster) Probe(ctx context.Context, endpoint, path string) (Answer, error) {
+// --total-timeout. A response of any status is no error.
+func (c *Cluster) Probe(ctx context.Context, endpoint, path string) (ProbeResponse, error) {
 	return c.probe(ctx, http.MethodGet, endpoint, path)
 }
 
 // ProbeByPost is Probe for a call of v3's JSON API that has no arguments and changes nothing.
-func (c *Cluster) ProbeByPost(ctx context.Context, endpoint, path string) (Answer, error) {
+func (c *Cluster) ProbeByPost(ctx context.Context, endpoint, path string) (ProbeResponse, error) {
 	return c.probe(ctx, http.MethodPost, endpoint, path)
 }
 
-func (c *Cluster) probe(ctx context.Context, method, endpoint, path string) (Answer, error) {
+func (c *Cluster) probe(ctx context.Context, method, endpoint, path string) (ProbeResponse, error) {
 	ctx, cancel := c.app.Bounded(ctx)
 	defer cancel()
 	config := c.config
 	config.Endpoints = []string{endpoint}
 	one, err := client.New(config)
 	if err != nil {
-		return Answer{}, err
+		return ProbeResponse{}, err
 	}
 	req, err := http.NewRequestWithContext(ctx, method, path, nil)
 	if err != nil {
-		return Answer{}, err
+		return ProbeResponse{}, err
 	}
 	resp, err := one.Do(req)
 	if unavailable, ok := errors.AsType[*client.UnavailableError](err); ok {
 		err = unavailable.Errors[0]
 	}
 	if err != nil {
-		return Answer{}, err
+		return ProbeResponse{}, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxProbeBytes))
-	return Answer{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
+	return ProbeResponse{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -51,22 +52,23 @@ func (a *App) CompleteKeys(n int) cobra.CompletionFunc {
 func (a *App) completeV3(ctx context.Context, typed string) (keys []string, directive cobra.ShellCompDirective) {
 	const page, maxPages = 200, 20
 	directive = cobra.ShellCompDirectiveNoFileComp
-	from, end, _ := Span{Prefix: true}.Range([]string{typed})
+	rest := keyrange.Prefix(typed)
 	_ = a.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) error {
 		for range maxPages {
-			r, err := c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(page), clientv3.WithKeysOnly(), clientv3.WithSerializable())
+			from, end := rest.Request()
+			r, err := c.Get(ctx, string(from), clientv3.WithRange(string(end)), clientv3.WithLimit(page), clientv3.WithKeysOnly(), clientv3.WithSerializable())
 			if err != nil {
 				return err
 			}
 			for _, kv := range r.Kvs {
 				key := string(kv.Key)
-				if key < from {
+				if key < rest.Start {
 					continue
 				}
-				from = key + "\x00"
+				rest.Start = keyrange.Of(kv.Key, nil).End
 				if name, _, below := strings.Cut(key[len(typed):], "/"); below {
 					key = typed + name + "/"
-					from, directive = clientv3.GetPrefixRangeEnd(key), directive|cobra.ShellCompDirectiveNoSpace
+					rest.Start, directive = keyrange.Prefix(key).End, directive|cobra.ShellCompDirectiveNoSpace
 				}
 				if Printable(key) == key {
 					keys = append(keys, key)

@@ -43,7 +43,7 @@ type Connection struct {
 	DiscoverySRVName                  string
 	InsecureSkipVerify                bool
 	RequireTLS                        bool // --insecure-transport=false
-	AwaitStart                        bool // --dial-timeout is given, so an endpoint that refuses is tried for that long
+	AwaitStart                        bool // --dial-timeout is given, so an endpoint that rejects is tried for that long
 	KeepAliveTime, KeepAliveTimeout   time.Duration
 	MaxRequestBytes, MaxResponseBytes int
 }

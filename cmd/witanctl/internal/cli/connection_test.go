@@ -47,8 +47,8 @@ func srvResolver(t *testing.T, ports map[string]uint16) *net.Resolver {
 					Body:   &dnsmessage.SRVResource{Target: dnsmessage.MustNewName("m.test."), Port: ports[q.Name.String()]},
 				}}
 			}
-			answer, _ := m.Pack()
-			_, _ = server.WriteTo(answer, from)
+			response, _ := m.Pack()
+			_, _ = server.WriteTo(response, from)
 		}
 	}()
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {

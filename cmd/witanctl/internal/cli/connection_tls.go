@@ -53,7 +53,7 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 	return config, nil
 }
 
-// explainingTransport says in its errors which certificate was refused.
+// explainingTransport says in its errors which certificate was rejected.
 type explainingTransport struct{ *http.Transport }
 
 func (t explainingTransport) RoundTrip(req *http.Request) (*http.Response, error) {

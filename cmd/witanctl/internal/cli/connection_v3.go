@@ -177,12 +177,12 @@ func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 			errs = append(errs, fmt.Errorf("cannot connect to %s", endpoint))
 			continue
 		}
-		answer, err := d.Probe(ctx, endpoint, "/version")
+		response, err := d.Probe(ctx, endpoint, "/version")
 		if err != nil {
 			err = unreachableError{err}
 		} else {
 			err = fmt.Errorf("%s speaks no gRPC, and answers HTTP with %d %.100q; check that it is a client URL, and http or https",
-				endpoint, answer.Status, strings.TrimSpace(string(answer.Body)))
+				endpoint, response.Status, strings.TrimSpace(string(response.Body)))
 		}
 		errs = append(errs, err)
 	}
@@ -190,7 +190,7 @@ func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 }
 
 // Probe is Cluster.Probe for an endpoint of v3.
-func (d *V3Dialer) Probe(ctx context.Context, endpoint, path string) (Answer, error) {
+func (d *V3Dialer) Probe(ctx context.Context, endpoint, path string) (ProbeResponse, error) {
 	return d.app.prober(d.connection, d.config.TLS).Probe(ctx, d.URL(endpoint), path)
 }
 

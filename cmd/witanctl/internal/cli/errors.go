@@ -19,7 +19,7 @@ import (
 const (
 	ExitOK             = 0
 	ExitFailure        = 1 // bad arguments, or a failure that has no code of its own
-	ExitConnection     = 2 // no endpoint answered at the start
+	ExitConnection     = 2 // no endpoint responded at the start
 	ExitUnknownCommand = 3
 	ExitServer         = 4 // a request failed
 	ExitUnhealthy      = 5
@@ -88,8 +88,8 @@ func WithFlagNames(err error, names *strings.Replacer) error { return renamedFla
 
 // report prints err and returns the exit code.
 func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
-	_, answered := errors.AsType[*client.Error](err)
-	answered = answered || V3Code(err) != codes.OK
+	_, responded := errors.AsType[*client.Error](err)
+	responded = responded || V3Code(err) != codes.OK
 	exit, coded := errors.AsType[*exitError](err)
 	switch {
 	case coded && exit.err == nil:
@@ -98,7 +98,7 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 		a.Warnf("%s", strings.TrimSuffix("Interrupted: "+Message(err), ": "+context.Canceled.Error()))
 		return ExitInterrupted
 	case coded:
-	case answered || client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded):
+	case responded || client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded):
 		exit = &exitError{code: a.exitCode(ExitServer, ExitFailure)}
 	default:
 		exit = &exitError{code: ExitFailure}
@@ -110,7 +110,7 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 		line = "Error:  " + line
 	}
 	// Scripts get the server's errors exactly as etcdctl prints them.
-	if hint := hintFor(cmd, err); hint != "" && (!answered || IsTerminal(a.Stderr)) {
+	if hint := hintFor(cmd, err); hint != "" && (!responded || IsTerminal(a.Stderr)) {
 		if renamed, ok := errors.AsType[renamedFlagsError](err); ok {
 			hint = renamed.names.Replace(hint)
 		}
@@ -125,7 +125,7 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 
 // hintFor says what to try after an error, or returns "".
 func hintFor(cmd *cobra.Command, err error) string {
-	answer, answered := errors.AsType[*client.Error](err)
+	response, responded := errors.AsType[*client.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
 	_, unreachable := errors.AsType[unreachableError](err)
@@ -142,17 +142,17 @@ func hintFor(cmd *cobra.Command, err error) string {
 		return "try 'witanctl doctor', or a longer --total-timeout"
 	case (unreachable || client.IsTemporary(err)) && errors.Is(err, io.EOF):
 		return "the server closed the connection; check http or https in --endpoints"
-	case (unreachable || client.IsTemporary(err)) && !answered:
+	case (unreachable || client.IsTemporary(err)) && !responded:
 		return "check that the cluster runs, and --endpoints and the TLS flags"
-	case !answered, strings.Contains(answer.Cause, "--unprotected-api"): // the server names the cure
+	case !responded, strings.Contains(response.Cause, "--unprotected-api"): // the server names the cure
 		return ""
-	case answer.Status == http.StatusUnauthorized:
+	case response.Status == http.StatusUnauthorized:
 		return "check --username and the user's roles"
-	case answer.Status == http.StatusNotFound && strings.HasSuffix(answer.Message, "page not found"):
+	case response.Status == http.StatusNotFound && strings.HasSuffix(response.Message, "page not found"):
 		return "--endpoints needs client URLs, not peer URLs, and etcd 3.4 needs --enable-v2"
-	case answer.Status >= http.StatusInternalServerError:
+	case response.Status >= http.StatusInternalServerError:
 		return "try 'witanctl doctor'"
-	case answer.Code == client.ErrNotFile && cmd.Name() == "rm":
+	case response.Code == client.ErrNotFile && cmd.Name() == "rm":
 		return "add --recursive to remove a directory"
 	}
 	return map[client.Code]string{
@@ -163,5 +163,5 @@ func hintFor(cmd *cobra.Command, err error) string {
 		client.ErrKeyExists:      "'witanctl get' or 'witanctl ls' shows it",
 		client.ErrDirNotEmpty:    "'witanctl rm --recursive' removes it with its content",
 		client.ErrHistoryCleared: "use a newer index; members keep --event-history changes",
-	}[answer.Code]
+	}[response.Code]
 }

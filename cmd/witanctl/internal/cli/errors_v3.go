@@ -55,7 +55,7 @@ func Message(err error) string {
 	return err.Error()
 }
 
-// hintForV3 is hintFor for the answers of the v3 API.
+// hintForV3 is hintFor for the responses of the v3 API.
 func hintForV3(err error) string {
 	is := func(grpcError error) bool { return strings.HasSuffix(Message(err), rpctypes.ErrorDesc(grpcError)) }
 	switch {
@@ -80,10 +80,10 @@ func hintForV3(err error) string {
 }
 
 // WhyWatchEnded returns the likely reason for the end of a watch. clientv3 drops the one that
-// the member gives for a running watch, which is mostly that a read would be refused too.
-func (a *App) WhyWatchEnded(ctx context.Context, c *clientv3.Client, key string, span clientv3.OpOption) error {
+// the member gives for a running watch, which is mostly that a read would be rejected too.
+func (a *App) WhyWatchEnded(ctx context.Context, c *clientv3.Client, key string, keys clientv3.OpOption) error {
 	ctx, cancel := a.Bounded(ctx)
 	defer cancel()
-	_, err := c.Get(ctx, key, span, clientv3.WithLimit(1), clientv3.WithKeysOnly())
+	_, err := c.Get(ctx, key, keys, clientv3.WithLimit(1), clientv3.WithKeysOnly())
 	return cmp.Or(err, errors.New("no reason was given"))
 }

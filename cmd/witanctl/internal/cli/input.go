@@ -68,7 +68,7 @@ func (a *App) AskNewPassword(ctx context.Context, prompt string) (string, error)
 		line = line[:len(line)-1] // the first byte of the newline in big-endian UTF-16
 	}
 	if text, err := DecodeText([]byte(line)); err == nil && !bytes.ContainsRune(text, utf8.RuneError) {
-		line = string(text) // otherwise it is damaged, and refused as it is
+		line = string(text) // otherwise it is damaged, and rejected as it is
 	}
 	return strings.TrimSuffix(line, "\r"), nil
 }

@@ -24,10 +24,10 @@ func (a *App) silent() *App {
 	return &silent
 }
 
-// Peek makes a request whose answer is only needed for a hint, and reports whether it has
+// Peek makes a request whose response is only needed for a hint, and reports whether it has
 // decoded one. A caller who is a user sends none: the other API has other users, and would
-// record a refusal or count a wrong password.
-func (a *App) Peek(ctx context.Context, method, target string, request, answer any) bool {
+// record a rejection or count a wrong password.
+func (a *App) Peek(ctx context.Context, method, target string, request, response any) bool {
 	if a.Connection.Username != "" || a.Connection.Token != "" {
 		return false
 	}
@@ -50,7 +50,7 @@ func (a *App) Peek(ctx context.Context, method, target string, request, answer a
 		return false
 	}
 	defer resp.Body.Close()
-	return resp.StatusCode == http.StatusOK && json.NewDecoder(io.LimitReader(resp.Body, maxPeekBytes)).Decode(answer) == nil
+	return resp.StatusCode == http.StatusOK && json.NewDecoder(io.LimitReader(resp.Body, maxPeekBytes)).Decode(response) == nil
 }
 
 // Hint prints a hint on standard error, unless it is empty.

@@ -100,7 +100,7 @@ func (p *participant) pass(ctx context.Context, b recipe.CyclicBarrier, limited 
 		deadline = time.Now().Add(p.wait)
 	}
 	_, err := child.Suspendable(ctx, func(ctx context.Context) (none struct{}, _ error) {
-		if limited && p.app.TotalTimeout > 0 { // a cluster that does not answer ends the wait too
+		if limited && p.app.TotalTimeout > 0 { // a cluster that does not respond ends the wait too
 			bounded, cancel := context.WithTimeout(ctx, max(time.Until(deadline), 0)+p.app.TotalTimeout)
 			defer cancel()
 			return none, b.WaitUntil(bounded, deadline)

@@ -54,7 +54,7 @@ func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Conte
 			return result, err
 		}
 	}
-	// After a time-out, this tells a busy lock from a cluster that does not answer.
+	// After a time-out, this tells a busy lock from a cluster that does not respond.
 	ctx, cancel := h.app.Bounded(cmd.Context())
 	defer cancel()
 	result, err := try(ctx)

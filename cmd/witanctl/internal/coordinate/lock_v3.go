@@ -68,7 +68,7 @@ input but a terminal. If the lock is lost, it is stopped and the exit code is 76
 
 func (h *holder) withV3Client(ctx context.Context, do func(*clientv3.Client) error) error {
 	if !h.command.Given() {
-		if err := output.Refuse(h.app, cli.FormatTable); err != nil {
+		if err := output.Reject(h.app, cli.FormatTable); err != nil {
 			return err
 		}
 	}

@@ -2,9 +2,6 @@ package mirror
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
 	"path"
 	"strings"
 
@@ -88,9 +85,9 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	cmd.MarkFlagsMutuallyExclusive("follow", "verify")
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		j := &job{options: *o, app: app, progress: app.Progress()}
-		j.fromV3, j.toV3 = app.V3(), cmp.Or(toAPI, app.API) == 3
-		if err := j.checkFlags(from); err != nil {
+		c := &copier{options: *o, app: app, progress: app.Progress()}
+		c.fromV3, c.toV3 = app.V3(), cmp.Or(toAPI, app.API) == 3
+		if err := c.checkFlags(from); err != nil {
 			return err
 		}
 		to := app.Connection
@@ -98,18 +95,18 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""
 		}
 		from, prefix := withTiming(from, to), strings.Join(args, "")
-		if j.fromV3 {
+		if c.fromV3 {
 			if !flags.Changed("to-prefix") { // "" is a prefix too
 				toPrefix = prefix
 			}
-			c := &v3copy{job: j, source: &v3side{role: sourceRole, prefix: prefix}, destination: &v3side{role: destinationRole, prefix: toPrefix}}
-			return c.run(cmd.Context(), from, to)
+			e := &v3ends{copier: c, source: &v3side{role: sourceRole, prefix: prefix}, destination: &v3side{role: destinationRole, prefix: toPrefix}}
+			return e.connectAndRun(cmd.Context(), from, to)
 		}
-		source := &side{role: sourceRole, prefix: client.CleanKey(prefix)}
-		if j.toV3 {
-			return treeToV3(cmd.Context(), source, newFlattened(j, cmp.Or(toPrefix, source.prefix)), from, to)
+		e := &v2ends{copier: c, source: &v2side{role: sourceRole, prefix: client.CleanKey(prefix)}}
+		if err := e.setDestination(cmp.Or(toPrefix, e.source.prefix)); err != nil {
+			return err
 		}
-		return treeToTree(cmd.Context(), j, source, &side{role: destinationRole, prefix: client.CleanKey(cmp.Or(toPrefix, source.prefix))}, from, to)
+		return e.connectAndRun(cmd.Context(), from, to)
 	}
 }
 
@@ -120,57 +117,33 @@ func withTiming(c, global cli.Connection) cli.Connection {
 	return c
 }
 
-func (j *job) checkFlags(from cli.Connection) error {
+func (c *copier) checkFlags(from cli.Connection) error {
 	switch {
 	case strings.TrimSpace(strings.Join(from.Endpoints, "")) == "":
 		return cli.Usagef("--from needs the URL of the source")
-	case j.untilQuiet < 0 || j.untilQuiet > 0 && !j.follow:
+	case c.untilQuiet < 0 || c.untilQuiet > 0 && !c.follow:
 		return cli.Usagef("--until-quiet needs --follow and a positive duration")
-	case j.fromV3 && !j.toV3:
+	case c.fromV3 && !c.toV3:
 		return cli.Usagef("the keys of v3 cannot be copied into v2; leave out --to-api 2")
-	case j.noLeases && !j.fromV3:
+	case c.noLeases && !c.fromV3:
 		return cli.Usagef("--no-leases needs --api 3")
 	}
 	return nil
 }
 
-// treeToTree connects to both sides, and copies from v2 to v2.
-func treeToTree(ctx context.Context, j *job, source, destination *side, from, to cli.Connection) error {
-	if j.stateKey != "" {
-		j.stateKey = client.CleanKey(j.stateKey)
-		if treefile.Within(destination.prefix, j.stateKey) || treefile.Within(j.stateKey, destination.prefix) && path.Dir(j.stateKey) != "/" {
+// setDestination chooses where the tree goes, and checks --state-key against that.
+func (m *v2ends) setDestination(prefix string) error {
+	if m.toV3 {
+		m.destination = newV3Tree(m.copier, prefix)
+		return nil
+	}
+	prefix = client.CleanKey(prefix)
+	if m.stateKey != "" {
+		m.stateKey = client.CleanKey(m.stateKey)
+		if treefile.Within(prefix, m.stateKey) || treefile.Within(m.stateKey, prefix) && path.Dir(m.stateKey) != "/" {
 			return cli.Usagef("--state-key must be outside the copied tree or directly below /, such as /_mirror")
 		}
 	}
-	if err := source.connect(ctx, j.app, from); err != nil {
-		return err
-	}
-	if err := destination.connect(ctx, j.app, to); err != nil {
-		return err
-	}
-	if err := errors.Join(source.probe(ctx), destination.probe(ctx)); err != nil {
-		return err
-	}
-	nested := treefile.Within(destination.prefix, source.prefix) || treefile.Within(source.prefix, destination.prefix)
-	if nested && source.clusterID == destination.clusterID && source.witan == destination.witan {
-		return fmt.Errorf("source and destination overlap in cluster %s; check --from, --to and --to-prefix "+
-			"(two clusters get different ids by --initial-cluster-token)", source.clusterID)
-	}
-	return copyTree(ctx, j, source, destination)
-}
-
-// treeToV3 connects to both sides, and copies from v2 to v3. They may be one cluster.
-func treeToV3(ctx context.Context, source *side, destination *flattened, from, to cli.Connection) error {
-	j := destination.job
-	if err := source.connect(ctx, j.app, from); err != nil {
-		return err
-	}
-	if err := destination.connect(ctx, j.app, to); err != nil {
-		return err
-	}
-	defer destination.client.Close()
-	if err := errors.Join(source.probe(ctx), destination.probe(ctx)); err != nil {
-		return err
-	}
-	return copyTree(ctx, j, source, destination)
+	m.destination = &v2side{role: destinationRole, prefix: prefix}
+	return nil
 }

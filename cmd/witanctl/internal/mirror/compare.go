@@ -1,90 +1,128 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
-	"slices"
-	"time"
+	"errors"
+	"unicode/utf8"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
-// How a node of the destination can differ from that of the source.
-const (
-	diffMissing = "missing"
-	diffExtra   = "extra"
-	diffType    = "type" // a directory on one side, a value on the other
-	diffValue   = "value"
-	diffTTL     = "ttl"
-	diffLease   = "lease" // a key of v3 is on another lease
-)
-
-// TTLs are shown in whole seconds and read at different moments. They count as
-// equal within ttlTolerance plus a fiftieth of the time left.
-const ttlTolerance = 5 * time.Second
+// listedDifferences is the most differences that a comparison keeps for a source of v3. It counts the rest.
+const listedDifferences = 10_000
 
 type difference struct {
 	Kind string `json:"kind"`
-	Key  string `json:"key"`
+	Key  string `json:"key"` // absolute, at the destination
 }
 
-// compare returns the differences in key order, so parents come before their children.
-func compare(source, destination snapshot) []difference {
-	diffs := []difference{}
-	for key, want := range source.nodes {
-		if kind := compareNodes(want, destination.nodes[key]); kind != "" {
-			diffs = append(diffs, difference{kind, key})
+// comparison is the result of reading both sides.
+type comparison struct {
+	snapshot
+	size        int          // of the source
+	count       int          // of the differences
+	diffs       []difference // the first of them
+	directories []change     // those that are missing, if they do not count as differences
+}
+
+func (c *copier) addDifference(result *comparison, d difference) {
+	if result.count++; !c.fromV3 || len(result.diffs) < listedDifferences {
+		result.diffs = append(result.diffs, d)
+	}
+}
+
+// compare compares the keys at the source's present index. That needs no watch to have caught up, which
+// etcd 3.4 cannot tell: it responds to a progress request before the events that it covers.
+//
+// With forSwitch it passes over what produces no event: refreshed TTLs, and directories created for hidden keys.
+func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison, err error) {
+	for err = rpctypes.ErrCompacted; errors.Is(err, rpctypes.ErrCompacted); {
+		result = comparison{diffs: []difference{}}
+		if result.snapshot, err = c.ends.read(ctx); err != nil {
+			return result, err
 		}
+		result.size, err = result.merge(func(p pair) error {
+			switch {
+			case p.kind == "", forSwitch && p.kind == diffTTL && p.want.expires():
+			case forSwitch && p.kind == diffMissing && p.want.dir:
+				result.directories = append(result.directories, p.changes...)
+			default:
+				c.addDifference(&result, difference{p.kind, c.to.absolute(p.key)})
+			}
+			if c.fromV3 { // a tree is in memory by now
+				c.progress.Updatef("comparing: %d keys", p.counted)
+			}
+			return nil
+		})
 	}
-	for key := range destination.nodes {
-		if source.nodes[key] == nil {
-			diffs = append(diffs, difference{diffExtra, key})
-		}
-	}
-	slices.SortFunc(diffs, func(a, b difference) int { return cmp.Compare(a.Key, b.Key) })
-	return diffs
+	return result, err
 }
 
-func compareNodes(want, got *node) string {
-	switch {
-	case got == nil:
-		return diffMissing
-	case got.dir != want.dir:
-		return diffType
-	case got.value != want.value:
-		return diffValue
-	case got.deadline.Sub(want.deadline).Abs() > ttlTolerance+want.ttl()/50:
-		return diffTTL
-	}
-	return ""
-}
-
-// compareSides reads both sides, the source last: its index is the newer fact.
-func (m *mirror) compareSides(ctx context.Context) (source snapshot, diffs []difference, err error) {
-	destination, err := m.list(ctx, m.destination, "destination")
-	if err != nil {
-		return source, nil, err
-	}
-	if source, err = m.list(ctx, m.source, "source"); err != nil {
-		return source, nil, err
-	}
-	return source, compare(m.destination.view(source), destination), nil
-}
-
-func (m *mirror) verify(ctx context.Context) error {
-	source, diffs, err := m.compareSides(ctx)
+// checkSwitch compares both sides, and reports whether clients can switch. It repairs no
+// difference: that may be a write by a client that has already switched.
+func (c *copier) checkSwitch(ctx context.Context) error {
+	result, err := c.compare(ctx, true)
 	if err != nil {
 		return err
 	}
-	for i := range diffs {
-		diffs[i].Key = m.destination.absolute(diffs[i].Key)
+	if result.count > 0 {
+		c.warnf("Not safe to switch: %s at source %s %d, such as %q (%s).",
+			cli.Count(result.count+len(result.directories), "difference"), c.unit(), result.index, result.diffs[0].Key, result.diffs[0].Kind)
+		return nil
 	}
-	return m.reportComparison(comparison{index: source.index, noun: "node", size: m.size(source), count: len(diffs), diffs: diffs})
+	if equal, err := c.ends.settle(ctx, result); err != nil || !equal {
+		return err
+	}
+	if err := c.saveState(ctx, result.index); err != nil {
+		return err
+	}
+	c.safe = true
+	return c.report("safe", "Safe to switch at source %s %d, if the writers are stopped: both sides have the same %s.",
+		c.unit(), result.index, c.ends.content(result.size))
 }
 
-// size returns how many nodes of the source are copied. The root is none.
-func (m *mirror) size(source snapshot) int {
-	nodes := m.destination.view(source).nodes
-	if m.source.prefix == "/" && nodes["/"] != nil {
-		return len(nodes) - 1
+// verify prints the differences and changes no key. It fails if there are any.
+func (c *copier) verify(ctx context.Context) error {
+	result, err := c.compare(ctx, false)
+	if err != nil {
+		return err
 	}
-	return len(nodes)
+	leases, err := c.ends.leaseDifferences(ctx)
+	if err != nil {
+		return err
+	}
+	for _, d := range leases {
+		c.addDifference(&result, d)
+	}
+	if err := c.printComparison(result); err != nil || result.count == 0 {
+		return err
+	}
+	if len(result.diffs) < result.count {
+		c.warnf("Only the first %d differences are listed.", len(result.diffs))
+	}
+	return cli.Failf(cli.ExitFailure, "%s at source %s %d", cli.Count(result.count, "difference"), c.unit(), result.index)
+}
+
+func (c *copier) printComparison(result comparison) error {
+	c.progress.Clear()
+	if !c.app.JSON() && result.count > 0 {
+		table := c.app.Table("DIFFERENCE", "KEY")
+		for _, d := range result.diffs {
+			table.Row(d.Kind, cli.Printable(d.Key))
+		}
+		return table.Flush()
+	}
+	for i, d := range result.diffs {
+		if !utf8.ValidString(d.Key) { // JSON has no such strings
+			result.diffs[i].Key = cli.Printable(d.Key)
+		}
+	}
+	noun := "node"
+	if c.fromV3 {
+		noun = "key"
+	}
+	return c.app.Result(map[string]any{c.unit(): result.index, noun + "s": result.size, "differences": result.diffs},
+		"Both sides are equal at source %s %d: %s.", c.unit(), result.index, cli.Count(result.size, noun))
 }

@@ -14,35 +14,46 @@ const (
 	feedBytes  = 256 << 20
 )
 
+// changeBytes is about what a change takes in memory besides its key and value.
+const changeBytes = 200
+
 // event is what happened to the source at one index or revision.
-type event interface {
-	position() uint64
-	size() int // about its bytes in memory
+type event struct {
+	index   uint64
+	changes []change
+}
+
+// size returns about its bytes in memory.
+func (e event) size() (n int) {
+	for _, c := range e.changes {
+		n += changeBytes + c.size()
+	}
+	return n
 }
 
 // feed reads the source's events in the background.
-type feed[T event] struct {
-	events chan T // closed when the watch has failed
-	err    error  // why; set before events is closed
+type feed struct {
+	events chan event // closed when the watch has failed
+	err    error      // why; set before events is closed
 	// reached is a position up to which all events have been added; 0 if the source has named none.
 	reached atomic.Uint64
 	bytes   atomic.Int64
 	cancel  context.CancelFunc
 }
 
-// startFeed runs watch, which adds events until it fails. The caller stops the feed.
-func startFeed[T event](ctx context.Context, watch func(context.Context, *feed[T]) error) *feed[T] {
+// startFeed watches the source from after an index. The caller stops the feed.
+func startFeed(ctx context.Context, source ends, after uint64) *feed {
 	ctx, cancel := context.WithCancel(ctx) //nolint:gosec // stop calls it
-	f := &feed[T]{events: make(chan T, feedEvents), cancel: cancel}
+	f := &feed{events: make(chan event, feedEvents), cancel: cancel}
 	go func() {
 		defer close(f.events)
-		f.err = watch(ctx, f)
+		f.err = source.watch(ctx, after, f)
 	}()
 	return f
 }
 
 // add queues an event, and waits while the feed is full.
-func (f *feed[T]) add(ctx context.Context, e T) {
+func (f *feed) add(ctx context.Context, e event) {
 	f.bytes.Add(int64(e.size()))
 	f.events <- e
 	for f.bytes.Load() > feedBytes && ctx.Err() == nil {
@@ -51,7 +62,7 @@ func (f *feed[T]) add(ctx context.Context, e T) {
 }
 
 // stop returns when the feed's goroutine has ended.
-func (f *feed[T]) stop() {
+func (f *feed) stop() {
 	f.cancel()
 	for open := true; open; {
 		_, open = <-f.events
@@ -59,8 +70,8 @@ func (f *feed[T]) stop() {
 }
 
 // batch returns first and the events that wait behind it.
-func (f *feed[T]) batch(first T) []T {
-	events, size := []T{first}, first.size()
+func (f *feed) batch(first event) []event {
+	events, size := []event{first}, first.size()
 	for len(events) < batchChanges && size < feedBytes/16 && len(f.events) > 0 {
 		e := <-f.events
 		events, size = append(events, e), size+e.size()

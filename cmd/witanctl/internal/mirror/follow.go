@@ -26,74 +26,85 @@ const (
 )
 
 // keepFollowing follows the source through all failures that can pass.
-func (j *job) keepFollowing(ctx context.Context, c copier) error {
+func (c *copier) keepFollowing(ctx context.Context) error {
 	for {
 		start := time.Now()
-		err := j.checkState(ctx)
+		err := c.checkState(ctx)
 		if err == nil {
 			err = c.startFollowing(ctx)
 		}
 		switch {
 		case ctx.Err() != nil:
-			return j.stopped()
+			return c.stopped()
 		case errors.Is(err, client.ErrHistoryCleared), errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, errDiverged):
-			if j.keepExtra && j.state.Index > 0 {
+			if c.keepExtra && c.state.Index > 0 {
 				return fmt.Errorf("%w; deletes may have been missed, which 'witanctl v3 mirror --overwrite' repairs", err)
 			}
-			j.warnf("Comparing both sides again: %v", err)
-			j.state.Index = 0
+			c.warnf("Comparing both sides again: %v", err)
+			c.state.Index = 0
 		case isTemporary(err):
-			j.warnf("Trying again: %s", cli.Message(err))
+			c.warnf("Trying again: %s", cli.Message(err))
 		default:
 			return err
 		}
-		j.safe = false
+		c.safe = false
 		cli.Sleep(ctx, retryPause-time.Since(start))
 	}
 }
 
 // stopped reports the end by a signal.
-func (j *job) stopped() error {
+func (c *copier) stopped() error {
 	switch {
-	case j.state.Index == 0:
+	case c.state.Index == 0:
 		return cli.Failf(cli.ExitInterrupted, "stopped before the copy was complete; run it again")
-	case j.migrate && !j.safe:
-		return cli.Failf(cli.ExitInterrupted, "stopped at source %s %d, before the switch was safe; run it again", j.unit(), j.state.Index)
+	case c.migrate && !c.safe:
+		return cli.Failf(cli.ExitInterrupted, "stopped at source %s %d, before the switch was safe; run it again", c.unit(), c.state.Index)
 	}
-	return j.report("stopped", "Stopped at source %s %d.", j.unit(), j.state.Index)
+	return c.report("stopped", "Stopped at source %s %d.", c.unit(), c.state.Index)
 }
 
-// applier is what a follower needs of a copy.
-type applier[T event] interface {
-	// applyEvents writes events to the destination, and saves the state.
-	applyEvents(ctx context.Context, events []T) error
-	// poll copies changes that make no event. It is called at every tick.
-	poll(ctx context.Context) error
-	checkSwitch(ctx context.Context) error
+// startFollowing resumes, or copies first, and follows until something fails.
+func (c *copier) startFollowing(ctx context.Context) (err error) {
+	resume, s := c.state.Index > 0, snapshot{index: c.state.Index}
+	if !resume {
+		if s, err = c.ends.read(ctx); err != nil {
+			return err
+		}
+	}
+	f := follower{copier: c, feed: startFeed(ctx, c.ends, s.index)}
+	defer f.feed.stop()
+	if !resume {
+		err = c.copySnapshot(ctx, s)
+	} else if err = c.ends.resume(ctx); err == nil {
+		err = c.report("resumed", "Resumed after source %s %d.", c.unit(), c.state.Index)
+	}
+	if err != nil {
+		return err
+	}
+	return f.followFeed(ctx)
 }
 
-// follower hands the events of one feed to a copy, and checks the switch when there are none.
-type follower[T event] struct {
-	*job
-	applier applier[T]
-	feed    *feed[T]
+// follower hands the events of one feed to the ends, and checks the switch when there are none.
+type follower struct {
+	*copier
+	feed *feed
 
 	changed   time.Time // when the source was last seen to change
 	nextCheck time.Time // no comparison before this
 }
 
 // followFeed returns nil only when --until-quiet is fulfilled.
-func followFeed[T event](ctx context.Context, j *job, a applier[T], events *feed[T]) (err error) {
-	f := follower[T]{job: j, applier: a, feed: events, changed: time.Now()}
+func (f *follower) followFeed(ctx context.Context) (err error) {
+	f.changed = time.Now()
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	for err == nil && (f.untilQuiet == 0 || !f.safe) {
 		select {
-		case first, open := <-f.feed.events:
+		case e, open := <-f.feed.events:
 			if !open {
 				return f.feed.err
 			}
-			err = f.apply(ctx, f.feed.batch(first))
+			err = f.apply(ctx, f.feed.batch(e))
 		case <-ticker.C:
 			err = f.onTick(ctx)
 		}
@@ -102,8 +113,8 @@ func followFeed[T event](ctx context.Context, j *job, a applier[T], events *feed
 	return err
 }
 
-func (f *follower[T]) apply(ctx context.Context, events []T) error {
-	for len(events) > 0 && events[0].position() <= f.state.Index { // a comparison has covered it
+func (f *follower) apply(ctx context.Context, events []event) error {
+	for len(events) > 0 && events[0].index <= f.state.Index { // a comparison has covered it
 		events = events[1:]
 	}
 	if len(events) == 0 {
@@ -111,31 +122,31 @@ func (f *follower[T]) apply(ctx context.Context, events []T) error {
 	}
 	if f.safe {
 		f.safe = false
-		if err := f.report("changed", "The source has changed at %s %d; do not switch yet.", f.unit(), events[0].position()); err != nil {
+		if err := f.report("changed", "The source has changed at %s %d; do not switch yet.", f.unit(), events[0].index); err != nil {
 			return err
 		}
 	}
-	if err := f.applier.applyEvents(ctx, events); err != nil {
+	if err := f.ends.apply(ctx, events); err != nil {
 		return err
 	}
 	f.applied, f.changed = f.applied+len(events), time.Now()
 	return nil
 }
 
-func (f *follower[T]) onTick(ctx context.Context) error {
+func (f *follower) onTick(ctx context.Context) error {
 	if reached := f.feed.reached.Load(); reached > f.state.Index && len(f.feed.events) == 0 {
 		if err := f.saveState(ctx, reached); err != nil {
 			return err
 		}
 	}
-	if err := f.applier.poll(ctx); err != nil {
+	if err := f.ends.poll(ctx); err != nil {
 		return err
 	}
 	start, quiet := time.Now(), cmp.Or(f.untilQuiet, defaultQuiet)
 	if !f.migrate || f.safe || len(f.feed.events) > 0 || start.Sub(f.changed) < quiet || start.Before(f.nextCheck) {
 		return nil
 	}
-	err := f.applier.checkSwitch(ctx)
+	err := f.checkSwitch(ctx)
 	f.nextCheck = time.Now().Add(max(quiet, checkPause*time.Since(start)))
 	return err
 }

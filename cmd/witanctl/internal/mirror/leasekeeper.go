@@ -73,7 +73,7 @@ func (l *leases) copyListed(ctx context.Context) error {
 		return err
 	}
 	if !listed {
-		l.job.warnOncef("Note: this user may not list the source's leases, so only those of the copied keys are copied.")
+		l.copier.warnOncef("Note: this user may not list the source's leases, so only those of the copied keys are copied.")
 		return nil
 	}
 	slices.Sort(ids)
@@ -95,7 +95,7 @@ func (l *leases) copyListed(ctx context.Context) error {
 func (l *leases) copyOrWarn(ctx context.Context, id int64) error {
 	err := l.copy(ctx, id, false)
 	if errors.Is(err, errTaken) {
-		l.job.warnOncef("Warning: not copied: %v. --verify lists the leases that differ.", err)
+		l.copier.warnOncef("Warning: not copied: %v. --verify lists the leases that differ.", err)
 		return nil
 	}
 	return err

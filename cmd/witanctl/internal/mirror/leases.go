@@ -36,7 +36,7 @@ var errTaken = errors.New("its id is taken at the destination")
 // A lease is revoked at the destination only when it has no keys: those are deleted by their events, in
 // order with all other changes. The one exception is an id that the source has granted again with another TTL.
 type leases struct {
-	job      *job
+	copier   *copier
 	from, to *v3side
 
 	// lost says that a lease has ended at the destination only, and may have taken keys along.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 )
 
 // countInterval is how often make-mirror prints the number of its writes.
@@ -42,7 +43,7 @@ both sides equal, with leases, and can resume. See docs/migrate.md.`,
 	flags.StringVar(&m.destPrefix, "dest-prefix", "", "the `prefix` that replaces it at the destination")
 	flags.BoolVar(&m.noDestPrefix, "no-dest-prefix", false, "drop the prefix at the destination")
 	flags.Uint64Var(&m.revision, "rev", 0, "skip the first copy, and begin with the changes of this `revision`")
-	flags.Uint32Var(&m.maxTxnOps, "max-txn-ops", txnOps, "the most operations in a transaction at the destination")
+	flags.Uint32Var(&m.maxTxnOps, "max-txn-ops", kvclient.MaxTxnOps, "the most operations in a transaction at the destination")
 	flags.StringVar(&m.to.CAFile, "dest-cacert", "", "`file` with the certificate authorities of the destination")
 	flags.StringVar(&m.to.CertFile, "dest-cert", "", "`file` with the client certificate for the destination")
 	flags.StringVar(&m.to.KeyFile, "dest-key", "", "`file` with the private key of that certificate")
@@ -66,8 +67,8 @@ func (m *makeMirror) run(ctx context.Context, app *cli.App, args []string) error
 	m.to.Endpoints, m.to.RequireTLS = args, !m.insecure
 	o := options{follow: true, fromV3: true, toV3: true, noLeases: true, keepExtra: true, silent: true, startAfter: max(m.revision, 1) - 1}
 	destinationFlags := strings.NewReplacer("--endpoints", "DESTINATION", "--ca-file", "--dest-cacert", "--user", "--dest-user")
-	c := &v3copy{
-		job:         &job{options: o, app: app, progress: app.Progress()},
+	c := &v3ends{
+		copier:      &copier{options: o, app: app, progress: app.Progress()},
 		source:      &v3side{role: role{"source", strings.NewReplacer()}, prefix: m.prefix},
 		destination: &v3side{role: role{"destination", destinationFlags}, prefix: m.destPrefix},
 	}
@@ -83,5 +84,5 @@ func (m *makeMirror) run(ctx context.Context, app *cli.App, args []string) error
 			_ = app.Printf("%d\n", c.writes.Load()) // the copy matters more than its count
 		}
 	})
-	return c.run(ctx, app.Connection, withTiming(m.to, app.Connection))
+	return c.connectAndRun(ctx, app.Connection, withTiming(m.to, app.Connection))
 }

@@ -24,14 +24,14 @@ type state struct {
 	// Index is the source's index up to which all is copied; 0 while that is unknown.
 	Index uint64 `json:"index"`
 	// DestinationIndex is one that the destination has reached. A cluster that
-	// was founded again has its old id, but a lower index.
+	// was bootstrapped again has its old id, but a lower index.
 	DestinationIndex uint64 `json:"destinationIndex"`
 }
 
 // loadState continues from the saved state, if there is one.
-func (j *job) loadState(ctx context.Context) error {
-	j.state = state{Source: j.from.identity(), Destination: j.to.identity(), Index: j.startAfter}
-	data, err := j.readState(ctx)
+func (c *copier) loadState(ctx context.Context) error {
+	c.state = state{Source: c.from.identity(), Destination: c.to.identity(), Index: c.startAfter}
+	data, err := c.readState(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -40,57 +40,57 @@ func (j *job) loadState(ctx context.Context) error {
 	}
 	var saved state
 	if err := strictjson.DecodeFormat(data, &saved, formats.MirrorStateV3); err != nil {
-		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", j.stateFile+j.stateKey, err)
+		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", c.stateFile+c.stateKey, err)
 	}
-	if saved.Source != j.state.Source || saved.Destination != j.state.Destination {
-		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", j.stateFile+j.stateKey)
+	if saved.Source != c.state.Source || saved.Destination != c.state.Destination {
+		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", c.stateFile+c.stateKey)
 	}
-	j.state, j.started = saved, true
+	c.state, c.started = saved, true
 	return nil
 }
 
-func (j *job) readState(ctx context.Context) ([]byte, error) {
+func (c *copier) readState(ctx context.Context) ([]byte, error) {
 	switch {
-	case j.stateFile != "":
-		return os.ReadFile(j.stateFile)
-	case j.stateKey == "":
+	case c.stateFile != "":
+		return os.ReadFile(c.stateFile)
+	case c.stateKey == "":
 		return nil, fs.ErrNotExist
 	}
-	return j.to.readKey(ctx, j.stateKey)
+	return c.to.readKey(ctx, c.stateKey)
 }
 
 // checkState notices a side that has lost data since the state was saved.
-func (j *job) checkState(ctx context.Context) error {
-	index, err := j.from.index(ctx)
+func (c *copier) checkState(ctx context.Context) error {
+	index, err := c.from.index(ctx)
 	if err != nil {
 		return err
 	}
-	if index < j.startAfter {
+	if index < c.startAfter {
 		return fmt.Errorf("the source is at revision %d, so --rev is in the future", index)
 	}
-	if index < j.state.Index {
+	if index < c.state.Index {
 		return fmt.Errorf("the source is at %s %d but was at %d: it has lost data; "+
-			"to copy it anyway, remove the state and add --overwrite", j.unit(), index, j.state.Index)
+			"to copy it anyway, remove the state and add --overwrite", c.unit(), index, c.state.Index)
 	}
-	if index, err = j.to.index(ctx); err == nil && index < j.state.DestinationIndex {
-		j.state.Index = 0
+	if index, err = c.to.index(ctx); err == nil && index < c.state.DestinationIndex {
+		c.state.Index = 0
 	}
 	return err
 }
 
 // saveState records that all is copied up to index.
-func (j *job) saveState(ctx context.Context, index uint64) error {
-	j.state.Format.Format, j.state.Index, j.started = formats.MirrorState, index, true
-	if j.toV3 {
-		j.state.Format.Format = formats.MirrorStateV3
+func (c *copier) saveState(ctx context.Context, index uint64) error {
+	c.state.Format.Format, c.state.Index, c.started = formats.MirrorState, index, true
+	if c.toV3 {
+		c.state.Format.Format = formats.MirrorStateV3
 	}
-	data, err := json.Marshal(j.state)
+	data, err := json.Marshal(c.state)
 	switch {
 	case err != nil:
-	case j.stateKey != "":
-		err = j.to.writeKey(ctx, j.stateKey, data)
-	case j.stateFile != "":
-		err = durable.WriteFile(j.stateFile, append(data, '\n'))
+	case c.stateKey != "":
+		err = c.to.writeKey(ctx, c.stateKey, data)
+	case c.stateFile != "":
+		err = durable.WriteFile(c.stateFile, append(data, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)

@@ -118,7 +118,7 @@ func TestE2EMirrorV3WithEtcd(t *testing.T) {
 	t.Parallel()
 	etcd, witan := witantest.StartEtcd(t), witantest.Start(t)
 	p := connectV3(t, etcd, witan)
-	testFlatten(p)
+	testV2ToV3(p)
 	testV3HistoryGone(p) // etcd 3.4 would lose the delete in the compacted revision
 	testV3TakenLease(p)
 	testV3Resume(connectV3(t, witan, etcd))

@@ -26,13 +26,13 @@ func TestMirrorV3(t *testing.T) {
 	from, to := start(t)
 	tests := map[string]func(v3pair){
 		"once": testV3Once, "one cluster": testV3OneCluster, "follow": testV3Follow, "resume": testV3Resume, "taken id": testV3TakenLease,
-		"compaction during the copy": testV3Compaction, "write during the comparison": testV3LateWrite, "make-mirror": testMakeMirror, "from v2": testFlatten,
+		"compaction during the copy": testV3Compaction, "write during the comparison": testV3LateWrite, "make-mirror": testMakeMirror, "from v2": testV2ToV3,
 	}
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
 		t.Run(name, func(t *testing.T) { tests[name](connectV3(t, from, to)) })
 	}
 	t.Run("outage", func(t *testing.T) { testV3Outage(connectV3(t, from, to), from, to) })
-	for name, test := range map[string]func(v3pair){"history is gone": testV3HistoryGone, "life of leases": testV3LeaseLife, "refresh in v2": testFlattenRefresh} {
+	for name, test := range map[string]func(v3pair){"history is gone": testV3HistoryGone, "life of leases": testV3LeaseLife, "refresh in v2": testV2ToV3Refresh} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			from, to := start(t)

@@ -138,7 +138,7 @@ func (p v3pair) awaitKeys(prefix string) {
 	witantest.Eventually(p.t, prefix+" is equal", func() bool { return cmp.Equal(p.source.keys(prefix), p.destination.keys(prefix)) })
 }
 
-// relay returns a URL that leads to a server. It calls hook once, before it passes on an answer with text.
+// relay returns a URL that leads to a server. It calls hook once, before it passes on a response with text.
 func relay(t *testing.T, url, text string, hook func()) string {
 	listener, err := net.Listen("tcp", witantest.FreeAddr(t))
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math"
-	"slices"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,10 +16,13 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // A range is limited by its keys only, so a page grows or shrinks with the bytes of the one before.
-// One that still has more than maxPageBytes is refused unread, and asked for again with fewer keys.
+// One that still has more than maxPageBytes is rejected unread, and asked for again with fewer keys.
 const (
 	firstPageKeys = 16
 	maxPageKeys   = 2048
@@ -27,71 +30,38 @@ const (
 	maxPageBytes  = 64 << 20
 )
 
-// cursor reads the keys with a prefix in order, and holds one page of them.
-type cursor struct {
-	side *v3side
-	next *pb.RangeRequest // nil after the last page
-	page []*mvccpb.KeyValue
-}
-
-// scan starts a cursor at a revision. With 0, each page shows the present.
-func (s *v3side) scan(prefix string, revision uint64) *cursor {
-	key, end := span(prefix)
-	return &cursor{side: s, next: &pb.RangeRequest{Key: key, RangeEnd: end, Revision: int64(revision), Limit: firstPageKeys}}
-}
-
-// pop returns the next key, or nil after the last.
-func (c *cursor) pop(ctx context.Context) (*mvccpb.KeyValue, error) {
-	for len(c.page) == 0 {
-		if c.next == nil {
-			return nil, nil
-		}
-		if err := c.fetch(ctx); err != nil {
-			return nil, err
-		}
-	}
-	kv := c.page[0]
-	c.page = c.page[1:]
-	return kv, nil
-}
-
-// each visits the keys that are left.
-func (c *cursor) each(ctx context.Context, visit func(*mvccpb.KeyValue) error) error {
-	for {
-		kv, err := c.pop(ctx)
-		if kv == nil {
-			return err
-		}
-		if err := visit(kv); err != nil {
-			return err
+// scan yields the keys with an absolute prefix in order, as they were at a revision. With 0, each page shows the present.
+func (s *v3side) scan(ctx context.Context, prefix string, revision uint64) iter.Seq2[*mvccpb.KeyValue, error] {
+	return func(yield func(*mvccpb.KeyValue, error) bool) {
+		next := &pb.RangeRequest{Revision: int64(revision), Limit: firstPageKeys}
+		next.Key, next.RangeEnd = keyrange.PrefixRequest([]byte(prefix))
+		for {
+			limit := maxPageBytes
+			if next.Limit == 1 {
+				limit = math.MaxInt32
+			}
+			r, err := call(ctx, s, s.kv.Range, next, grpc.MaxCallRecvMsgSize(limit))
+			if kvclient.IsTooLarge(err) && next.Limit > 1 {
+				next.Limit = max(next.Limit/firstPageKeys, 1)
+				continue
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			size := 0
+			for _, kv := range r.Kvs {
+				if size += len(kv.Key) + len(kv.Value); !yield(kv, nil) {
+					return
+				}
+			}
+			if !r.More || len(r.Kvs) == 0 {
+				return
+			}
+			next.Key = []byte(keyrange.Of(r.Kvs[len(r.Kvs)-1].Key, nil).End)
+			next.Limit = max(min(next.Limit*pageBytes/int64(size), 4*next.Limit, maxPageKeys), 1)
 		}
 	}
-}
-
-func (c *cursor) fetch(ctx context.Context) error {
-	limit := maxPageBytes
-	if c.next.Limit == 1 {
-		limit = math.MaxInt32
-	}
-	r, err := call(ctx, c.side, c.side.kv.Range, c.next, grpc.MaxCallRecvMsgSize(limit))
-	if isTooLarge(err) && c.next.Limit > 1 {
-		c.next.Limit = max(c.next.Limit/firstPageKeys, 1)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if c.page = r.Kvs; !r.More || len(r.Kvs) == 0 {
-		c.next = nil
-		return nil
-	}
-	size := 0
-	for _, kv := range r.Kvs {
-		size += len(kv.Key) + len(kv.Value)
-	}
-	c.next.Key = slices.Concat(r.Kvs[len(r.Kvs)-1].Key, []byte{0})
-	c.next.Limit = max(min(c.next.Limit*pageBytes/int64(size), 4*c.next.Limit, maxPageKeys), 1)
-	return nil
 }
 
 // watch reports the changes from a revision on until it fails. A fragment may end within a revision. A
@@ -104,7 +74,7 @@ func (s *v3side) watch(ctx context.Context, from uint64, report func(*pb.WatchRe
 	if err != nil {
 		return s.streamError(err)
 	}
-	key, end := span(s.prefix)
+	key, end := keyrange.PrefixRequest([]byte(s.prefix))
 	create := &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: int64(from), Fragment: true, ProgressNotify: true}
 	_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}) // Recv has the cause
 	for {

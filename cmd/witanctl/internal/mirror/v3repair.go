@@ -11,7 +11,7 @@ import (
 
 // repair writes what differs from the source at a revision, and returns the number of keys there. With
 // onlyLost it just brings back keys that have ended with a lease that still lives at the source.
-func (c *v3copy) repair(ctx context.Context, revision uint64, onlyLost bool) (keys int, err error) {
+func (c *v3ends) repair(ctx context.Context, revision uint64, onlyLost bool) (keys int, err error) {
 	if c.leases != nil {
 		c.leases.keep(ctx)
 		c.leases.lost.Store(false)
@@ -24,19 +24,15 @@ func (c *v3copy) repair(ctx context.Context, revision uint64, onlyLost bool) (ke
 		pending, ids, size = nil, nil, 0
 		return err
 	}
-	err = c.walk(ctx, revision, func(p pair) error {
+	keys, err = c.at(ctx, revision).merge(func(p pair) error {
 		if p.want != nil {
-			keys++
-			ids = append(ids, p.want.Lease)
+			ids = append(ids, p.want.lease)
 		}
-		switch kind := c.differenceOf(p); {
-		case kind == "", onlyLost && kind != diffMissing, c.keepExtra && kind == diffExtra:
-		case kind == diffExtra:
-			pending, size = append(pending, remove([]byte(p.key), nil)), size+len(p.key)
-		default:
-			pending, size = append(pending, put(p.key, p.want.Value, c.leaseOf(p.want.Lease))), size+len(p.key)+len(p.want.Value)
+		if skip := onlyLost && p.kind != diffMissing || c.keepExtra && p.kind == diffExtra; !skip {
+			ops := c.operations(p.changes)
+			pending, size = append(pending, ops...), size+ops.bytes()
 		}
-		c.progress.Updatef("copying: %d keys", keys)
+		c.progress.Updatef("copying: %d keys", p.counted)
 		if max(len(pending), len(ids)) < maxPageKeys && size < pageBytes {
 			return nil
 		}
@@ -52,7 +48,7 @@ func (c *v3copy) repair(ctx context.Context, revision uint64, onlyLost bool) (ke
 }
 
 // writeRepairs copies the leases of some keys, and then makes the writes that those keys need.
-func (c *v3copy) writeRepairs(ctx context.Context, ops operations, ids []int64, onlyLost bool) error {
+func (c *v3ends) writeRepairs(ctx context.Context, ops operations, ids []int64, onlyLost bool) error {
 	if c.leases != nil {
 		if err := c.leases.ensure(ctx, ids, false); err != nil {
 			return err
@@ -67,11 +63,22 @@ func (c *v3copy) writeRepairs(ctx context.Context, ops operations, ids []int64, 
 		}
 		groups = append(groups, operations{op})
 	}
-	return c.write(ctx, groups)
+	return c.commit(ctx, groups)
 }
 
-// write applies groups of operations in order, after it has copied their leases.
-func (c *v3copy) write(ctx context.Context, groups []operations) error {
+func (c *v3ends) operations(changes []change) (ops operations) {
+	for _, change := range changes {
+		if key := c.destination.absolute(change.key); change.node == nil {
+			ops = append(ops, remove([]byte(key), nil))
+		} else {
+			ops = append(ops, put(key, []byte(change.node.value), change.node.lease))
+		}
+	}
+	return ops
+}
+
+// commit applies groups of operations in order, after it has copied their leases.
+func (c *v3ends) commit(ctx context.Context, groups []operations) error {
 	ops := slices.Concat(groups...)
 	for range leaseRetries {
 		if c.leases != nil {
@@ -114,7 +121,7 @@ func leasesOf(ops operations) (ids []int64) {
 
 // dropEnded turns the puts on leases that have ended into deletes. It is for a copy within one
 // cluster, where a stand-in would bring the source's own lease back.
-func (c *v3copy) dropEnded(ctx context.Context, ops operations) error {
+func (c *v3ends) dropEnded(ctx context.Context, ops operations) error {
 	return inParallel(ops, func(op *pb.RequestOp) error {
 		if op.GetRequestPut().GetLease() == 0 {
 			return nil

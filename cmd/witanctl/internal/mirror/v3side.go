@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,7 +16,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // callAttempts is how often a request is made at once, so that it outlasts the loss of a member or a leader.
@@ -37,11 +37,11 @@ type v3side struct {
 	kv     pb.KVClient
 	lease  pb.LeaseClient
 
-	// tooManyOps is the least number of operations that a transaction is known to be refused for; 0 if none.
+	// tooManyOps is the least number of operations that a transaction is known to be rejected for; 0 if none.
 	tooManyOps atomic.Int64
 }
 
-// connect logs in, and finds out which cluster this is. The caller closes the client if it succeeds.
+// connect logs in, and finds out which cluster this is. The caller calls close if it succeeds.
 func (s *v3side) connect(ctx context.Context, app *cli.App, c cli.Connection) (err error) {
 	if s.client, err = c.DialV3(ctx, app); err != nil {
 		return s.wrap(err)
@@ -49,7 +49,7 @@ func (s *v3side) connect(ctx context.Context, app *cli.App, c cli.Connection) (e
 	s.kv, s.lease = pb.NewKVClient(s.client.ActiveConnection()), pb.NewLeaseClient(s.client.ActiveConnection())
 	header, err := s.header(ctx)
 	if err != nil {
-		s.client.Close()
+		s.close()
 	}
 	s.clusterID = header.GetClusterId()
 	return err
@@ -72,27 +72,17 @@ func call[Request, Response any](ctx context.Context, s *v3side, method func(con
 // isTemporary reports whether a request to either API may succeed later.
 func isTemporary(err error) bool {
 	// etcd has no code of its own for some failures of a leader that is changing.
-	passing := []codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Internal, codes.Unknown, codes.Unauthenticated}
-	return client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded) || slices.Contains(passing, cli.V3Code(err)) ||
-		cli.V3Code(err) == codes.ResourceExhausted && !isTooLarge(err)
+	passing := []codes.Code{codes.Canceled, codes.Internal, codes.Unknown, codes.Unauthenticated}
+	return kvclient.IsTemporary(err) || slices.Contains(passing, cli.V3Code(err)) ||
+		cli.V3Code(err) == codes.ResourceExhausted && !kvclient.IsTooLarge(err)
 }
 
-// isTooLarge reports whether a request or its response was refused for its bytes.
-func isTooLarge(err error) bool {
-	return errors.Is(err, rpctypes.ErrRequestTooLarge) ||
-		cli.V3Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
-}
+func (s *v3side) close() { s.client.Close() }
 
-// span returns the range of all keys with a prefix.
-func span(prefix string) (key, end []byte) {
-	if prefix == "" {
-		return []byte{0}, []byte{0}
-	}
-	return []byte(prefix), []byte(clientv3.GetPrefixRangeEnd(prefix))
-}
+func (s *v3side) absolute(key string) string { return s.prefix + key }
 
 func (s *v3side) header(ctx context.Context) (*pb.ResponseHeader, error) {
-	key, _ := span(s.prefix) // one that the user may read
+	key := keyrange.KeyOrLowest([]byte(s.prefix)) // one that the user may read
 	r, err := call(ctx, s, s.kv.Range, &pb.RangeRequest{Key: key, CountOnly: true})
 	return r.GetHeader(), err
 }
@@ -108,7 +98,7 @@ func (s *v3side) index(ctx context.Context) (uint64, error) {
 
 func (s *v3side) identity() string { return fmt.Sprintf("v3 %x %+q", s.clusterID, s.prefix) }
 
-// get returns nil for a missing key.
+// get takes an absolute key, and returns nil if it is missing.
 func (s *v3side) get(ctx context.Context, key string) (*mvccpb.KeyValue, error) {
 	r, err := call(ctx, s, s.kv.Range, &pb.RangeRequest{Key: []byte(key)})
 	if len(r.GetKvs()) == 0 {
@@ -129,7 +119,7 @@ func (s *v3side) writeKey(ctx context.Context, key string, value []byte) error {
 	return s.transact(ctx, operations{put(key, value, 0)})
 }
 
-// isSameCluster reports whether two sides are one cluster. Clusters that were founded with the same
+// isSameCluster reports whether two sides are one cluster. Clusters that were bootstrapped with the same
 // flags have the same id, so then it looks whether a lease of one shows in the other.
 func (s *v3side) isSameCluster(ctx context.Context, other *v3side) (bool, error) {
 	if s.clusterID != other.clusterID {

@@ -8,12 +8,11 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 )
 
-// txnOps is the default of --max-txn-ops. Writes are joined in one transaction up to this, and batchBytes.
-const txnOps = 128
-
-// operations are writes that belong into one transaction.
+// operations are writes that belong into one transaction. Their keys are absolute.
 type operations []*pb.RequestOp
 
 func put(key string, value []byte, lease int64) *pb.RequestOp {
@@ -44,7 +43,7 @@ func joinable(groups []operations) int {
 	keys, size := map[string]bool{}, 0
 	for i, ops := range groups {
 		size += ops.bytes()
-		if len(keys)+len(ops) > txnOps || size > batchBytes || slices.ContainsFunc(ops, func(op *pb.RequestOp) bool { return keys[string(keyOf(op))] }) {
+		if len(keys)+len(ops) > kvclient.MaxTxnOps || size > batchBytes || slices.ContainsFunc(ops, func(op *pb.RequestOp) bool { return keys[string(keyOf(op))] }) {
 			return max(i, 1)
 		}
 		for _, op := range ops {
@@ -66,17 +65,17 @@ func (s *v3side) commit(ctx context.Context, groups []operations) (split bool, e
 	return split, err
 }
 
-// commitJoined tries one transaction, and then halves. No call tells the limits, so they are learned from refusals.
+// commitJoined tries one transaction, and then halves. No call tells the limits, so they are learned from rejections.
 func (s *v3side) commitJoined(ctx context.Context, groups []operations) (split bool, err error) {
 	ops := slices.Concat(groups...)
 	err = s.transact(ctx, ops)
 	var first, second []operations
-	switch refused := isTooLarge(err) || errors.Is(err, rpctypes.ErrTooManyOps) || errors.Is(err, rpctypes.ErrDuplicateKey); {
-	case len(ops) == 1 && refused:
+	switch rejected := kvclient.IsTooLarge(err) || errors.Is(err, rpctypes.ErrDuplicateKey); {
+	case len(ops) == 1 && rejected:
 		return false, fmt.Errorf("write %q with %d bytes: %w; raise --max-request-bytes there", keyOf(ops[0]), ops.bytes(), err)
 	case len(ops) == 1 && err != nil && !isTemporary(err):
 		return false, fmt.Errorf("write %q: %w", keyOf(ops[0]), err)
-	case !refused:
+	case !rejected:
 		return false, err
 	case len(groups) > 1:
 		first, second = groups[:len(groups)/2], groups[len(groups)/2:]

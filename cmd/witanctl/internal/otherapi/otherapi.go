@@ -10,10 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -38,9 +37,9 @@ func hint(api int, what, command, key string) string {
 }
 
 // InV2 returns the hint for a key or a prefix that v3 lacks, or "".
-func InV2(ctx context.Context, app *cli.App, key string, span cli.Span, action Action) string {
+func InV2(ctx context.Context, app *cli.App, key string, rangeFlags cli.V3Range, action Action) string {
 	path := client.CleanKey(key)
-	if span.FromKey && key != "" || !utf8.ValidString(key) || path == "/" && span == (cli.Span{}) {
+	if rangeFlags.FromKey && key != "" || !utf8.ValidString(key) || path == "/" && rangeFlags == (cli.V3Range{}) {
 		return ""
 	}
 	var found struct{ Node *client.Node }
@@ -58,7 +57,7 @@ func InV2(ctx context.Context, app *cli.App, key string, span cli.Span, action A
 	return hint(2, "this key", api+action.v2Key, path)
 }
 
-// rangeRequest is a RangeRequest in JSON, which etcd answers too.
+// rangeRequest is a RangeRequest in JSON, which etcd takes too.
 type rangeRequest struct {
 	Key          []byte `json:"key"`
 	RangeEnd     []byte `json:"range_end,omitempty"`
@@ -73,18 +72,19 @@ func InV3(ctx context.Context, app *cli.App, key string, action Action) string {
 	path := client.CleanKey(key)
 	var hints []string
 	var ranges []map[string]rangeRequest
-	ask := func(key, end, hint string) {
+	ask := func(keys keyrange.Range, hint string) {
+		key, end := keys.Request()
 		hints = append(hints, hint)
-		ranges = append(ranges, map[string]rangeRequest{"request_range": {[]byte(key), []byte(end), 1, true, true}})
+		ranges = append(ranges, map[string]rangeRequest{"request_range": {key, end, 1, true, true}})
 	}
 	if path == "/" {
-		ask("\x00", "\x00", hint(3, "keys", action.v3Prefix, ""))
+		ask(keyrange.Range{}, hint(3, "keys", action.v3Prefix, ""))
 	} else {
 		for _, name := range []string{key, path, path[1:]} {
-			ask(name, "", hint(3, "this key", action.v3Key, name))
+			ask(keyrange.Of([]byte(name), nil), hint(3, "this key", action.v3Key, name))
 		}
 		for _, prefix := range []string{path + "/", path[1:] + "/"} {
-			ask(prefix, clientv3.GetPrefixRangeEnd(prefix), hint(3, "keys below this one", action.v3Prefix, prefix))
+			ask(keyrange.Prefix(prefix), hint(3, "keys below this one", action.v3Prefix, prefix))
 		}
 	}
 	var found struct {
@@ -105,10 +105,10 @@ func InV3(ctx context.Context, app *cli.App, key string, action Action) string {
 // Explain adds a hint to an error that says that nothing is at or below key.
 func Explain(ctx context.Context, app *cli.App, err error, key string, action Action) error {
 	switch {
-	case !keyspace.IsMissing(err):
+	case !kvclient.IsMissing(err):
 		return err
 	case app.V3():
-		return cli.WithHint(err, InV2(ctx, app, key, cli.Span{Prefix: true}, action))
+		return cli.WithHint(err, InV2(ctx, app, key, cli.V3Range{Prefix: true}, action))
 	}
 	return cli.WithHint(err, InV3(ctx, app, key, action))
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
@@ -26,16 +26,16 @@ func TestApply(t *testing.T) {
 	m := witantest.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	ctx, quiet := t.Context(), func(int) {}
-	changesTo := func(document string) iter.Seq[keyspace.Change] {
-		return must(Compare(ctx, keyspace.V2(c), must(treefile.Parse(strings.NewReader(document), treefile.Options{})).Tree, true)).InOrder()
+	changesTo := func(document string) iter.Seq[kvclient.Change] {
+		return must(Compare(ctx, kvclient.V2(c), must(treefile.Parse(strings.NewReader(document), treefile.Options{})).Tree, true)).InOrder()
 	}
 
 	t.Run("a write made meanwhile is never lost", func(t *testing.T) {
 		for _, key := range []string{"/a/changed", "/a/removed", "/a/added", "/a/dir/_new"} {
-			must(keyspace.Apply(ctx, keyspace.V2(c), changesTo("a: {changed: 1, removed: 1, dir: {k: 1}}"), quiet))
+			must(kvclient.Apply(ctx, kvclient.V2(c), changesTo("a: {changed: 1, removed: 1, dir: {k: 1}}"), quiet))
 			changes := changesTo("a: {changed: 2, added: 2}")
 			must(c.Set(ctx, key, "theirs", nil))
-			if done, err := keyspace.Apply(ctx, keyspace.V2(c), changes, quiet); done != 0 || !strings.Contains(fmt.Sprint(err), "was changed meanwhile") {
+			if done, err := kvclient.Apply(ctx, kvclient.V2(c), changes, quiet); done != 0 || !strings.Contains(fmt.Sprint(err), "was changed meanwhile") {
 				t.Errorf("%s: %d changes made, error %v", key, done, err)
 			}
 			if got := must(c.Get(ctx, key, nil)).Node.Value; got != "theirs" {
@@ -52,12 +52,12 @@ func TestApply(t *testing.T) {
 		interrupted, cancel := context.WithCancel(ctx)
 		defer cancel()
 		all := changesTo(document)
-		done, err := keyspace.Apply(interrupted, keyspace.V2(c), all, func(int) { cancel() })
+		done, err := kvclient.Apply(interrupted, kvclient.V2(c), all, func(int) { cancel() })
 		rest := changesTo(document)
 		if err == nil || done == 0 || done+Count(rest) != Count(all) {
 			t.Fatalf("%d of %d changes made, %d left, error %v", done, Count(all), Count(rest), err)
 		}
-		must(keyspace.Apply(ctx, keyspace.V2(c), rest, quiet))
+		must(kvclient.Apply(ctx, kvclient.V2(c), rest, quiet))
 		if left := changesTo(document); Count(left) > 0 {
 			t.Errorf("%d changes are left", Count(left))
 		}
@@ -74,18 +74,18 @@ func TestApplySplitsALargeReplacement(t *testing.T) {
 		for i := range keys {
 			b.Add(treefile.Node{Key: fmt.Sprint("/a/", i), Value: value})
 		}
-		return b.Tree(treefile.Nested, "/a")
+		return b.Tree(treefile.V2, "/a")
 	}
-	changesTo := func(wanted *treefile.Tree) iter.Seq[keyspace.Change] {
-		return must(Compare(t.Context(), keyspace.V2(c), wanted, true)).InOrder()
+	changesTo := func(wanted *treefile.Tree) iter.Seq[kvclient.Change] {
+		return must(Compare(t.Context(), kvclient.V2(c), wanted, true)).InOrder()
 	}
 	large := tree(20, strings.Repeat("x", 1e6))
 	for _, wanted := range []*treefile.Tree{tree(20, "small"), tree(0, "")} {
-		must(keyspace.Apply(t.Context(), keyspace.V2(c), changesTo(large), func(int) {}))
-		if err := keyspace.ApplyAtomically(t.Context(), keyspace.V2(c), changesTo(wanted)); !errors.Is(err, keyspace.ErrTooLarge) {
+		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(large), func(int) {}))
+		if err := kvclient.ApplyAtomically(t.Context(), kvclient.V2(c), changesTo(wanted)); !errors.Is(err, kvclient.ErrTooLarge) {
 			t.Errorf("as one batch: %v", err)
 		}
-		must(keyspace.Apply(t.Context(), keyspace.V2(c), changesTo(wanted), func(int) {}))
+		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(wanted), func(int) {}))
 		if left := Count(changesTo(wanted)); left > 0 {
 			t.Errorf("%d changes are left", left)
 		}

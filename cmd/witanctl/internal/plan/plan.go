@@ -9,7 +9,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -88,18 +88,18 @@ func Replace(current, wanted *treefile.Tree) *Plan {
 }
 
 // ByKey yields the changes in the order of their keys, for showing them.
-func (p *Plan) ByKey() iter.Seq[keyspace.Change] {
-	return func(yield func(keyspace.Change) bool) {
+func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
+	return func(yield func(kvclient.Change) bool) {
 		next := 0 // in p.old
 		for i, unchanged := range p.unchanged {
 			if unchanged {
 				continue
 			}
-			c := keyspace.Change{New: new(p.wanted.At(i))}
+			c := kvclient.Change{New: new(p.wanted.At(i))}
 			for ; next < p.old.Len() && p.wanted.Layout.Compare(p.old.At(next).Key, c.New.Key) <= 0; next++ {
 				if old := p.old.At(next); old.Key == c.New.Key && old.Dir == c.New.Dir {
 					c.Old = &old
-				} else if !yield(keyspace.Change{Old: &old}) {
+				} else if !yield(kvclient.Change{Old: &old}) {
 					return
 				}
 			}
@@ -109,7 +109,7 @@ func (p *Plan) ByKey() iter.Seq[keyspace.Change] {
 			}
 		}
 		for ; next < p.old.Len(); next++ {
-			if !yield(keyspace.Change{Old: new(p.old.At(next))}) {
+			if !yield(kvclient.Change{Old: new(p.old.At(next))}) {
 				return
 			}
 		}
@@ -119,13 +119,13 @@ func (p *Plan) ByKey() iter.Seq[keyspace.Change] {
 // isImplied reports whether writing what is below the wanted node at i creates that node too.
 func (p *Plan) isImplied(i int) bool {
 	n := p.wanted.At(i)
-	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < keyspace.MaxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
+	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < kvclient.MaxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
 }
 
 // InOrder yields the changes in the order in which they are made: parents are written before their
 // children and removed after them. Removals come last, unless their nodes are in the way.
-func (p *Plan) InOrder() iter.Seq[keyspace.Change] {
-	return func(yield func(keyspace.Change) bool) {
+func (p *Plan) InOrder() iter.Seq[kvclient.Change] {
+	return func(yield func(kvclient.Change) bool) {
 		if !p.removals(true, yield) {
 			return
 		}
@@ -139,15 +139,15 @@ func (p *Plan) InOrder() iter.Seq[keyspace.Change] {
 }
 
 // removals yields either the removals that are in the way of a write, or the others.
-func (p *Plan) removals(inTheWay bool, yield func(keyspace.Change) bool) (goOn bool) {
+func (p *Plan) removals(inTheWay bool, yield func(kvclient.Change) bool) (goOn bool) {
 	for i := p.old.Len() - 1; i >= 0; i-- {
 		old := p.old.At(i)
 		at, found := p.wanted.Find(old.Key)
 		if found && p.wanted.At(at).Dir == old.Dir {
 			continue
 		}
-		belowValue := p.wanted.Layout == treefile.Nested && at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
-		if (found || belowValue) == inTheWay && !yield(keyspace.Change{Old: &old}) {
+		belowValue := p.wanted.Layout == treefile.V2 && at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
+		if (found || belowValue) == inTheWay && !yield(kvclient.Change{Old: &old}) {
 			return false
 		}
 	}
@@ -155,7 +155,7 @@ func (p *Plan) removals(inTheWay bool, yield func(keyspace.Change) bool) (goOn b
 }
 
 // Count returns the number of changes.
-func Count(changes iter.Seq[keyspace.Change]) (n int) {
+func Count(changes iter.Seq[kvclient.Change]) (n int) {
 	for range changes {
 		n++
 	}

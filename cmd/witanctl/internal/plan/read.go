@@ -3,19 +3,19 @@ package plan
 import (
 	"context"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // Read returns every node at and below root, hidden ones too, as they were right after the index at,
 // or as they are now if at is 0. A root that does not exist gives an empty tree.
-func Read(ctx context.Context, s keyspace.Space, root string, at uint64) (*treefile.Tree, error) {
+func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*treefile.Tree, error) {
 	var nodes treefile.Builder
-	index, err := s.Walk(ctx, root, keyspace.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
 		nodes.Add(n)
 		return nil
 	})
-	if keyspace.IsMissing(err) {
+	if kvclient.IsMissing(err) {
 		return treefile.New(s.Layout(), root), nil
 	}
 	t := nodes.Tree(s.Layout(), root)
@@ -25,9 +25,9 @@ func Read(ctx context.Context, s keyspace.Space, root string, at uint64) (*treef
 
 // Compare returns the plan that merges wanted into the cluster or, with prune, makes the cluster's
 // tree equal to it. It keeps only the nodes of the cluster that the plan changes.
-func Compare(ctx context.Context, s keyspace.Space, wanted *treefile.Tree, prune bool) (*Plan, error) {
+func Compare(ctx context.Context, s kvclient.Client, wanted *treefile.Tree, prune bool) (*Plan, error) {
 	d := newDiffer(wanted, prune)
-	if _, err := s.Walk(ctx, wanted.Root, keyspace.WalkOptions{Hidden: true}, d.add); err != nil && !keyspace.IsMissing(err) {
+	if _, err := s.Walk(ctx, wanted.Root, kvclient.WalkOptions{Hidden: true}, d.add); err != nil && !kvclient.IsMissing(err) {
 		return nil, err
 	}
 	return d.plan(), nil

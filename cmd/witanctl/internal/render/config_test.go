@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
-func TestConfigIsTakenWholeOrRefused(t *testing.T) {
+func TestConfigIsTakenWholeOrRejected(t *testing.T) {
 	for _, tc := range []struct{ extension, source, want string }{
 		{".yaml", "templates: [{dest: a}]\n---\n# off\n---\ntemplates: [{dest: b}]\n", "a b"},
 		{".yaml", "templates: [{dest: a}]\n---\nother: 1\n", "other"},

@@ -10,7 +10,7 @@ import (
 )
 
 // dnsFuncs returns the template functions that ask DNS. They sort their
-// results, so that the order of an answer causes no reload.
+// results, so that the order of a response causes no reload.
 func dnsFuncs(ctx context.Context) template.FuncMap {
 	lookupIP := func(wanted func(net.IP) bool) func(string) ([]string, error) {
 		return func(host string) (addresses []string, _ error) {

@@ -38,7 +38,7 @@ func TestE2EHAProxy(t *testing.T) {
 	testProxy(t, "haproxy.tmpl", haproxy+" -c", haproxy+" -D -p pid $([ -s pid ] && echo -x sock -sf $(cat pid))")
 }
 
-// testProxy adds 200 servers to a proxy under load. Each answer says how many it has.
+// testProxy adds 200 servers to a proxy under load. Each response says how many it has.
 func testProxy(t *testing.T, source, check, reload string) {
 	t.Parallel()
 	member, listen := witantest.Start(t), witantest.FreeAddr(t)

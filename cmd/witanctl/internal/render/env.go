@@ -15,7 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 )
 
 // envRun is one run of the command env.
@@ -65,7 +65,7 @@ shell.`,
 }
 
 func (e *envRun) run(ctx context.Context) error {
-	space, err := keyspace.Open(ctx, e.app)
+	space, err := kvclient.Open(ctx, e.app)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (p permissions) change(path string, want permissions) (err error) {
 }
 
 // isDenied reports whether the user or the file system does not allow a change.
-// EINVAL is the answer for an id that the user namespace does not have.
+// EINVAL is the error for an id that the user namespace does not have.
 func isDenied(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
 }

@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 // source is the keys of one template or command: those at and below some roots.
 type source struct {
-	space  keyspace.Space
+	space  kvclient.Client
 	prefix string // the names in a snapshot are relative to it
 	roots  []string
 
@@ -26,7 +26,7 @@ type source struct {
 }
 
 // newSource takes keys that are relative to prefix. The key "" is all of the prefix.
-func newSource(space keyspace.Space, warnf warnFunc, prefix string, keys ...string) *source {
+func newSource(space kvclient.Client, warnf warnFunc, prefix string, keys ...string) *source {
 	layout := space.Layout()
 	src := &source{space: space, prefix: layout.Key(prefix), warnf: warnf}
 	for _, key := range keys {
@@ -78,11 +78,11 @@ func (src *source) read(ctx context.Context) (*snapshot, error) {
 func (src *source) readAt(ctx context.Context, at uint64) (*snapshot, error) {
 	s := &snapshot{source: src, values: map[string]string{}, keys: map[string]string{}, indexes: map[string]uint64{}}
 	for _, root := range src.roots {
-		index, err := src.space.Walk(ctx, root, keyspace.WalkOptions{At: at, Reached: true}, s.add)
-		if keyspace.IsDenied(err) {
+		index, err := src.space.Walk(ctx, root, kvclient.WalkOptions{At: at, Reached: true}, s.add)
+		if kvclient.IsDenied(err) {
 			return nil, fmt.Errorf("%w; the user must be able to read all of %s, or choose a narrower prefix", err, cmp.Or(root, "v3's keys"))
 		}
-		if err != nil && !keyspace.IsMissing(err) {
+		if err != nil && !kvclient.IsMissing(err) {
 			return nil, err
 		}
 		s.indexes[root] = index

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -29,7 +29,7 @@ func TestSnapshotSeesABatchAsAWhole(t *testing.T) {
 	writer, _ := client.New(config)
 	config.Transport = batchBeforeRequest{writer}
 	reader, _ := client.New(config)
-	s, err := newSource(keyspace.V2(reader), t.Logf, "", "/tls/cert", "/a", "/b", "/tls/key").read(t.Context())
+	s, err := newSource(kvclient.V2(reader), t.Logf, "", "/tls/cert", "/a", "/b", "/tls/key").read(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -84,7 +84,7 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 	if err != nil {
 		return err
 	}
-	space, err := keyspace.Open(ctx, t.app)
+	space, err := kvclient.Open(ctx, t.app)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 }
 
 // renderOnce tries every resource, also after one has failed.
-func (t *templateRun) renderOnce(ctx context.Context, space keyspace.Space, resources []resource) error {
+func (t *templateRun) renderOnce(ctx context.Context, space kvclient.Client, resources []resource) error {
 	var failures []error
 	for _, r := range resources {
 		if t.dryRun && len(resources) > 1 && !t.app.JSON() {

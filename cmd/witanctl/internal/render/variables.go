@@ -20,7 +20,7 @@ var notInName = regexp.MustCompile(`[^A-Z0-9_]`)
 // variables are environment variables by name.
 type variables map[string]string
 
-// newVariables converts the values of a snapshot. It refuses values that no
+// newVariables converts the values of a snapshot. It rejects values that no
 // process can start with, so that a running one is not stopped for them.
 func newVariables(namePrefix string, values map[string]string) (variables, error) {
 	vars, keys := variables{}, map[string]string{}

@@ -31,7 +31,7 @@ The exit code is 5 if there is a problem; warnings and notes give 0.`,
 			if err != nil {
 				return err
 			}
-			members, err := survey(cmd.Context(), c)
+			members, err := queryMembers(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
@@ -56,8 +56,8 @@ func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*doctor.Membe
 		if slices.ContainsFunc(members, func(m *doctor.Member) bool { return slices.Contains(m.ClientURLs, endpoint) }) {
 			continue
 		}
-		if answer, err := c.Probe(ctx, endpoint, "/metrics"); err == nil && bytes.Contains(answer.Body, []byte("\nwitan_gateway_members ")) {
-			gateways[endpoint] = string(answer.Body)
+		if response, err := c.Probe(ctx, endpoint, "/metrics"); err == nil && bytes.Contains(response.Body, []byte("\nwitan_gateway_members ")) {
+			gateways[endpoint] = string(response.Body)
 		}
 	}
 	return gateways

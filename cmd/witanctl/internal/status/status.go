@@ -50,7 +50,7 @@ and whether the hash is the same as that of the members at the same log entry.`,
 			if watch {
 				return watchStatus(cmd.Context(), app, c, interval)
 			}
-			members, err := survey(cmd.Context(), c)
+			members, err := queryMembers(cmd.Context(), c)
 			if err == nil {
 				err = printStatus(app, members)
 			}
@@ -70,7 +70,7 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 		return errors.New("--interval must be positive")
 	}
 	for ; ; cli.Sleep(ctx, interval) {
-		members, err := survey(ctx, c)
+		members, err := queryMembers(ctx, c)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -83,7 +83,7 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 		// Go on through the others when the given member stops.
 		for _, m := range members {
 			if m.State == doctor.StateReady && !slices.Contains(c.Endpoints(), m.Endpoint) {
-				_ = c.SetEndpoints(append(c.Endpoints(), m.Endpoint)) // it has just answered, so it is valid
+				_ = c.SetEndpoints(append(c.Endpoints(), m.Endpoint)) // it has just responded, so it is valid
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 	}
 	columns := []string{"INDEX", "LAG", "SIZE", "MEMORY"}
 	if app.V3() {
-		columns = flatColumns
+		columns = v3Columns
 	} else if app.Pretty() { // programs rely on the columns of a pipe
 		columns = append(columns, "SUPPORTS")
 	}
@@ -121,7 +121,7 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 			figures[1] = "(learner)"
 		}
 		if app.V3() {
-			figures = append(figures[:2], flatFigures(m.V3, size)...)
+			figures = append(figures[:2], v3Figures(m.V3, size)...)
 		} else if app.Pretty() {
 			figures = append(figures, supports(m))
 		}
@@ -157,12 +157,12 @@ func ledGroups(m *doctor.Member) string {
 	return cmp.Or(strings.Join(groups, ","), "-")
 }
 
-var flatColumns = []string{"REVISION", "COMPACTED", "KEYS", "LEASES", "SIZE", "HISTORY", "QUOTA", "ALARMS", "HASH"}
+var v3Columns = []string{"REVISION", "COMPACTED", "KEYS", "LEASES", "SIZE", "HISTORY", "QUOTA", "ALARMS", "HASH"}
 
-// flatFigures returns the cells of flatColumns.
-func flatFigures(s *doctor.V3Space, size func(uint64) any) []any {
+// v3Figures returns the cells of v3Columns.
+func v3Figures(s *doctor.V3Space, size func(uint64) any) []any {
 	if s == nil {
-		return slices.Repeat([]any{"-"}, len(flatColumns))
+		return slices.Repeat([]any{"-"}, len(v3Columns))
 	}
 	return []any{
 		s.Revision, s.Compacted, s.Keys, s.Leases, size(s.LiveBytes), size(s.HistoryBytes), size(s.QuotaBytes),

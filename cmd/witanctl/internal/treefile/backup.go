@@ -34,7 +34,7 @@ func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 		return BackupInfo{}, err
 	}
 	defer in.Close()
-	if err := readFlat(in, visit); err != nil {
+	if err := readV3(in, visit); err != nil {
 		return BackupInfo{}, err
 	}
 	info := BackupInfo{Info: in.Info(), V3Keys: int(in.FlatKeys()), Leases: int(in.Leases())}
@@ -50,18 +50,18 @@ func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 		if saved.HasTTL {
 			n.TTL = secondsLeft(saved.Left)
 		}
-		visit(Nested, n)
+		visit(V2, n)
 		info.Nodes++
 	}
 }
 
-func readFlat(in *backup.Reader, visit func(Layout, Node)) error {
+func readV3(in *backup.Reader, visit func(Layout, Node)) error {
 	ttls := map[int64]int64{}
 	return in.ReadFlat(func(l *backup.Lease) error {
 		ttls[l.ID] = secondsLeft(l.Left)
 		return nil
 	}, func(k *backup.FlatKey) error {
-		visit(Flat, Node{Key: k.Key, Value: k.Value, TTL: ttls[k.Lease], Lease: k.Lease})
+		visit(V3, Node{Key: k.Key, Value: k.Value, TTL: ttls[k.Lease], Lease: k.Lease})
 		return nil
 	})
 }
@@ -75,7 +75,7 @@ func ParseBackup(in io.Reader, layout Layout, root string) (*Tree, BackupInfo, e
 	var invalid string
 	info, err := ReadBackup(in, func(l Layout, n Node) {
 		if l == layout && Within(n.Key, root) {
-			if nodes.Add(n); l == Nested && !utf8.ValidString(n.Key) {
+			if nodes.Add(n); l == V2 && !utf8.ValidString(n.Key) {
 				invalid = n.Key
 			}
 		}

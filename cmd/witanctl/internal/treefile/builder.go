@@ -49,7 +49,7 @@ func (b *Builder) add(r record) error {
 	return nil
 }
 
-// addExact adds a key of a file as it is, for the layout Flat.
+// addExact adds a key of a file as it is, for the layout V3.
 func (b *Builder) addExact(r record) error {
 	switch {
 	case r.Key == "":
@@ -66,7 +66,7 @@ func (b *Builder) addExact(r record) error {
 // complete returns the nodes of a file with the missing directories between them and the root. It
 // fails if two of them collide.
 func (b *Builder) complete(root string) (*Tree, error) {
-	t := b.Tree(Nested, root)
+	t := b.Tree(V2, root)
 	refs := make([]ref, 0, len(t.refs)+len(t.refs)/8)
 	var last record // of refs; the directories above it are in refs too
 	for _, at := range t.refs {

@@ -16,26 +16,26 @@ type Format string
 
 // The formats that Parse reads. All but Plain hold whole paths.
 const (
-	Plain        Format = "a plain document"
-	Dump         Format = "a dump"
-	FlatDump     Format = "a dump of v3's keys"
-	ConsulExport Format = "an export of Consul"
-	EtcdV3Export Format = "the output of etcdctl get -w json"
-	EtcdV2Answer Format = "an answer of GET /v2/keys"
-	EtcdV2Node   Format = "a node of the v2 API"
-	EtcdV2List   Format = "a list of keys as etcddump writes it"
+	Plain          Format = "a plain document"
+	Dump           Format = "a dump"
+	V3Dump         Format = "a dump of v3's keys"
+	ConsulExport   Format = "an export of Consul"
+	EtcdV3Export   Format = "the output of etcdctl get -w json"
+	EtcdV2Response Format = "an answer of GET /v2/keys"
+	EtcdV2Node     Format = "a node of the v2 API"
+	EtcdV2List     Format = "a list of keys as etcddump writes it"
 
 	etcdSnapshot Format = "a snapshot of etcd 0.4" // see ParseEtcdSnapshot
 )
 
 // HasRoot reports whether a file of the format says which directory was read.
-func (f Format) HasRoot() bool { return f.IsDump() || f == EtcdV2Answer || f == EtcdV2Node }
+func (f Format) HasRoot() bool { return f.IsDump() || f == EtcdV2Response || f == EtcdV2Node }
 
 // IsDump reports whether witanctl writes the format.
-func (f Format) IsDump() bool { return f == Dump || f == FlatDump }
+func (f Format) IsDump() bool { return f == Dump || f == V3Dump }
 
 // hasPaths reports whether the keys of the format are read as the paths of a tree.
-func (f Format) hasPaths() bool { return f != FlatDump && f != ConsulExport && f != EtcdV3Export }
+func (f Format) hasPaths() bool { return f != V3Dump && f != ConsulExport && f != EtcdV3Export }
 
 // The names that the formats have at their top level, and in the items of those that are lists.
 const (
@@ -102,7 +102,7 @@ func (d *detector) topField(name string, v value) error {
 	case !slices.Contains(strings.Fields(topNames), name):
 		return errDecided
 	case name == "format" && v.text == formats.DumpV3:
-		return d.decide(FlatDump)
+		return d.decide(V3Dump)
 	case name == "format" && strings.HasPrefix(v.text, dumpFormatPrefix):
 		return d.decide(Dump)
 	case name == "header" && v.kind == mapping:
@@ -110,9 +110,9 @@ func (d *detector) topField(name string, v value) error {
 	case name == "kvs" && v.kind == list:
 		return v.items(func(kv value) error { return d.decideBy(kv, EtcdV3Export, "create_revision") })
 	case name == "node" && v.kind == mapping && d.seen["action"].text == "get":
-		return d.decide(EtcdV2Answer)
+		return d.decide(EtcdV2Response)
 	case name == "node" && v.kind == mapping:
-		return d.decideBy(v, EtcdV2Answer, "modifiedIndex")
+		return d.decideBy(v, EtcdV2Response, "modifiedIndex")
 	case name == "nodes" && v.kind == list && d.seen["dir"].text == "true":
 		return v.items(func(n value) error { return d.decideBy(n, EtcdV2Node, "modifiedIndex") })
 	}

@@ -3,6 +3,6 @@
 //
 // A file of either API can be read for either key space; see Layout.
 //
-// Every reader takes all of a file or refuses it. Files are read as a stream into a packed Tree,
+// Every reader takes all of a file or rejects it. Files are read as a stream into a packed Tree,
 // so that a large file needs little more memory than its own size.
 package treefile

@@ -20,7 +20,7 @@ import (
 const dumpFormatPrefix = "witan-dump/"
 
 // dumpKinds has the format of each layout's dump, and the name of its last field.
-var dumpKinds = [...]struct{ format, last string }{Nested: {formats.Dump, "index"}, Flat: {formats.DumpV3, "revision"}}
+var dumpKinds = [...]struct{ format, last string }{V2: {formats.Dump, "index"}, V3: {formats.DumpV3, "revision"}}
 
 // DumpNode is a node in a dump.
 type DumpNode struct {
@@ -72,7 +72,7 @@ type DumpWriter struct {
 func NewDumpWriter(out io.Writer, l Layout, root string, asYAML bool) *DumpWriter {
 	w := &DumpWriter{out: bufio.NewWriter(out), yaml: asYAML, last: dumpKinds[l].last}
 	encoding := ""
-	if l == Flat {
+	if l == V3 {
 		root, encoding = encode(root)
 	}
 	if asYAML {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// readV2Answer reads the body of GET /v2/keys/…, or the output of `etcdctl -o json` in its v2 form.
-func (l *loader) readV2Answer(root value) error {
+// readV2Response reads the body of GET /v2/keys/…, or the output of `etcdctl -o json` in its v2 form.
+func (l *loader) readV2Response(root value) error {
 	return root.fields(func(name string, v value) error {
 		switch {
 		case name == "node":

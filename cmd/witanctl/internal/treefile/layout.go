@@ -10,18 +10,18 @@ import (
 type Layout int
 
 const (
-	// Nested is v2's tree: clean paths in UTF-8, each either a key or a directory.
-	Nested Layout = iota
-	// Flat is v3's keys: any bytes, which are never cleaned, and no directories.
+	// V2 is v2's tree: clean paths in UTF-8, each either a key or a directory.
+	V2 Layout = iota
+	// V3 is v3's keys: any bytes, which are never cleaned, and no directories.
 	//
 	// A root stands for the key of that name and for those that go on with a slash, so /app has
 	// /app/db but not /apple. A root that ends with a slash is a plain prefix, and "" is all keys.
-	Flat
+	V3
 )
 
 // Key returns the key or the root that a user means by text.
 func (l Layout) Key(text string) string {
-	if l == Flat {
+	if l == V3 {
 		return text
 	}
 	return Clean(text)
@@ -49,7 +49,7 @@ func LastName(key string) string { return key[strings.LastIndexByte(key, '/')+1:
 
 // Compare orders keys as a Tree does.
 func (l Layout) Compare(a, b string) int {
-	if l == Flat {
+	if l == V3 {
 		return cmp.Compare(a, b)
 	}
 	return CompareKeys(a, b)
@@ -57,7 +57,7 @@ func (l Layout) Compare(a, b string) int {
 
 // compareBytes is Compare for keys in buffers.
 func (l Layout) compareBytes(a, b []byte) int {
-	if l == Flat {
+	if l == V3 {
 		return bytes.Compare(a, b)
 	}
 	return CompareKeys(a, b)

@@ -100,14 +100,14 @@ func (r *replay) Write(p []byte) (int, error) {
 
 func (l *loader) readerOf(format Format) func(value) error {
 	switch format {
-	case Dump, FlatDump:
+	case Dump, V3Dump:
 		return func(root value) error { return l.readDump(root, format) }
 	case ConsulExport:
 		return l.readConsul
 	case EtcdV3Export:
 		return l.readV3
-	case EtcdV2Answer:
-		return l.readV2Answer
+	case EtcdV2Response:
+		return l.readV2Response
 	case EtcdV2Node:
 		return l.readV2Root
 	case EtcdV2List:
@@ -121,17 +121,17 @@ func (l *loader) file(format Format) (*File, error) {
 	var emptyDirs []string
 	var err error
 	switch {
-	case l.Layout == Nested:
+	case l.Layout == V2:
 		f.Tree, err = l.nodes.complete(l.root)
 	case format.hasPaths():
-		f.Tree, emptyDirs, err = l.nodes.flatten(Clean(l.root))
+		f.Tree, emptyDirs, err = l.nodes.v3Tree(Clean(l.root))
 	default:
-		f.Tree, _, err = l.nodes.flatten(l.root)
+		f.Tree, _, err = l.nodes.v3Tree(l.root)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if (format == FlatDump) == (l.Layout == Flat) { // an index says nothing about revisions
+	if (format == V3Dump) == (l.Layout == V3) { // an index says nothing about revisions
 		f.Tree.Index = l.index
 	}
 	if len(emptyDirs) > 0 {

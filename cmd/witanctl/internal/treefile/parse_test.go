@@ -18,7 +18,7 @@ func TestDumpKeepsEveryValue(t *testing.T) {
 	pieces := []string{" ", "\n", "\r", "\t", "a", "#", ": ", "- ", "---", "...", "'", `"`, `\`, "null", "1.0", "\x00", "\x7f", "\xff", "\u0085", "\u2028", "\ufeff", "😀", "\x1b", "\u009b", "\u202e"}
 	rapid.Check(t, func(t *rapid.T) {
 		var file bytes.Buffer
-		w, want := NewDumpWriter(&file, Nested, "/", rapid.Bool().Draw(t, "yaml")), []Node{{Key: "/a"}, {Key: "/b: #"}}
+		w, want := NewDumpWriter(&file, V2, "/", rapid.Bool().Draw(t, "yaml")), []Node{{Key: "/a"}, {Key: "/b: #"}}
 		for i := range want {
 			want[i].Value = strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, want[i].Key), "")
 			_ = w.Add(want[i])
@@ -100,7 +100,7 @@ func TestParseAccepts(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	const head = "format: witan-dump/1\nroot: /a\n"
 	bomb := "a0: &a0 {k: " + strings.Repeat("x", 1e6) + "}\n"
 	for i := range 20 {
@@ -194,10 +194,10 @@ func TestParseConvertsExports(t *testing.T) {
 		{EtcdV2List, `[{"index":4,"ttl":null,"value":null,"key":"/e","dir":true},{"index":5,"ttl":30,"value":"v","key":"/a/b","dir":false}]`,
 			"/", "/a/ /a/b=v(30) /e/", ""},
 		{EtcdV2List, `[{"key":null,"value":null,"ttl":null,"dir":true,"index":null}]`, "/", "", ""},
-		{EtcdV2Answer, `{"action":"get","node":{"dir":true,"nodes":[{"key":"/a","dir":true,"expiration":"2030-01-01T00:00:00Z","ttl":9,"nodes":[
+		{EtcdV2Response, `{"action":"get","node":{"dir":true,"nodes":[{"key":"/a","dir":true,"expiration":"2030-01-01T00:00:00Z","ttl":9,"nodes":[
 			{"key":"/a/b","value":"\ufffd","expiration":"2030-01-01T00:00:00Z","modifiedIndex":4,"createdIndex":4}]}]}}`,
 			"/", "/a/(9) /a/b=\ufffd(1)", "U+FFFD"},
-		{EtcdV2Answer, `{"action":"get","node":{"key":"/a/b","value":"/wA=","encoding":"base64","nodes":null},"prevNode":null}`, "/a/b", "/a/b=\xff\x00", ""},
+		{EtcdV2Response, `{"action":"get","node":{"key":"/a/b","value":"/wA=","encoding":"base64","nodes":null},"prevNode":null}`, "/a/b", "/a/b=\xff\x00", ""},
 		{EtcdV2Node, `{"key":"/a","dir":true,"nodes":[{"key":"/a/b","value":"v","modifiedIndex":4}]}`, "/a", "/a/ /a/b=v", ""},
 	} {
 		file, err := parseCase(c.input)

@@ -35,7 +35,7 @@ func (l *loader) addPlain(key string, v value, implied bool) error {
 			position++
 		}
 		isPath := strings.Contains(name, "/")
-		if l.Layout == Flat && name != "" && name != "/" { // nothing is cleaned but the slash that joins the two
+		if l.Layout == V3 && name != "" && name != "/" { // nothing is cleaned but the slash that joins the two
 			return l.addPlain(Below(key)+strings.TrimPrefix(name, "/"), child, isPath)
 		}
 		if name == "" || name == "." || name == ".." || isPath && (Clean(name) == "/" || slices.Contains(strings.Split(name, "/"), "..")) {

@@ -10,9 +10,9 @@ import (
 // readDump reads the fields of a dump. The index or revision is written last: YAML that was cut short
 // is often still valid, and is recognized by the missing field.
 func (l *loader) readDump(root value, format Format) error {
-	kind, readNode := dumpKinds[Nested], l.readDumpNode
-	if format == FlatDump {
-		kind, readNode = dumpKinds[Flat], l.readFlatDumpNode
+	kind, readNode := dumpKinds[V2], l.readDumpNode
+	if format == V3Dump {
+		kind, readNode = dumpKinds[V3], l.readV3DumpNode
 	}
 	complete, rootEncoding := false, ""
 	err := root.fields(func(name string, v value) (err error) {
@@ -23,7 +23,7 @@ func (l *loader) readDump(root value, format Format) error {
 			}
 		case name == "root":
 			l.root, err = v.asText(name)
-		case name == "rootencoding" && format == FlatDump:
+		case name == "rootencoding" && format == V3Dump:
 			rootEncoding, err = v.asText(name)
 		case name == "nodes":
 			err = v.items(readNode)
@@ -59,7 +59,7 @@ func (l *loader) readDumpNode(item value) error {
 	return l.nodes.add(n.record)
 }
 
-func (l *loader) readFlatDumpNode(item value) error {
+func (l *loader) readV3DumpNode(item value) error {
 	n := nodeFields{record: record{line: item.line}}
 	keyEncoding := ""
 	err := item.fields(func(name string, v value) (err error) {
@@ -85,22 +85,22 @@ func (l *loader) readFlatDumpNode(item value) error {
 	case n.Lease != 0 && n.TTL == 0:
 		return errorAt(n.line, `%q has a "lease" but no "ttl"`, n.Key)
 	}
-	if l.Layout == Nested && !strings.HasPrefix(n.Key, "/") {
+	if l.Layout == V2 && !strings.HasPrefix(n.Key, "/") {
 		l.note(n.Key, "keys get a slash at their start")
 	}
-	if l.Layout == Nested && n.Lease != 0 {
+	if l.Layout == V2 && n.Lease != 0 {
 		l.note(n.Key, "v2 has no leases, so each key gets a TTL of its own")
 	}
-	return l.addFlat(n.record)
+	return l.addV3(n.record)
 }
 
-// nodeFields collects the fields that a node has both in a dump and in an answer of the v2 API.
+// nodeFields collects the fields that a node has both in a dump and in a response of the v2 API.
 type nodeFields struct {
 	record
 	encoding string
 }
 
-// read is a visitor that refuses every other field.
+// read is a visitor that rejects every other field.
 func (n *nodeFields) read(name string, v value) (err error) {
 	switch name {
 	case "key":

@@ -13,7 +13,7 @@ type Node struct {
 	Value string // any bytes
 	Dir   bool
 	TTL   int64  // seconds left; 0 for none
-	Lease int64  // only in the layout Flat; 0 for none
+	Lease int64  // only in the layout V3; 0 for none
 	Index uint64 // modifiedIndex or mod_revision; only for nodes read from a cluster
 }
 
@@ -66,7 +66,7 @@ func (t *Tree) All() iter.Seq[Node] {
 // Find returns the position of a key, or where it would be.
 func (t *Tree) Find(key string) (position int, found bool) {
 	if t.from != t.to {
-		if !strings.HasPrefix(key, t.to) || t.Layout == Nested && !Within(key, t.to) {
+		if !strings.HasPrefix(key, t.to) || t.Layout == V2 && !Within(key, t.to) {
 			return max(t.Layout.Compare(key, t.to), 0) * t.Len(), false
 		}
 		key = t.from + key[len(t.to):]
@@ -80,8 +80,8 @@ func (t *Tree) Find(key string) (position int, found bool) {
 
 // Moved returns the tree with another root. It shares the memory of t.
 func (t *Tree) Moved(root string) (*Tree, error) {
-	if t.Layout == Flat {
-		return t.movedFlat(root)
+	if t.Layout == V3 {
+		return t.movedV3(root)
 	}
 	moved := *t
 	moved.Root = Clean(root)
@@ -110,8 +110,8 @@ func (t *Tree) Moved(root string) (*Tree, error) {
 // Narrowed returns the tree with the deepest root that leaves out nothing but the permanent
 // directories above it. Comparing it with a cluster then needs no rights on other keys.
 func (t *Tree) Narrowed() *Tree {
-	if t.Layout == Flat {
-		return t.narrowedFlat()
+	if t.Layout == V3 {
+		return t.narrowedV3()
 	}
 	narrow := *t
 	for i := 0; i < t.Len() && Within(t.At(t.Len()-1).Key, t.At(i).Key); i++ {

@@ -65,7 +65,7 @@ func TestBuilderKeepsEveryNode(t *testing.T) {
 		for _, n := range want {
 			b.Add(n)
 		}
-		tree := b.Tree(Nested, "/")
+		tree := b.Tree(V2, "/")
 		for _, n := range want {
 			if at, found := tree.Find(n.Key); !found || tree.At(at) != n {
 				t.Fatalf("%s is not found, or has changed", n.Key)

@@ -65,7 +65,7 @@ func (v value) items(visit func(value) error) error {
 	return errorAt(v.line, "expected a list")
 }
 
-// fields visits the entries of a mapping with a few fixed names, and refuses one that occurs twice.
+// fields visits the entries of a mapping with a few fixed names, and rejects one that occurs twice.
 // The names are passed in lower case, as Go programs ignore their case.
 func (v value) fields(visit visitor) error {
 	if v.kind != mapping {

@@ -13,13 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 func treeCommand(app *cli.App) *cobra.Command {
-	var opts keyspace.OutlineOptions
+	var opts kvclient.OutlineOptions
 	cmd := &cobra.Command{
 		Use:   "tree [DIR]",
 		Short: "Draw a directory and everything below it",
@@ -30,7 +30,7 @@ as a key and as a directory. Without DIR, "." stands for all keys.`,
 		Example:           "  witanctl tree /app\n  witanctl tree --depth 2 --keys-only\n  witanctl v3 tree /registry --depth 1",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			root := rootArg(s, args, 0)
 			tops, err := s.Outline(ctx, root, opts)
 			if err != nil {
@@ -52,7 +52,7 @@ type drawing struct {
 	values bool
 }
 
-func (d drawing) print(root string, tops []*keyspace.Entry) error {
+func (d drawing) print(root string, tops []*kvclient.Entry) error {
 	for _, top := range tops {
 		if !d.app.JSON() {
 			d.draw(top, strings.TrimSuffix(cmp.Or(root, "."), "/"), "")
@@ -63,7 +63,7 @@ func (d drawing) print(root string, tops []*keyspace.Entry) error {
 	return d.out.Flush()
 }
 
-func (d drawing) draw(n *keyspace.Entry, name, indent string) {
+func (d drawing) draw(n *kvclient.Entry, name, indent string) {
 	label := cli.Printable(name)
 	if name == "" && !n.Dir {
 		label = `""`
@@ -77,8 +77,8 @@ func (d drawing) draw(n *keyspace.Entry, name, indent string) {
 		label += d.app.Paint(cli.Faint, fmt.Sprintf(" (ttl %d)", n.TTL))
 	}
 	fmt.Fprintln(d.out, label)
-	if slices.ContainsFunc(n.Children, func(child *keyspace.Entry) bool { return treefile.LastName(child.Key) == "0" }) { // a list
-		slices.SortStableFunc(n.Children, func(a, b *keyspace.Entry) int { return treefile.CompareKeys(a.Key, b.Key) })
+	if slices.ContainsFunc(n.Children, func(child *kvclient.Entry) bool { return treefile.LastName(child.Key) == "0" }) { // a list
+		slices.SortStableFunc(n.Children, func(a, b *kvclient.Entry) int { return treefile.CompareKeys(a.Key, b.Key) })
 	}
 	for i, child := range n.Children {
 		branch, below := "├── ", "│   "
@@ -103,7 +103,7 @@ v3 has no search, so there all keys at and below DIR are read.`,
   witanctl find -i --in value postgres /app
   witanctl find --glob '/services/*/port' | cut -f1`,
 		Args: cobra.RangeArgs(1, 2),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			opts.Prefix = rootArg(s, args, 1)
 			found, err := printMatches(app, s.Search(ctx, args[0], opts))
 			if !found && err == nil {
@@ -119,7 +119,7 @@ v3 has no search, so there all keys at and below DIR are read.`,
 	return cmd
 }
 
-func printMatches(app *cli.App, matches iter.Seq2[*keyspace.Entry, error]) (found bool, _ error) {
+func printMatches(app *cli.App, matches iter.Seq2[*kvclient.Entry, error]) (found bool, _ error) {
 	table := app.NodeTable()
 	for e, err := range matches {
 		if found = true; err == nil {

@@ -13,16 +13,16 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // printChanges prints changes, each marked with +, - or ~.
-func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[keyspace.Change]) error {
+func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[kvclient.Change]) error {
 	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes) })
 }
 
-func writeChanges(app *cli.App, changes iter.Seq[keyspace.Change]) error {
+func writeChanges(app *cli.App, changes iter.Seq[kvclient.Change]) error {
 	out := bufio.NewWriter(app.Stdout)
 	for c := range changes {
 		switch {
@@ -56,7 +56,7 @@ func describe(app *cli.App, n *treefile.Node) string {
 // preview makes the empty value visible.
 func preview(app *cli.App, value string) string { return cmp.Or(app.Preview(value), `""`) }
 
-func ttlNote(c keyspace.Change) string {
+func ttlNote(c kvclient.Change) string {
 	switch {
 	case c.New.Lease != 0:
 		return fmt.Sprintf(" (ttl %d, lease %s)", c.New.TTL, treefile.FormatLease(c.New.Lease))
@@ -74,7 +74,7 @@ func isLongText(s string) bool {
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
-func printLineDiff(app *cli.App, out io.Writer, c keyspace.Change) {
+func printLineDiff(app *cli.App, out io.Writer, c kvclient.Change) {
 	before, after := c.Old.Value, c.New.Value
 	if !strings.HasSuffix(before, "\n") || !strings.HasSuffix(after, "\n") {
 		before, after = before+"\n", after+"\n"

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
@@ -61,7 +61,7 @@ func (p *copier) bind(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func (p *copier) run(ctx context.Context, s keyspace.Space, args []string) error {
+func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) error {
 	from, to := s.Layout().Key(args[0]), s.Layout().Key(args[1])
 	if from == "" || to == "" {
 		return cli.Usagef("SOURCE and TARGET must not be empty")
@@ -100,15 +100,15 @@ func (p *copier) run(ctx context.Context, s keyspace.Space, args []string) error
 	case p.nonAtomic:
 		return apply(ctx, p.app, s, changes)
 	}
-	err = keyspace.ApplyAtomically(ctx, s, changes)
-	if errors.Is(err, keyspace.ErrTooLarge) || errors.Is(err, keyspace.ErrSeveralGroups) {
+	err = kvclient.ApplyAtomically(ctx, s, changes)
+	if errors.Is(err, kvclient.ErrTooLarge) || errors.Is(err, kvclient.ErrSeveralGroups) {
 		return fmt.Errorf("nothing was moved: %w; add --non-atomic to copy first and remove afterwards", err)
 	}
 	return err
 }
 
 // writes returns the plan that copies source to the path to.
-func (p *copier) writes(ctx context.Context, s keyspace.Space, source *treefile.Tree, to string) (*plan.Plan, error) {
+func (p *copier) writes(ctx context.Context, s kvclient.Client, source *treefile.Tree, to string) (*plan.Plan, error) {
 	wanted, err := source.Moved(to)
 	if err != nil {
 		return nil, err
@@ -128,8 +128,8 @@ func (p *copier) writes(ctx context.Context, s keyspace.Space, source *treefile.
 	return writes, nil
 }
 
-func concat(parts ...iter.Seq[keyspace.Change]) iter.Seq[keyspace.Change] {
-	return func(yield func(keyspace.Change) bool) {
+func concat(parts ...iter.Seq[kvclient.Change]) iter.Seq[kvclient.Change] {
+	return func(yield func(kvclient.Change) bool) {
 		for _, part := range parts {
 			for change := range part {
 				if !yield(change) {

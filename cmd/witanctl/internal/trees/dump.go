@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -24,7 +24,7 @@ and the seconds that the lease has left.`,
 		Example:           "  witanctl dump > all.json\n  witanctl dump --yaml /app > app.yaml\n  witanctl v3 dump > v3.json",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			root := rootArg(s, args, 0)
 			return cli.Interruptible(ctx, func() error {
 				return dump(ctx, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at)
@@ -36,9 +36,9 @@ and the seconds that the lease has left.`,
 	return cmd
 }
 
-func dump(ctx context.Context, s keyspace.Space, w *treefile.DumpWriter, root string, at uint64) error {
+func dump(ctx context.Context, s kvclient.Client, w *treefile.DumpWriter, root string, at uint64) error {
 	ordered := treefile.ListOrder[treefile.Node]{Visit: w.Add}
-	index, err := s.Walk(ctx, root, keyspace.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
 		return ordered.Add(n.Key, n.Value, n)
 	})
 	if err == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -29,9 +29,9 @@ adds is dropped, unless the value had one.`,
 		Example:           "  witanctl edit /app/config.json\n  EDITOR='code --wait' witanctl edit /app/config.json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			key := s.Layout().Key(args[0])
-			change := keyspace.Change{New: &treefile.Node{Key: key}}
+			change := kvclient.Change{New: &treefile.Node{Key: key}}
 			switch old, err := s.Get(ctx, key); {
 			case err != nil:
 				return err
@@ -55,7 +55,7 @@ adds is dropped, unless the value had one.`,
 var extension = regexp.MustCompile(`\.\w{1,15}$`)
 
 // edit lets the user change the new value, and makes the change.
-func edit(ctx context.Context, app *cli.App, s keyspace.Space, change keyspace.Change) error {
+func edit(ctx context.Context, app *cli.App, s kvclient.Client, change kvclient.Change) error {
 	file, err := os.CreateTemp("", "witanctl-*"+extension.FindString(change.Key()))
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func edit(ctx context.Context, app *cli.App, s keyspace.Space, change keyspace.C
 		app.Warnf("Nothing to change.")
 		return os.Remove(file.Name())
 	}
-	if err := keyspace.ApplyAtomically(ctx, s, slices.Values([]keyspace.Change{change})); err != nil {
+	if err := kvclient.ApplyAtomically(ctx, s, slices.Values([]kvclient.Change{change})); err != nil {
 		return fmt.Errorf("%w; your text is in %s", err, file.Name())
 	}
 	app.Warnf("Saved %s.", change.Key())

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
@@ -28,7 +28,7 @@ lease, action and value.`,
 		Example:           "  witanctl history /app/db/host\n  witanctl history --limit 1 -o json /app/db/host",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			return printHistory(app, s.History(ctx, args[0]), s.Layout().Key(args[0]), limit)
 		}),
 	}
@@ -36,12 +36,12 @@ lease, action and value.`,
 	return cmd
 }
 
-func printHistory(app *cli.App, versions iter.Seq2[keyspace.Version, error], key string, limit int) error {
+func printHistory(app *cli.App, versions iter.Seq2[kvclient.Version, error], key string, limit int) error {
 	table, shown := app.Table("INDEX", "TIME", "USER", "ACTION", "VALUE"), 0
-	details := func(v keyspace.Version) (any, any) { return formatTime(v.Time), cli.Printable(cmp.Or(v.User, "-")) }
+	details := func(v kvclient.Version) (any, any) { return formatTime(v.Time), cli.Printable(cmp.Or(v.User, "-")) }
 	if app.V3() { // which records neither times nor users
 		table = app.Table("REVISION", "VERSION", "LEASE", "ACTION", "VALUE")
-		details = func(v keyspace.Version) (any, any) { return v.Number, cmp.Or(treefile.FormatLease(v.Lease), "-") }
+		details = func(v kvclient.Version) (any, any) { return v.Number, cmp.Or(treefile.FormatLease(v.Lease), "-") }
 	}
 	for v, err := range versions {
 		if err == nil && app.JSON() {
@@ -78,7 +78,7 @@ func diffCommand(app *cli.App) *cobra.Command {
 In v3 give revisions.`,
 		Example: "  witanctl diff 40 52\n  witanctl diff 40 now /app",
 		Args:    cobra.RangeArgs(2, 3),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) (err error) {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) (err error) {
 			var states [2]*treefile.Tree
 			for i := range states {
 				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), args[i]); err != nil {
@@ -102,7 +102,7 @@ In v3, INDEX is a revision, and a key whose lease has ended expires again at onc
 		Example:           "  witanctl rollback /app/db/host 41\n  witanctl rollback --dry-run /app 41",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			if args[0] == "" { // an unset shell variable must not mean "everything"
 				return cli.Usagef("key required")
 			}
@@ -121,13 +121,13 @@ In v3, INDEX is a revision, and a key whose lease has ended expires again at onc
 }
 
 // readAt reads a tree at an index that the user has given.
-func readAt(ctx context.Context, app *cli.App, s keyspace.Space, root, index string) (*treefile.Tree, error) {
+func readAt(ctx context.Context, app *cli.App, s kvclient.Client, root, index string) (*treefile.Tree, error) {
 	at, err := strconv.ParseUint(index, 10, 64)
 	if index != "now" && (err != nil || at == 0) {
 		return nil, cli.Usagef("%q is not an index; give a number from '%s history KEY'", index, app.Program())
 	}
 	t, err := plan.Read(ctx, s, s.Layout().Key(root), at)
-	if keyspace.IsFuture(err) {
+	if kvclient.IsFuture(err) {
 		return nil, cli.Usagef("the cluster has not reached %s %d; give a number from '%s history KEY'", app.IndexName(), at, app.Program())
 	}
 	return t, err

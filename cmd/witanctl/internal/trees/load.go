@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -88,7 +88,7 @@ a dump keeps its id: it is used if it exists, and else granted for the time left
 	return cmd
 }
 
-func (l *loader) load(ctx context.Context, s keyspace.Space, args []string) error {
+func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) error {
 	if l.Syntax != "" && l.Syntax != "json" && l.Syntax != "yaml" {
 		return cli.Usagef("--syntax must be json or yaml")
 	}
@@ -106,7 +106,7 @@ func (l *loader) load(ctx context.Context, s keyspace.Space, args []string) erro
 		wanted, err = wanted.Moved(dir)
 	case file.Format == treefile.Plain:
 		err = fmt.Errorf("%s is not a dump, so say where it goes: witanctl load %s DIR", l.Name, cli.ShellQuote(l.Name))
-	case l.prune && !file.Format.HasRoot() && l.Layout == treefile.Flat:
+	case l.prune && !file.Format.HasRoot() && l.Layout == treefile.V3:
 		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR")
 	case l.prune && !file.Format.HasRoot():
 		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR; / removes all other keys of the cluster")
@@ -137,7 +137,7 @@ func importCommand(app *cli.App) *cobra.Command {
 		Long:    "Import a JSON snapshot of etcd 0.4, as etcdctl 2.3 does. TTLs become at least 300 seconds.",
 		Example: "  witanctl import --snap snapshot.json --hidden /_coreos.com",
 		Args:    cobra.NoArgs,
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, _ []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, _ []string) error {
 			snapshot, err := readFile(ctx, app, "import", file, func(in io.Reader) (*treefile.File, error) {
 				return treefile.ParseEtcdSnapshot(in, hidden, time.Now())
 			})

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -24,7 +24,7 @@ no users or roles. To make a new cluster from a backup, with all of that and its
 indexes, run "witan restore" on each member.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			if cli.Arg(args, 1, "/") == "" { // an unset shell variable must not mean "everything"
 				return cli.Usagef("DIR is empty; %s for all keys", map[bool]string{false: "give /", true: "leave it out"}[app.V3()])
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
@@ -27,7 +27,7 @@ func (r *review) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&r.quiet, "quiet", "q", false, "do not show the changes")
 }
 
-func (r *review) run(ctx context.Context, s keyspace.Space, wanted *treefile.Tree) error {
+func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) error {
 	p, err := r.compare(ctx, s, wanted)
 	if err != nil {
 		return err
@@ -57,12 +57,12 @@ func (r *review) run(ctx context.Context, s keyspace.Space, wanted *treefile.Tre
 	return nil
 }
 
-func (r *review) compare(ctx context.Context, s keyspace.Space, wanted *treefile.Tree) (*plan.Plan, error) {
+func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) (*plan.Plan, error) {
 	if r.ifUnchanged && wanted.Index == 0 {
 		return nil, fmt.Errorf("--if-unchanged needs a file made by '%s dump'", r.app.Program())
 	}
 	p, err := plan.Compare(ctx, s, wanted, r.prune)
-	if keyspace.IsDenied(err) && !r.prune { // the user may still read all that the merge touches
+	if kvclient.IsDenied(err) && !r.prune { // the user may still read all that the merge touches
 		p, err = plan.Compare(ctx, s, wanted.Narrowed(), false)
 	}
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
@@ -79,16 +79,16 @@ func (r *review) compare(ctx context.Context, s keyspace.Space, wanted *treefile
 	return p, nil
 }
 
-// apply is keyspace.Apply with a progress line. Its error says how far it came, and advises another
+// apply is kvclient.Apply with a progress line. Its error says how far it came, and advises another
 // run only if that can end differently.
-func apply(ctx context.Context, app *cli.App, s keyspace.Space, changes iter.Seq[keyspace.Change]) error {
+func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
 	progress, total := app.Progress(), plan.Count(changes)
 	defer progress.Clear()
-	done, err := keyspace.Apply(ctx, s, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
+	done, err := kvclient.Apply(ctx, s, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
 	switch {
 	case err == nil:
 		return nil
-	case ctx.Err() != nil, errors.Is(err, keyspace.ErrChanged), keyspace.IsTemporary(err):
+	case ctx.Err() != nil, errors.Is(err, kvclient.ErrChanged), kvclient.IsTemporary(err):
 		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(total, "change"))
 	case done == 0:
 		return fmt.Errorf("%w; nothing was changed", err)

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -29,9 +29,9 @@ func FileCommands(app *cli.App) []*cobra.Command {
 }
 
 // withSpace returns a RunE that connects to the keys of the chosen API and calls run.
-func withSpace(app *cli.App, run func(ctx context.Context, s keyspace.Space, args []string) error) func(*cobra.Command, []string) error {
+func withSpace(app *cli.App, run func(ctx context.Context, s kvclient.Client, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		s, err := keyspace.Open(cmd.Context(), app)
+		s, err := kvclient.Open(cmd.Context(), app)
 		if err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func hinted(app *cli.App, cmd *cobra.Command) *cobra.Command {
 }
 
 // rootArg returns the optional root at position i, or that of all keys.
-func rootArg(s keyspace.Space, args []string, i int) string {
+func rootArg(s kvclient.Client, args []string, i int) string {
 	return s.Layout().Key(cli.Arg(args, i, ""))
 }
 

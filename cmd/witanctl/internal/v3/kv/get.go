@@ -23,7 +23,7 @@ var (
 )
 
 type getRequest struct {
-	span                                 cli.Span
+	rangeFlags                           cli.V3Range
 	consistency                          cli.Consistency
 	order, sortBy                        string
 	limit, revision                      int64
@@ -48,7 +48,7 @@ func getCommand(app *cli.App) *cobra.Command {
 }
 
 func (g *getRequest) bind(flags *pflag.FlagSet) {
-	g.span.Bind(flags)
+	g.rangeFlags.Bind(flags)
 	g.consistency.Bind(flags)
 	flags.StringVar(&g.order, "order", "", "ASCEND or DESCEND")
 	flags.StringVar(&g.sortBy, "sort-by", "", "KEY, VALUE, VERSION, CREATE or MODIFY")
@@ -65,7 +65,7 @@ func (g *getRequest) bind(flags *pflag.FlagSet) {
 }
 
 func (g *getRequest) options(args []string) (key string, _ []clientv3.OpOption, _ error) {
-	key, end, err := g.span.Range(args)
+	key, end, err := g.rangeFlags.Range(args)
 	if err != nil {
 		return "", nil, err
 	}
@@ -115,7 +115,7 @@ func (g *getRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 		return g.result((*pb.RangeResponse)(r)), nil
 	})
 	if missing && len(args) == 1 {
-		app.Hint(otherapi.InV2(cmd.Context(), app, args[0], g.span, otherapi.Read))
+		app.Hint(otherapi.InV2(cmd.Context(), app, args[0], g.rangeFlags, otherapi.Read))
 	}
 	return err
 }

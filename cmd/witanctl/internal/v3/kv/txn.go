@@ -32,7 +32,7 @@ Double quotes take Go's escapes, such as \n and \xff.`,
   witanctl txn -i`,
 		PreRunE: cli.V3Args(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(output.Refuse(app, cli.FormatTable), app.AskCredentials(cmd.Context())); err != nil {
+			if err := errors.Join(output.Reject(app, cli.FormatTable), app.AskCredentials(cmd.Context())); err != nil {
 				return err
 			}
 			script := txnScript{in: bufio.NewReader(app.Stdin), prompts: io.Discard}

@@ -27,7 +27,7 @@ const (
 
 // watchRequest is one watch: the command line, or a line of input.
 type watchRequest struct {
-	span             cli.Span
+	rangeFlags       cli.V3Range
 	revision         int64
 	prevKV, progress bool
 
@@ -52,7 +52,7 @@ the watch ends.`,
 		Example: `  witanctl v3 watch --prefix /app/
   witanctl v3 watch /app/config -- systemctl reload app`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			err := output.Refuse(app, cli.FormatTable)
+			err := output.Reject(app, cli.FormatTable)
 			if err == nil && !interactive {
 				err = r.setArgs(cmd.Flags())
 			}
@@ -78,7 +78,7 @@ the watch ends.`,
 }
 
 func (r *watchRequest) bind(flags *pflag.FlagSet) {
-	r.span.Bind(flags)
+	r.rangeFlags.Bind(flags)
 	flags.Int64Var(&r.revision, "rev", 0, "begin at this `revision` (default: the next)")
 	flags.BoolVar(&r.prevKV, "prev-kv", false, "also print each key as it was before")
 	flags.BoolVar(&r.progress, "progress-notify", false, "print the revision now and then while nothing changes")
@@ -105,7 +105,7 @@ func (r *watchRequest) setArgs(flags *pflag.FlagSet) (err error) {
 	case key != "":
 		r.args = []string{key}
 	}
-	r.key, r.end, err = r.span.Range(r.args)
+	r.key, r.end, err = r.rangeFlags.Range(r.args)
 	return err
 }
 
@@ -127,7 +127,7 @@ func (w *watcher) hint(ctx context.Context, r *watchRequest) {
 	if len(r.args) > 1 {
 		return
 	}
-	hint := otherapi.InV2(ctx, w.app, r.args[0], r.span, otherapi.Watch)
+	hint := otherapi.InV2(ctx, w.app, r.args[0], r.rangeFlags, otherapi.Watch)
 	if hint == "" {
 		return
 	}

@@ -81,7 +81,7 @@ func (p *putRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 }
 
 type delRequest struct {
-	span            cli.Span
+	rangeFlags      cli.V3Range
 	prevKV, isRange bool
 }
 
@@ -99,13 +99,13 @@ func delCommand(app *cli.App) *cobra.Command {
 }
 
 func (d *delRequest) bind(flags *pflag.FlagSet) {
-	d.span.Bind(flags)
+	d.rangeFlags.Bind(flags)
 	flags.BoolVar(&d.prevKV, "prev-kv", false, "also print the removed keys and values")
 	flags.BoolVar(&d.isRange, "range", false, "RANGE_END is meant; without this, a terminal gets a warning and two seconds for Ctrl-C")
 }
 
 func (d *delRequest) op(args []string) (clientv3.Op, error) {
-	key, end, err := d.span.Range(args)
+	key, end, err := d.rangeFlags.Range(args)
 	opts := []clientv3.OpOption{clientv3.WithRange(end)}
 	if d.prevKV {
 		opts = append(opts, clientv3.WithPrevKV())
@@ -131,7 +131,7 @@ func (d *delRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 		return output.Delete((*pb.DeleteRangeResponse)(r.Del())), err
 	})
 	if missing && len(args) == 1 {
-		app.Hint(otherapi.InV2(cmd.Context(), app, args[0], d.span, otherapi.Remove))
+		app.Hint(otherapi.InV2(cmd.Context(), app, args[0], d.rangeFlags, otherapi.Remove))
 	}
 	return err
 }

@@ -59,7 +59,7 @@ func withID(run func(*cobra.Command, clientv3.LeaseID) error) func(*cobra.Comman
 // failed gives an error the exit code that etcdctl has for list, timetolive and keep-alive.
 func failed(err error) error { return cli.Failf(cli.ExitConnection, "%w", err) }
 
-// ttlFields prints what the answers about one lease have in common.
+// ttlFields prints what the responses about one lease have in common.
 func ttlFields(header *pb.ResponseHeader, id clientv3.LeaseID, ttl int64) func(*output.Printer) {
 	return func(p *output.Printer) {
 		p.Header(header)
@@ -166,7 +166,7 @@ func (l *commands) keepAlive(cmd *cobra.Command, id clientv3.LeaseID) error {
 			return renewed(r), nil
 		})
 	}
-	if err := output.Refuse(l.app, cli.FormatTable); err != nil {
+	if err := output.Reject(l.app, cli.FormatTable); err != nil {
 		return err
 	}
 	ctx := cmd.Context()

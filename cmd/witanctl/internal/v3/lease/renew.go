@@ -7,9 +7,9 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
 )
 
@@ -17,7 +17,7 @@ import (
 const retryPause = 500 * time.Millisecond
 
 // renew prints each renewal, and returns nil when a member says that the lease is gone.
-// clientv3's own loop ends in the same way when it is refused or gets no answer, and a
+// clientv3's own loop ends in the same way when it is rejected or gets no response, and a
 // lease that outlives an election or an outage would then be called expired.
 func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.LeaseID) error {
 	warned := false // since the last renewal
@@ -25,7 +25,7 @@ func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.Le
 		attempt, cancel := l.app.Bounded(ctx)
 		r, err := c.KeepAliveOnce(attempt, id)
 		cancel()
-		switch code := cli.V3Code(err); {
+		switch {
 		case err == nil:
 			pause, warned = time.Duration(r.TTL)*time.Second/3, false
 			if err := output.Print(ctx, l.app, renewed(r)); err != nil {
@@ -33,7 +33,7 @@ func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.Le
 			}
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return nil
-		case code == codes.Unavailable || code == codes.DeadlineExceeded || errors.Is(err, context.DeadlineExceeded):
+		case kvclient.IsTemporary(err):
 			if !warned {
 				l.app.Warnf("Retrying: %s", cli.Message(err))
 			}

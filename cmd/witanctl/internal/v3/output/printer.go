@@ -98,7 +98,7 @@ func (p *Printer) Lease(name string, id int64) {
 	}
 }
 
-// Header prints the fields with which every answer begins.
+// Header prints the fields with which every response begins.
 func (p *Printer) Header(h *pb.ResponseHeader) {
 	p.ID("ClusterID", h.GetClusterId())
 	p.ID("MemberID", h.GetMemberId())

@@ -29,13 +29,13 @@ type Result struct {
 	sections []Result
 }
 
-// Response is an answer of the v3 API.
+// Response is a response of the v3 API.
 type Response interface {
 	proto.Message
 	GetHeader() *pb.ResponseHeader
 }
 
-// Line returns the Result of an answer that says only that the request was done.
+// Line returns the Result of a response that says only that the request was done.
 func Line(r Response, format string, args ...any) Result {
 	return Result{
 		Message: r,
@@ -49,9 +49,9 @@ func Sections(title string, sections []Result) Result {
 	return Result{title: title, sections: sections}
 }
 
-// Refuse fails if the user asks for one of the formats that a command lacks. It
+// Reject fails if the user asks for one of the formats that a command lacks. It
 // is called before the request, so that a command that fails has changed nothing.
-func Refuse(app *cli.App, lacking ...cli.Format) error {
+func Reject(app *cli.App, lacking ...cli.Format) error {
 	if slices.Contains(lacking, app.Output) {
 		return cli.Failf(cli.ExitBadFeature, "%s not supported as output format", app.Output)
 	}
@@ -60,7 +60,7 @@ func Refuse(app *cli.App, lacking ...cli.Format) error {
 
 // Call connects, makes a request within --command-timeout, and prints its result, which has no table.
 func Call(cmd *cobra.Command, app *cli.App, request func(context.Context, *clientv3.Client) (Result, error)) error {
-	if err := Refuse(app, cli.FormatTable); err != nil {
+	if err := Reject(app, cli.FormatTable); err != nil {
 		return err
 	}
 	return app.DoV3(cmd.Context(), func(ctx context.Context, c *clientv3.Client) error {

@@ -1,0 +1,204 @@
+package kvclient
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/codes"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+const (
+	// MaxTxnOps is the server's default; a lower limit is found by trying.
+	MaxTxnOps = 128
+	// txnOpBytes is more than a compare and a put take besides keys and value.
+	txnOpBytes = 64
+)
+
+func (*v3) limits() batchLimits { return batchLimits{maxOps: MaxTxnOps, fit: fitTxn} }
+
+func fitTxn(changes []Change, _ int) int {
+	bytes := 0
+	for i, c := range changes {
+		if bytes += txnOpBytes + 2*len(c.Key()); c.New != nil {
+			bytes += len(c.New.Value)
+		}
+		if i > 0 && bytes > maxBatchBytes {
+			return i
+		}
+	}
+	return len(changes)
+}
+
+// modRevision returns the revision that the key must have, which is 0 for one that does not exist.
+func (c Change) modRevision() int64 {
+	if c.Old == nil {
+		return 0
+	}
+	return int64(c.Old.Index)
+}
+
+func hasRevision(key string, revision int64) clientv3.Cmp {
+	return clientv3.Compare(clientv3.ModRevision(key), "=", revision)
+}
+
+func (s *v3) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clientv3.Op) (succeeded bool, _ error) {
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	r, err := s.client.Txn(ctx).If(conditions...).Then(ops...).Commit()
+	return err == nil && r.Succeeded, err
+}
+
+// IsTooLarge reports whether a request of v3 or its response was rejected for its bytes or its operations.
+func IsTooLarge(err error) bool {
+	return errors.Is(err, rpctypes.ErrRequestTooLarge) || errors.Is(err, rpctypes.ErrTooManyOps) ||
+		cli.V3Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
+}
+
+func (s *v3) send(ctx context.Context, changes []Change) error {
+	if len(changes) == 0 {
+		return nil
+	}
+	err := s.sendOnce(ctx, changes, false)
+	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // a short lease has ended since its grant
+		err = s.sendOnce(ctx, changes, true)
+	}
+	switch {
+	case err == nil || errors.Is(err, ErrChanged):
+		return err
+	case errors.Is(err, rpctypes.ErrLeaseNotFound):
+		return fmt.Errorf("a key's lease %w: %w", ErrChanged, err)
+	case len(changes) == 1:
+		return aboutKey(changes[0].Key(), err)
+	case IsTooLarge(err):
+		return ErrTooLarge
+	case IsDenied(err):
+		return cmp.Or(s.checkRoles(ctx, changes), err)
+	}
+	return err
+}
+
+func aboutKey(key string, err error) error { return fmt.Errorf("%.200s: %w", cli.Printable(key), err) }
+
+func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) error {
+	leases, err := s.grantLeases(ctx, changes, grantAgain)
+	if err != nil {
+		return err
+	}
+	conditions, ops := make([]clientv3.Cmp, len(changes)), make([]clientv3.Op, len(changes))
+	for i, c := range changes {
+		conditions[i], ops[i] = hasRevision(c.Key(), c.modRevision()), clientv3.OpDelete(c.Key())
+		if c.New != nil {
+			ops[i] = clientv3.OpPut(c.Key(), c.New.Value, clientv3.WithLease(leases[i]))
+		}
+	}
+	succeeded, err := s.txn(ctx, conditions, ops...)
+	switch {
+	case len(changes) == 1 && changes[0].New != nil && IsTooLarge(err):
+		return s.putAlone(ctx, changes[0], leases[0])
+	case err != nil || succeeded:
+		return err
+	}
+	return cmp.Or(s.findChanged(ctx, changes), fmt.Errorf("a key %w", ErrChanged))
+}
+
+// findChanged returns ErrChanged for the first key that is not as its change expects.
+func (s *v3) findChanged(ctx context.Context, changes []Change) error {
+	for _, c := range changes {
+		same, err := s.txn(ctx, []clientv3.Cmp{hasRevision(c.Key(), c.modRevision())})
+		if err != nil {
+			return err
+		}
+		if !same {
+			return fmt.Errorf("%s %w", cli.Printable(c.Key()), ErrChanged)
+		}
+	}
+	return nil
+}
+
+// putAlone writes a value that fits into a put but not into a transaction. A put has no condition, so
+// it compares before and after.
+func (s *v3) putAlone(ctx context.Context, c Change, lease clientv3.LeaseID) error {
+	if err := s.findChanged(ctx, []Change{c}); err != nil {
+		return err
+	}
+	bounded, cancel := s.bounded(ctx)
+	defer cancel()
+	put, err := s.client.Put(bounded, c.Key(), c.New.Value, clientv3.WithLease(lease))
+	if err != nil {
+		return err
+	}
+	before, err := s.get(ctx, c.Key(), clientv3.WithRev(put.Header.Revision-1), clientv3.WithKeysOnly())
+	if err == nil && len(before.Kvs) > 0 && before.Kvs[0].ModRevision != c.modRevision() {
+		return fmt.Errorf("the value is too large for a conditional write, and has replaced one of revision %d; 'witanctl v3 history' shows that", before.Kvs[0].ModRevision)
+	}
+	return nil
+}
+
+// The API does not tell its limits, and has no dry run. But a server checks sizes and permissions
+// before it looks at a condition, so a transaction whose condition cannot hold finds out about both and
+// changes nothing.
+
+// try sends operations with such a condition on key.
+func (s *v3) try(ctx context.Context, key string, ops ...clientv3.Op) error {
+	_, err := s.txn(ctx, []clientv3.Cmp{hasRevision(key, math.MaxInt64)}, ops...)
+	return err
+}
+
+func (s *v3) check(ctx context.Context, changes iter.Seq[Change]) error {
+	var largest treefile.Node
+	for c := range changes {
+		if c.New != nil && len(c.New.Key)+len(c.New.Value) > len(largest.Key)+len(largest.Value) {
+			largest = *c.New
+		}
+	}
+	if largest.Key != "" {
+		// The value is cut by what the transaction adds, since putAlone needs none.
+		value := largest.Value[:max(len(largest.Value)-len(largest.Key)-txnOpBytes, 0)]
+		if err := s.try(ctx, largest.Key, clientv3.OpPut(largest.Key, value)); err != nil {
+			return aboutKey(largest.Key, err)
+		}
+	}
+	if s.authIsOff(ctx) {
+		return nil
+	}
+	return inBatches(changes, s.limits(), func(batch []Change, _ bool) error { return s.checkRoles(ctx, batch) })
+}
+
+// authIsOff is false also if the server does not say.
+func (s *v3) authIsOff(ctx context.Context) bool {
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	status, err := s.client.AuthStatus(ctx)
+	return err == nil && !status.Enabled
+}
+
+// checkRoles returns an error that names the first key which the user may not write.
+func (s *v3) checkRoles(ctx context.Context, changes []Change) error {
+	ops := make([]clientv3.Op, len(changes))
+	for i, c := range changes {
+		ops[i] = clientv3.OpDelete(c.Key())
+	}
+	switch err := s.try(ctx, changes[0].Key(), ops...); {
+	case err == nil:
+		return nil
+	case len(changes) == 1:
+		return aboutKey(changes[0].Key(), err)
+	case !IsDenied(err) && !IsTooLarge(err):
+		return err
+	}
+	half := len(changes) / 2
+	if err := s.checkRoles(ctx, changes[:half]); err != nil {
+		return err
+	}
+	return s.checkRoles(ctx, changes[half:])
+}

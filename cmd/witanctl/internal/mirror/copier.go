@@ -1,0 +1,185 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+)
+
+// options are the flags that say what to do.
+type options struct {
+	follow, verifyOnly, overwrite bool
+	stateFile, stateKey           string
+	migrate                       bool          // report when clients can switch
+	untilQuiet                    time.Duration // 0 follows until a signal comes
+	fromV3, toV3                  bool          // the API of each side
+	noLeases                      bool          // keys of v3 are copied without their leases
+
+	// These are for make-mirror.
+	keepExtra  bool   // keys that only the destination has stay
+	silent     bool   // steps are not reported
+	startAfter uint64 // the revision up to which all counts as copied
+}
+
+// cluster is what a copier needs of either side.
+type cluster interface {
+	// identity names the cluster, the API and the prefix in the state.
+	identity() string
+	// index returns the current index of v2, or revision of v3.
+	index(ctx context.Context) (uint64, error)
+}
+
+// target is a destination.
+type target interface {
+	cluster
+	absolute(key string) string
+	// readKey and writeKey are for the state, and take an absolute key. readKey returns fs.ErrNotExist for a missing one.
+	readKey(ctx context.Context, key string) ([]byte, error)
+	writeKey(ctx context.Context, key string, value []byte) error
+}
+
+// ends are the part of a copy that depends on the APIs.
+type ends interface {
+	// read takes the source at its present index.
+	read(ctx context.Context) (snapshot, error)
+	// checkSource fails if the source has nothing to copy.
+	checkSource(ctx context.Context, s snapshot) error
+	// write saves the state as unknown, and then makes the changes of a merge.
+	write(ctx context.Context, s snapshot) (size, writes int, _ error)
+	// copyTTLs brings the TTLs up to date after write. Its failure leaves the copy valid.
+	copyTTLs(ctx context.Context, s snapshot) error
+	// leaseDifferences returns what differs besides the keys.
+	leaseDifferences(ctx context.Context) ([]difference, error)
+	// settle copies what has made no event, after the keys were found equal. It reports whether that still holds.
+	settle(ctx context.Context, result comparison) (bool, error)
+	// content describes a copy of size nodes.
+	content(size int) string
+
+	// watch adds the source's events from after an index, until it fails.
+	watch(ctx context.Context, after uint64, f *feed) error
+	// resume prepares for the events after the state's index.
+	resume(ctx context.Context) error
+	// apply writes events to the destination, and saves the state.
+	apply(ctx context.Context, events []event) error
+	// poll copies changes that make no event. It is called at every tick.
+	poll(ctx context.Context) error
+}
+
+// copier is one run of a command, with any API on either side. Other goroutines than the one that
+// runs it may only warn.
+type copier struct {
+	options
+	app      *cli.App
+	progress *cli.Progress
+	from     cluster
+	to       target
+	ends     ends
+
+	state   state
+	started bool // this copy has written to the destination, now or in an earlier run
+	applied int  // events, for the progress line
+	safe    bool // the switch was reported safe, and the source has not changed since
+	warned  sync.Map
+}
+
+func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error {
+	c.from, c.to, c.ends = from, to, e
+	defer c.progress.Clear()
+	if c.verifyOnly {
+		return c.verify(ctx)
+	}
+	if err := c.loadState(ctx); err != nil {
+		return err
+	}
+	if c.follow {
+		return c.keepFollowing(ctx)
+	}
+	if err := c.checkState(ctx); err != nil {
+		return err
+	}
+	if err := c.copyAll(ctx); err != nil || !c.migrate {
+		return err
+	}
+	if err := c.checkSwitch(ctx); err != nil || c.safe {
+		return err
+	}
+	return errors.New("the keys changed during the copy; stop the writers, or use --follow")
+}
+
+// unit returns what the source counts its changes in.
+func (c *copier) unit() string {
+	if c.fromV3 {
+		return "revision"
+	}
+	return "index"
+}
+
+// isStateKey reports whether a key holds the state, and so is not part of the copy.
+func (c *copier) isStateKey(key string) bool {
+	return c.stateKey != "" && c.to.absolute(key) == c.stateKey
+}
+
+// copyAll makes the destination equal to the source at one index.
+func (c *copier) copyAll(ctx context.Context) error {
+	for {
+		s, err := c.ends.read(ctx)
+		if err == nil {
+			err = c.copySnapshot(ctx, s)
+		}
+		if !errors.Is(err, rpctypes.ErrCompacted) {
+			return err
+		}
+		c.warnf("Comparing both sides again: %v", err)
+	}
+}
+
+func (c *copier) copySnapshot(ctx context.Context, s snapshot) error {
+	if err := c.checkFirstCopy(ctx, s); err != nil {
+		return err
+	}
+	size, writes, err := c.ends.write(ctx, s)
+	if err != nil {
+		return err
+	}
+	if c.state.DestinationIndex, err = c.to.index(ctx); err != nil {
+		return err
+	}
+	if err := errors.Join(c.ends.copyTTLs(ctx, s), c.saveState(ctx, s.index)); err != nil {
+		return err
+	}
+	return c.report("copied", "Copied source %s %d: %s, %s.", c.unit(), s.index, c.ends.content(size), cli.Count(writes, "write"))
+}
+
+// checkFirstCopy keeps a mistyped command line from destroying data.
+func (c *copier) checkFirstCopy(ctx context.Context, s snapshot) error {
+	if c.started || c.keepExtra {
+		return nil
+	}
+	if err := c.ends.checkSource(ctx, s); err != nil {
+		return err
+	}
+	if n, err := first(s.destination); n == nil || c.overwrite {
+		return err
+	}
+	_, err := s.merge(func(p pair) error {
+		if p.kind == "" || p.kind == diffMissing {
+			return nil
+		}
+		return fmt.Errorf("the destination has data that would be changed or removed, such as %q; --verify lists it, --overwrite allows it", c.to.absolute(p.key))
+	})
+	return err
+}
+
+// first returns nil for an empty listing.
+func first(nodes listing) (*node, error) {
+	for n, err := range nodes {
+		return n, err
+	}
+	return nil, nil
+}

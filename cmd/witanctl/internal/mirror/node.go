@@ -1,0 +1,47 @@
+package mirror
+
+import "time"
+
+// node is a key of either API, or a directory of v2.
+type node struct {
+	key, value string
+	lease      int64 // v3
+
+	dir    bool
+	root   bool // it is v2's "/", which is compared but not counted
+	parent bool // the listing that it is from has nodes below it
+	// deadline is when the node expires, on this program's clock, so that the
+	// clocks of the servers do not matter. It is zero without a TTL.
+	deadline time.Time
+	// expiration is the server's own figure. It changes with every refresh.
+	expiration time.Time
+}
+
+// expires reports whether there is a node, and it has a TTL.
+func (n *node) expires() bool { return n != nil && !n.deadline.IsZero() }
+
+// ttl returns the time left, rounded up to at least a second; 0 without a TTL.
+func (n *node) ttl() time.Duration {
+	if !n.expires() {
+		return 0
+	}
+	return max(time.Until(n.deadline), 0).Truncate(time.Second) + time.Second
+}
+
+// change is one write to the destination. Doing it twice has the effect of doing it once.
+type change struct {
+	key   string
+	node  *node // nil removes the key, and in a tree all below it
+	extra bool  // it removes what a comparison has found
+	file  bool  // the event is known to be about a file
+	// implied marks a directory that later changes create on their way. It may be denied: a role
+	// such as /app/* does not allow writing /app.
+	implied bool
+}
+
+func (c change) size() int {
+	if c.node == nil {
+		return len(c.key)
+	}
+	return len(c.key) + len(c.node.value)
+}

@@ -1,0 +1,124 @@
+package treefile
+
+import (
+	"errors"
+	"strings"
+)
+
+// addV3 adds a key of a store without directories. In a tree, a key that ends with a slash stands for one.
+func (l *loader) addV3(r record) error {
+	if l.Layout == V3 {
+		return l.nodes.addExact(r)
+	}
+	name, isDir := strings.CutSuffix(strings.TrimPrefix(r.Key, "/"), "/")
+	key := Clean(name)
+	if key != "/"+name || r.Key == "" {
+		return errorAt(r.line, `%q cannot be a key: one of its parts is empty, "." or ".."`, r.Key)
+	}
+	r.Key, r.Dir, r.Lease = key, isDir || key == "/", 0
+	return l.nodes.add(r)
+}
+
+// readConsul reads the output of `consul kv export`, or of Consul's GET /v1/kv/?recurse. Values are in base64.
+func (l *loader) readConsul(root value) error {
+	scopes := map[string]string{} // the namespace and the partition
+	return root.items(func(item value) error {
+		r := record{line: item.line}
+		var flagged, locked bool
+		err := item.fields(func(name string, v value) (err error) {
+			switch name {
+			case "key":
+				r.Key, err = v.asText(name)
+			case "value":
+				r.Value, err = v.asBase64(name)
+			case "flags":
+				flagged, err = v.text != "0", v.skip()
+			case "session":
+				locked, err = v.text != "", v.skip()
+			case "namespace", "partition":
+				if earlier, found := scopes[name]; found && earlier != v.text {
+					return errorAt(v.line, "there is more than one %s; export each by itself", name)
+				}
+				scopes[name], err = v.asText(name)
+			case "lockindex", "createindex", "modifyindex":
+				err = v.skip()
+			default:
+				err = v.unknown(name)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if flagged {
+			l.note(r.Key, "Consul's flags are not stored")
+		}
+		if locked {
+			l.note(r.Key, "keys that a session holds become permanent")
+		}
+		return l.addV3(r)
+	})
+}
+
+// readV3 reads a RangeResponse of etcd's v3 API. Keys and values are in base64, and an empty value is left out.
+func (l *loader) readV3(root value) error {
+	keys, values := 0, 0
+	err := root.fields(func(name string, v value) error {
+		switch name {
+		case "header", "count":
+			return v.skip()
+		case "more":
+			more, err := v.asBool(name)
+			if more {
+				err = errors.New(`it has only some of the keys ("more" is true); export them without --limit`)
+			}
+			return err
+		case "kvs":
+			return v.items(func(item value) error {
+				hasValue, err := l.readV3Pair(item)
+				if keys++; hasValue {
+					values++
+				}
+				return err
+			})
+		}
+		return v.unknown(name)
+	})
+	switch {
+	case err != nil:
+		return err
+	case keys == 0:
+		return errors.New("it has no keys; export them with --prefix")
+	case values == 0:
+		return errors.New("it has no values; export the keys without --keys-only")
+	}
+	return nil
+}
+
+func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
+	r := record{line: item.line}
+	leased := false
+	err := item.fields(func(name string, v value) (err error) {
+		switch name {
+		case "key":
+			r.Key, err = v.asBase64(name)
+		case "value":
+			r.Value, err = v.asBase64(name)
+			hasValue = true
+		case "lease":
+			leased, err = v.text != "0", v.skip()
+		case "create_revision", "mod_revision", "version":
+			err = v.skip()
+		default:
+			err = v.unknown(name)
+		}
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	if leased {
+		l.note(r.Key, "keys with a lease become permanent: the file does not have its TTL")
+	}
+	return hasValue, l.addV3(r)
+}

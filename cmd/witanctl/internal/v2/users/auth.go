@@ -1,0 +1,83 @@
+// Package users has etcdctl's commands for access control: user, role and auth
+// (docs/internals/v2-contract.md §6.6).
+package users
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// etcdctl's messages for a wrong number of arguments.
+const (
+	needNothing = "No arguments accepted"
+	needUser    = "Please provide a username"
+	needRole    = "Please provide a role name"
+)
+
+// Commands returns the commands of this package.
+func Commands(app *cli.App) []*cobra.Command {
+	auth := &cobra.Command{Use: "auth", Short: "Turn authentication on and off"}
+	auth.AddCommand(&cobra.Command{
+		Use:   "enable",
+		Short: "Turn authentication on",
+		Long: `Turn authentication on. The user root must exist. Requests without a user then
+have the role guest, which by default may still read and write every key.
+With a member down this takes about 7 s, and a warning names the member.`,
+		Example: "  witanctl user add root\n  witanctl auth enable\n  witanctl -u root role revoke guest --path '/*' --readwrite",
+		PreRunE: cli.PlainArgs(0, needNothing),
+		RunE:    setAuth(app, true, "Authentication Enabled"),
+	}, &cobra.Command{
+		Use:     "disable",
+		Short:   "Turn authentication off",
+		Example: "  witanctl -u root auth disable",
+		PreRunE: cli.PlainArgs(0, needNothing),
+		RunE:    setAuth(app, false, "Authentication Disabled"),
+	}, authStatusCommand(app))
+	return []*cobra.Command{userCommand(app), roleCommand(app), auth}
+}
+
+func setAuth(app *cli.App, enabled bool, message string) func(*cobra.Command, []string) error {
+	return app.ChangeRun(func(ctx context.Context, c *client.Client, _ []string) error {
+		if err := c.SetAuthEnabled(ctx, enabled); isUnconfirmed(err) {
+			warnf(app, "%v", err)
+		} else if err != nil {
+			return err
+		}
+		return app.Result(map[string]bool{"enabled": enabled}, "%s", message)
+	})
+}
+
+// isUnconfirmed reports whether err says that auth is enabled, though a member is down.
+func isUnconfirmed(err error) bool {
+	response, ok := errors.AsType[*client.Error](err)
+	return ok && response.Status == http.StatusConflict && strings.Contains(response.Message, "enabled, but not confirmed")
+}
+
+func authStatusCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "status",
+		Aliases: []string{"whoami"},
+		Short:   "Show whether authentication is on, who you are and what you may do",
+		Example: "  witanctl -u alice auth status",
+		Args:    cobra.NoArgs,
+		RunE: app.PlainRun(func(ctx context.Context, c *client.Client, _ []string) error {
+			me, err := c.WhoAmI(ctx)
+			if err != nil {
+				return err
+			}
+			if !me.Enabled {
+				return app.Result(me, "Authentication Disabled")
+			}
+			return app.Result(me, "Authentication Enabled\nUser: %s\nRoles: %s\n%s",
+				cmp.Or(me.User, "(none)"), strings.Join(me.Roles, " "), formatPermissions(me.Permissions))
+		}),
+	}
+}

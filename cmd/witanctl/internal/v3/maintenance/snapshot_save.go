@@ -1,0 +1,105 @@
+package maintenance
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+const (
+	// exitNotSaved is etcdctl's exit code for any failure of save.
+	exitNotSaved = 5
+	// stallTimeout ends a download from a member that has stopped sending.
+	stallTimeout = time.Minute
+)
+
+func saveCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "save FILE",
+		Short: "Download a snapshot of the cluster",
+		Long: `Download a snapshot, with the keys, leases and users of both APIs. The file gets
+its name only when it is complete and its checksum is right. This also works
+with etcd, and "witan restore" takes the snapshots of both.`,
+		Example: "  witanctl snapshot save snapshot.db",
+		PreRunE: cli.V3Args(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			app.WaitForServer(cmd)
+			version, err := save(cmd.Context(), app, args[0])
+			if err != nil {
+				return cli.Failf(exitNotSaved, "%w", err)
+			}
+			if version != "" {
+				version = "Server version " + version + "\n"
+			}
+			return app.Printf("Snapshot saved at %s\n%s", args[0], version)
+		},
+	}
+}
+
+func save(ctx context.Context, app *cli.App, file string) (version string, _ error) {
+	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
+		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
+	}
+	temp, err := durable.CreateIn(filepath.Dir(file))
+	if err != nil {
+		return "", err
+	}
+	defer temp.Discard()
+	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) (err error) {
+		version, err = download(ctx, app, c, temp)
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	return version, temp.Commit(file)
+}
+
+// download copies a snapshot to out. Its last message is the SHA-256 of all the others.
+func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer) (version string, _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stream, err := pb.NewMaintenanceClient(c.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
+	if err != nil {
+		return "", err
+	}
+	progress := app.Progress()
+	defer progress.Clear()
+	hash, size := sha256.New(), uint64(0)
+	var last []byte
+	for {
+		stalled := time.AfterFunc(stallTimeout, cancel)
+		chunk, err := stream.Recv()
+		switch timely := stalled.Stop(); {
+		case errors.Is(err, io.EOF) && bytes.Equal(hash.Sum(nil), last):
+			return version, nil
+		case errors.Is(err, io.EOF):
+			return "", errors.New("the snapshot does not have the checksum that the member sent")
+		case !timely:
+			return "", errors.New("the member has stopped sending; try another")
+		case err != nil:
+			return "", err
+		}
+		if _, err := out.Write(chunk.Blob); err != nil {
+			return "", err
+		}
+		hash.Write(last)
+		last, size, version = chunk.Blob, size+uint64(len(chunk.Blob)), cmp.Or(version, chunk.Version)
+		progress.Updatef("%s", humanize.Bytes(size))
+	}
+}
