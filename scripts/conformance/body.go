@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// difference is one thing in which two answers differ.
+// difference is one thing in which two responses differ.
 type difference struct {
 	class  string // short and stable: status, header:Allow, body:cause, watch:order, …
 	detail string
 }
 
-// comparer compares the JSON of two answers to one request.
+// comparer compares the JSON of two responses to one request.
 type comparer struct {
 	idx     *indexMap
 	top     string // top-level directory of the request's key, "" for the root
@@ -162,7 +162,7 @@ func (c *comparer) index(class, l, r string) {
 		return
 	}
 	if c.top == "" && !c.reading && !c.idx.constant {
-		return // any group may refuse a write to the root
+		return // any group may reject a write to the root
 	}
 	if err := c.idx.position(ln, rn, c.top); err != nil {
 		c.add(class, "%v", err)

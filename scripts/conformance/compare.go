@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// exchange is one request, as each side got it, with both answers.
+// exchange is one request, as each side got it, with both responses.
 type exchange struct {
-	step    step
-	reqs    [2]request
-	answers [2]answer
+	step      step
+	reqs      [2]request
+	responses [2]response
 }
 
-// comparerFor returns a comparer for the answers to reqs.
+// comparerFor returns a comparer for the responses to reqs.
 func (p *pair) comparerFor(reqs [2]request) *comparer {
 	c := &comparer{
 		idx:     p.idx,
@@ -34,11 +34,11 @@ func isTrue(value string) bool {
 	return err == nil && on
 }
 
-// compare finds all differences between the two answers. withBody is false for watches, whose
+// compare finds all differences between the two responses. withBody is false for watches, whose
 // bodies are compared event by event.
 func (p *pair) compare(x *exchange, withBody bool) *comparer {
 	c := p.comparerFor(x.reqs)
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	if l.err != nil || r.err != nil {
 		if l.err == nil || r.err == nil {
 			c.add("no-answer", "%s against %s", outcome(l), outcome(r))
@@ -57,7 +57,7 @@ func (p *pair) compare(x *exchange, withBody bool) *comparer {
 	return c
 }
 
-func outcome(a answer) string {
+func outcome(a response) string {
 	if a.err != nil {
 		return "no answer (" + a.err.Error() + ")"
 	}
@@ -67,7 +67,7 @@ func outcome(a answer) string {
 // headers compares all headers except Date and Content-Length. Indexes go through the index map,
 // server-specific values are checked only for their format, and the rest must be equal.
 func (p *pair) headers(c *comparer, x *exchange) {
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	for _, name := range headerNames(l, r) {
 		lv, lok := l.header[name]
 		rv, rok := r.header[name]
@@ -106,18 +106,18 @@ func (p *pair) headers(c *comparer, x *exchange) {
 // eventOnly reports whether a write used noValueOnSuccess, so that only X-Etcd-Index has the index
 // of its event.
 func eventOnly(x *exchange) bool {
-	return isWrite(x.reqs[left].method) && x.answers[left].status < 300 && !strings.Contains(string(x.answers[left].body), `"node"`)
+	return isWrite(x.reqs[left].method) && x.responses[left].status < 300 && !strings.Contains(string(x.responses[left].body), `"node"`)
 }
 
 // straddle reports whether the bodies are on different sides of the size above which net/http uses
 // chunks. A few digits of an expiration can cause that.
-func straddle(l, r answer) bool {
+func straddle(l, r response) bool {
 	const buffered = 2048
 	return (len(l.body) <= buffered) != (len(r.body) <= buffered)
 }
 
-// headerNames returns the headers of both answers, without Date and Content-Length.
-func headerNames(l, r answer) []string {
+// headerNames returns the headers of both responses, without Date and Content-Length.
+func headerNames(l, r response) []string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(l.header)), maps.Keys(r.header))
 	all = slices.DeleteFunc(all, func(name string) bool { return name == "Date" || name == "Content-Length" })
 	slices.Sort(all)
@@ -147,7 +147,7 @@ func (p *pair) clusterIDs(c *comparer, ids ...string) {
 // wholeBodies compares the bodies by the rules of their endpoint: keys fully, statistics by their
 // fields, metrics not at all.
 func (p *pair) wholeBodies(c *comparer, x *exchange) {
-	l, r := string(x.answers[left].body), string(x.answers[right].body)
+	l, r := string(x.responses[left].body), string(x.responses[right].body)
 	if x.reqs[left].method == "HEAD" {
 		p.headLengths(c, x)
 		return
@@ -171,7 +171,7 @@ func (p *pair) wholeBodies(c *comparer, x *exchange) {
 // headLengths checks that both sides or neither send a Content-Length for HEAD, and that it matches
 // GET. Each ttl may differ by one digit.
 func (p *pair) headLengths(c *comparer, x *exchange) {
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	if (l.length > 0) != (r.length > 0) {
 		c.add("header:Content-Length", "%d against %d on HEAD", l.length, r.length)
 	}
@@ -179,15 +179,15 @@ func (p *pair) headLengths(c *comparer, x *exchange) {
 		return
 	}
 	for i, s := range p.sides {
-		if x.answers[i].length <= 0 {
+		if x.responses[i].length <= 0 {
 			continue
 		}
 		get := x.reqs[i]
 		get.method = "GET"
 		a := s.do(get)
 		slack := int64(strings.Count(string(a.body), `"ttl"`))
-		if d := int64(len(a.body)) - x.answers[i].length; a.err != nil || d > slack || d < -slack {
-			c.add("head:Content-Length", "%s: HEAD says %d, GET sends %d", s.name, x.answers[i].length, len(a.body))
+		if d := int64(len(a.body)) - x.responses[i].length; a.err != nil || d > slack || d < -slack {
+			c.add("head:Content-Length", "%s: HEAD says %d, GET sends %d", s.name, x.responses[i].length, len(a.body))
 		}
 	}
 }

@@ -12,13 +12,13 @@ func fakePair(groups int) *pair {
 	p := &pair{groups: groups, idx: newIndexMap(groups == 1, 0), journal: newJournal(), tops: make(map[string]bool)}
 	for i, member := range []string{"aaaa", "bbbb"} {
 		self := identity{member: member, client: "http://" + member + ":1", peer: "http://" + member + ":2"}
-		p.sides[i] = &side{server: &server{product: product{name: member}, self: self}, bindings: newBindings([]identity{self}, 4)}
+		p.sides[i] = &side{server: &server{product: product{name: member}, members: []identity{self}}, bindings: newBindings([]identity{self}, 4)}
 	}
 	return p
 }
 
-// reply makes an answer with the headers of a key request.
-func reply(status int, index, body string) answer {
+// reply makes a response with the headers of a key request.
+func reply(status int, index, body string) response {
 	h := http.Header{}
 	h.Set("Content-Type", "application/json")
 	h.Set("X-Etcd-Cluster-Id", "cdf818194e3a8c32")
@@ -27,10 +27,10 @@ func reply(status int, index, body string) answer {
 		h.Set("X-Raft-Index", "7")
 		h.Set("X-Raft-Term", "2")
 	}
-	return answer{status: status, header: h, length: int64(len(body)), body: []byte(body)}
+	return response{status: status, header: h, length: int64(len(body)), body: []byte(body)}
 }
 
-func (a answer) with(name, value string) answer {
+func (a response) with(name, value string) response {
 	a.header = a.header.Clone()
 	if value == "" {
 		a.header.Del(name)
@@ -40,9 +40,9 @@ func (a answer) with(name, value string) answer {
 	return a
 }
 
-func fakeExchange(method, target string, l, r answer) *exchange {
+func fakeExchange(method, target string, l, r response) *exchange {
 	req := request{method: method, target: target}
-	return &exchange{step: step{req: req}, reqs: [2]request{req, req}, answers: [2]answer{l, r}}
+	return &exchange{step: step{req: req}, reqs: [2]request{req, req}, responses: [2]response{l, r}}
 }
 
 func classes(diffs []difference) []string {
@@ -72,20 +72,20 @@ func replaced(t *testing.T, s, old, with string) string {
 }
 
 func TestCompareFinds(t *testing.T) {
-	get := func(body string) answer { return reply(200, "5", body) }
-	edit := func(body, old, with string) answer { return get(replaced(t, body, old, with)) }
-	fail := func(body, old, with string) answer { return reply(404, "5", replaced(t, body, old, with)) }
+	get := func(body string) response { return reply(200, "5", body) }
+	edit := func(body, old, with string) response { return get(replaced(t, body, old, with)) }
+	fail := func(body, old, with string) response { return reply(404, "5", replaced(t, body, old, with)) }
 	chunked := get(node5)
 	chunked.chunked, chunked.length = true, -1
 	closing := get(node5)
 	closing.closes = true
 	for _, tc := range []struct {
 		name, target string
-		l, r         answer
+		l, r         response
 		want         string
 	}{
 		{"status", "/v2/keys/a", reply(201, "5", node5), get(node5), "status:201/200"},
-		{"no answer", "/v2/keys/a", get(node5), answer{err: errNotSent}, "no-answer"},
+		{"no answer", "/v2/keys/a", get(node5), response{err: errNotSent}, "no-answer"},
 		{"header missing", "/v2/keys/a", get(node5), get(node5).with("X-Raft-Term", ""), "header:X-Raft-Term"},
 		{"header extra", "/v2/keys/a", get(node5), get(node5).with("Server", "x"), "header:Server"},
 		{"header value", "/v2/keys/a", get(node5), get(node5).with("Content-Type", "text/plain"), "header:Content-Type"},
@@ -131,17 +131,17 @@ func TestCompareFinds(t *testing.T) {
 }
 
 func TestCompareAllows(t *testing.T) {
-	get := func(body string) answer { return reply(200, "5", body) }
+	get := func(body string) response { return reply(200, "5", body) }
 	long := get(node5)
 	long.chunked, long.length = true, -1
 	long.body = []byte(strings.Repeat("x", 2049))
 	short := get(strings.Repeat("x", 2048))
 	for _, tc := range []struct {
 		name, target string
-		l, r         answer
+		l, r         response
 	}{
 		{"same", "/v2/keys/a", get(node5), get(node5)},
-		{"both dead", "/v2/keys/a", answer{err: errNotSent}, answer{err: errNotSent}},
+		{"both dead", "/v2/keys/a", response{err: errNotSent}, response{err: errNotSent}},
 		{"raft position", "/v2/keys/a", get(node5), get(node5).with("X-Raft-Index", "99").with("X-Raft-Term", "3")},
 		{"cluster id", "/v2/keys/a", get(node5), get(node5).with("X-Etcd-Cluster-Id", "1f")},
 		{"date", "/v2/keys/a", get(node5).with("Date", "x"), get(node5).with("Date", "y")},
@@ -202,7 +202,7 @@ func TestCompareEventOnlyInHeader(t *testing.T) {
 	if c := p.compare(x, true); len(c.diffs) > 0 {
 		t.Fatalf("differences: %v", c.diffs)
 	}
-	x.answers[right] = x.answers[right].with("X-Etcd-Index", "13")
+	x.responses[right] = x.responses[right].with("X-Etcd-Index", "13")
 	if got := classes(p.compare(x, true).diffs); !slices.Equal(got, []string{"body:X-Etcd-Index"}) {
 		t.Errorf("got %q for a second index of the same event", got)
 	}

@@ -17,14 +17,14 @@ type deviation struct {
 	explains func(x *exchange, d difference) bool
 
 	// amend recognizes a deviation that needs further requests, to keep the two trees equal or to get
-	// comparable answers.
+	// comparable responses.
 	amend func(x *exchange) (amendment, bool)
 
 	// watch reports whether the deviation explains why etcd's events differ from the expected ones,
 	// which the journal predicts and witan has sent.
 	watch func(w watchSpec, etcd, expected []string) bool
 
-	// before may change what etcd is asked in the v3 API, and after may change the answers. Both report whether they
+	// before may change what etcd is asked in the v3 API, and after may change the responses. Both report whether they
 	// have.
 	before func(x *exchange) bool
 	after  func(x *exchange) bool
@@ -36,7 +36,7 @@ type deviation struct {
 
 // amendment holds the requests that make the two servers comparable again.
 type amendment struct {
-	// Send req to side. Its answer replaces the first one.
+	// Send req to side. Its response replaces the first one.
 	side int
 	req  request
 	// Or, if skip is set: compare nothing, and send these requests to make trees and indexes equal
@@ -62,7 +62,7 @@ const (
 
 // deviations returns all intended differences.
 func deviations() []deviation {
-	return slices.Concat(requestDeviations(), answerDeviations(), memberDeviations(), watchDeviations(), []deviation{
+	return slices.Concat(requestDeviations(), responseDeviations(), memberDeviations(), watchDeviations(), []deviation{
 		{name: devSorted, where: "docs/internals/v2-contract.md §1.7", why: "listings are always sorted; etcd's are in random order unless asked"},
 		{name: devNegativeTTL, where: "docs/internals/design.md §5", why: "a node overdue for expiry shows no ttl; etcd shows a negative one"},
 		{name: devFrontier, where: "docs/internals/design.md §3", why: "with several groups X-Etcd-Index of a read is the group's frontier, not the index of the last event"},
@@ -81,8 +81,8 @@ func requestDeviations() []deviation {
 		why: "a semicolon stands for itself, in a query and in a form; in 2.3 it separates the parameters of a query, and etcd built with Go 1.17 or later answers 210",
 		amend: func(x *exchange) (amendment, bool) {
 			req := x.reqs[left]
-			hidden := req.method == "HEAD" && x.answers[left].status == 400 && strings.Contains(req.query(), ";")
-			if !hidden && !strings.Contains(string(x.answers[left].body), "invalid semicolon separator in query") {
+			hidden := req.method == "HEAD" && x.responses[left].status == 400 && strings.Contains(req.query(), ";")
+			if !hidden && !strings.Contains(string(x.responses[left].body), "invalid semicolon separator in query") {
 				return amendment{}, false
 			}
 			path, query, _ := strings.Cut(req.target, "?")
@@ -119,7 +119,7 @@ func requestDeviations() []deviation {
 // amendPath recognizes etcd's redirect to a clean path. It repeats the request to etcd with the
 // path as witan cleans it, which never leaves /v2/keys.
 func amendPath(x *exchange) (amendment, bool) {
-	l := x.answers[left]
+	l := x.responses[left]
 	if l.status != 301 && l.status != 307 || l.header.Get("Location") == "" {
 		return amendment{}, false
 	}
@@ -138,26 +138,26 @@ func amendPath(x *exchange) (amendment, bool) {
 // amendUnread recognizes witan's error 209 for a body that etcd ignores. It sends witan the request
 // that etcd has in effect executed.
 func amendUnread(x *exchange) (amendment, bool) {
-	req, refusal := x.reqs[right], string(x.answers[right].body)
+	req, rejection := x.reqs[right], string(x.responses[right].body)
 	switch {
-	case errorCode(x.answers[right]) != 209:
+	case errorCode(x.responses[right]) != 209:
 		return amendment{}, false
-	case takesBody(req.method) && strings.Contains(refusal, "the body would not be read"):
+	case takesBody(req.method) && strings.Contains(rejection, "the body would not be read"):
 		separator := "?"
 		if strings.Contains(req.target, "?") {
 			separator = "&"
 		}
 		req.target += separator + "value="
-		if strings.Contains(refusal, "Content-Type") { // not a form, so nothing in it counts
+		if strings.Contains(rejection, "Content-Type") { // not a form, so nothing in it counts
 			req.body = ""
 		}
-	case strings.Contains(refusal, `the parameter \"`): // misspelled; etcd ignores it under any name
-		_, name, _ := strings.Cut(refusal, `the parameter \"`)
+	case strings.Contains(rejection, `the parameter \"`): // misspelled; etcd ignores it under any name
+		_, name, _ := strings.Cut(rejection, `the parameter \"`)
 		name, _, _ = strings.Cut(name, `\"`)
 		rename := strings.NewReplacer(name+"=", "ignored=")
 		req.target, req.body = rename.Replace(req.target), rename.Replace(req.body)
 		return amendment{side: right, req: req}, req.target+req.body != x.reqs[right].target+x.reqs[right].body
-	case isWrite(req.method) && strings.Contains(refusal, " is not read: send"):
+	case isWrite(req.method) && strings.Contains(rejection, " is not read: send"):
 		req.body = ""
 	default:
 		return amendment{}, false
@@ -165,11 +165,11 @@ func amendUnread(x *exchange) (amendment, bool) {
 	return amendment{side: right, req: req}, true
 }
 
-// amendLengths recognizes witan's refusal of a request with both Content-Length and
+// amendLengths recognizes witan's rejection of a request with both Content-Length and
 // Transfer-Encoding. It repeats the request without Content-Length, which etcd ignores.
 func amendLengths(x *exchange) (amendment, bool) {
 	req := x.reqs[right]
-	if !req.has("Content-Length") || !req.has("Transfer-Encoding") || errorCode(x.answers[right]) != 210 {
+	if !req.has("Content-Length") || !req.has("Transfer-Encoding") || errorCode(x.responses[right]) != 210 {
 		return amendment{}, false
 	}
 	req.header = slices.DeleteFunc(slices.Clone(req.header), func(line string) bool {
@@ -185,7 +185,7 @@ func amendTTL(x *exchange) (amendment, bool) {
 	req := x.reqs[right]
 	ttl := req.parameter("ttl")
 	n, err := strconv.ParseUint(ttl, 10, 64)
-	if err != nil || n <= maxTTL || x.answers[left].status >= 300 || errorCode(x.answers[right]) != 202 {
+	if err != nil || n <= maxTTL || x.responses[left].status >= 300 || errorCode(x.responses[right]) != 202 {
 		return amendment{}, false
 	}
 	without := strings.NewReplacer("ttl="+ttl, "ttl=")
@@ -196,7 +196,7 @@ func amendTTL(x *exchange) (amendment, bool) {
 // amendValue recognizes witan's 413 for a large value. It deletes the key in etcd, and sends witan
 // two writes so that both have two events.
 func amendValue(x *exchange) (amendment, bool) {
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	if len(x.reqs[right].parameter("value")) <= maxValue || l.status >= 300 || r.status != 413 || errorCode(r) != 210 {
 		return amendment{}, false
 	}
@@ -206,10 +206,10 @@ func amendValue(x *exchange) (amendment, bool) {
 // amendKey recognizes witan's error 209 for a long key.
 func amendKey(x *exchange) (amendment, bool) {
 	key, _ := keyOf(x.reqs[right])
-	if len(key) <= maxKey || errorCode(x.answers[right]) != 209 {
+	if len(key) <= maxKey || errorCode(x.responses[right]) != 209 {
 		return amendment{}, false
 	}
-	if x.answers[left].status >= 300 || !isWrite(x.reqs[left].method) {
+	if x.responses[left].status >= 300 || !isWrite(x.reqs[left].method) {
 		return amendment{skip: true}, true
 	}
 	return amendment{skip: true, repair: undo(x, keysPrefix+"/conformance-undo")}, true
@@ -219,10 +219,10 @@ func amendKey(x *exchange) (amendment, bool) {
 // directory, which holds nothing else.
 func amendDepth(x *exchange) (amendment, bool) {
 	key, _ := keyOf(x.reqs[right])
-	if strings.Count(key, "/") <= maxDepth || errorCode(x.answers[right]) != 209 {
+	if strings.Count(key, "/") <= maxDepth || errorCode(x.responses[right]) != 209 {
 		return amendment{}, false
 	}
-	if x.answers[left].status >= 300 || !isWrite(x.reqs[left].method) {
+	if x.responses[left].status >= 300 || !isWrite(x.reqs[left].method) {
 		return amendment{skip: true}, true
 	}
 	heal := undo(x, keysPrefix+"/conformance-undo")
@@ -243,30 +243,27 @@ func undo(x *exchange, path string) [2][]request {
 
 func isWrite(method string) bool { return takesBody(method) || method == "DELETE" }
 
-// errorCode returns the errorCode of an answer, or 0.
-func errorCode(a answer) int {
-	t, err := parseTree(strings.TrimSuffix(string(a.body), "\n"))
-	if err != nil {
-		return 0
-	}
+// errorCode returns the errorCode of a response, or 0.
+func errorCode(a response) int {
+	t, _ := a.tree()
 	return int(t.number("errorCode"))
 }
 
-// answerDeviations are differences in the form of answers.
-func answerDeviations() []deviation {
+// responseDeviations are differences in the form of responses.
+func responseDeviations() []deviation {
 	return []deviation{{
 		name: "cors-off", where: "docs/internals/v2-contract.md §4.9",
 		why: "no CORS headers unless --cors is given, as in 2.3; etcd 3.x allows every origin",
 		explains: func(x *exchange, d difference) bool {
 			name, ok := strings.CutPrefix(d.class, "header:")
-			return ok && strings.HasPrefix(name, "Access-Control-Allow-") && x.answers[right].header.Get(name) == "" &&
-				x.answers[left].header.Get("Access-Control-Allow-Origin") == "*"
+			return ok && strings.HasPrefix(name, "Access-Control-Allow-") && x.responses[right].header.Get(name) == "" &&
+				x.responses[left].header.Get("Access-Control-Allow-Origin") == "*"
 		},
 	}, {
 		name: "content-length", where: "docs/internals/v2-contract.md §1.6",
 		why: "an answer over 2 KiB says its length; etcd sends it in chunks, as net/http does when nobody sets the length",
 		explains: func(x *exchange, d difference) bool {
-			l, r := x.answers[left], x.answers[right]
+			l, r := x.responses[left], x.responses[right]
 			if x.reqs[left].method == "HEAD" {
 				return d.class == "header:Content-Length" && l.length < 0 && r.length > 2048
 			}
@@ -276,31 +273,31 @@ func answerDeviations() []deviation {
 		name: "long-body", where: "docs/differences.md",
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
-			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.answers[right].body), `"http: POST too large"`)
+			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.responses[right].body), `"http: POST too large"`)
 		},
 	}, {
 		name: "head", where: "docs/differences.md",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
-			return x.reqs[left].method == "HEAD" && x.answers[left].status == 405 && x.answers[right].status != 405
+			return x.reqs[left].method == "HEAD" && x.responses[left].status == 405 && x.responses[right].status != 405
 		},
 	}, {
 		name: "index", where: "docs/differences.md",
 		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
 		explains: func(x *exchange, _ difference) bool {
-			return x.reqs[left].path() == "/" && x.answers[left].status == 404 && (x.answers[right].status == 200 || x.answers[right].status == 405)
+			return x.reqs[left].path() == "/" && x.responses[left].status == 404 && (x.responses[right].status == 200 || x.responses[right].status == 405)
 		},
 	}, {
 		name: "ttl-cause", where: "docs/internals/v2-contract.md §1.4",
 		why: "the cause of a 202 tells a ttl that is too large from one that is no number, and names the largest",
 		explains: func(x *exchange, d difference) bool {
-			return d.class == "body:cause" && errorCode(x.answers[left]) == 202 && strings.Contains(string(x.answers[right].body), "is too large")
+			return d.class == "body:cause" && errorCode(x.responses[left]) == 202 && strings.Contains(string(x.responses[right].body), "is too large")
 		},
 	}, {
 		name: "etag", where: "docs/differences.md",
 		why: "a read of a key has its modifiedIndex as ETag, for conditional requests, and is not to be cached while its ttl counts down",
 		explains: func(x *exchange, d difference) bool {
-			l, r := x.answers[left], x.answers[right]
+			l, r := x.responses[left], x.responses[right]
 			ours := d.class == "header:Etag" || d.class == "header:Cache-Control" && r.header.Get("Cache-Control") == "no-store"
 			return ours && l.header.Get("Etag") == "" && r.header.Get("Etag") != "" && r.status == 200
 		},
@@ -308,14 +305,14 @@ func answerDeviations() []deviation {
 		name: "unbuffered", where: "docs/differences.md",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {
-			return d.class == "header:X-Accel-Buffering" && x.answers[right].header.Get("X-Accel-Buffering") == "no"
+			return d.class == "header:X-Accel-Buffering" && x.responses[right].header.Get("X-Accel-Buffering") == "no"
 		},
 	}, {
 		name: "version", where: "docs/internals/v2-contract.md §4.4",
 		why: "/version claims 3.7.4",
 		explains: func(x *exchange, d difference) bool {
 			return x.reqs[left].path() == "/version" && strings.HasPrefix(d.class, "body:") &&
-				strings.HasPrefix(string(x.answers[right].body), `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"`)
+				strings.HasPrefix(string(x.responses[right].body), `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"`)
 		},
 	}, {
 		name: "metrics-format", where: "docs/monitoring.md",
@@ -327,7 +324,7 @@ func answerDeviations() []deviation {
 		name: "no-expvar", where: "docs/monitoring.md",
 		why: "/debug/vars is not served: it shows the command line, and /metrics has its figures",
 		explains: func(x *exchange, _ difference) bool {
-			return x.reqs[left].path() == "/debug/vars" && x.answers[right].status == 404
+			return x.reqs[left].path() == "/debug/vars" && x.responses[right].status == 404
 		},
 	}}
 }

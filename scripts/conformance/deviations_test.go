@@ -52,8 +52,8 @@ func TestAmendPath(t *testing.T) {
 
 func TestAmendSemicolons(t *testing.T) {
 	amend := find(t, "semicolons").amend
-	refused := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"invalid semicolon separator in query","index":0}`)
-	a, ok := amend(fakeExchange("GET", "/v2/keys/a?x=1;y=2", refused, reply(200, "5", node5)))
+	rejected := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"invalid semicolon separator in query","index":0}`)
+	a, ok := amend(fakeExchange("GET", "/v2/keys/a?x=1;y=2", rejected, reply(200, "5", node5)))
 	if !ok || a.side != left || a.req.target != "/v2/keys/a?x=1%3By=2" {
 		t.Errorf("%t %+v", ok, a)
 	}
@@ -65,7 +65,7 @@ func TestAmendSemicolons(t *testing.T) {
 
 func TestAmendUnread(t *testing.T) {
 	amend := find(t, "unread-body").amend
-	refused := func(cause string) answer {
+	rejected := func(cause string) response {
 		return reply(400, "0", `{"errorCode":209,"message":"Invalid field","cause":"`+cause+`","index":0}`)
 	}
 	const unread, condition = "the body would not be read, because", "the body of a DELETE is not read: send"
@@ -78,7 +78,7 @@ func TestAmendUnread(t *testing.T) {
 		{"DELETE", "/v2/keys/a", "invalid value", ""},
 		{"PUT", "/v2/keys/a", "invalid value", ""},
 	} {
-		a, ok := amend(fakeExchange(tc.method, tc.target, reply(200, "5", node5), refused(tc.cause)))
+		a, ok := amend(fakeExchange(tc.method, tc.target, reply(200, "5", node5), rejected(tc.cause)))
 		if ok != (tc.want != "") || ok && (a.side != right || a.req.target != tc.want) {
 			t.Errorf("%v: %t %+v", tc, ok, a)
 		}
@@ -87,8 +87,8 @@ func TestAmendUnread(t *testing.T) {
 
 func TestAmendLengths(t *testing.T) {
 	amend := find(t, "two-lengths").amend
-	refused := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"the request has both","index":0}`)
-	x := fakeExchange("PUT", "/v2/keys/a", reply(200, "5", node5), refused)
+	rejected := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"the request has both","index":0}`)
+	x := fakeExchange("PUT", "/v2/keys/a", reply(200, "5", node5), rejected)
 	x.reqs[right].header = []string{"Transfer-Encoding: chunked"}
 	if a, ok := amend(x); ok {
 		t.Errorf("one length: %+v", a)
@@ -101,14 +101,14 @@ func TestAmendLengths(t *testing.T) {
 
 func TestAmendTTL(t *testing.T) {
 	amend := find(t, "long-ttl").amend
-	refused := reply(400, "0", `{"errorCode":202,"message":"The given TTL in POST form is not a number","cause":"invalid value for \"ttl\"","index":0}`)
+	rejected := reply(400, "0", `{"errorCode":202,"message":"The given TTL in POST form is not a number","cause":"invalid value for \"ttl\"","index":0}`)
 	for ttl, want := range map[string]bool{"99999999999": true, "7000000000": false, "x": false, "": false} {
-		a, ok := amend(fakeExchange("PUT", "/v2/keys/a?ttl="+ttl, reply(201, "5", node5), refused))
+		a, ok := amend(fakeExchange("PUT", "/v2/keys/a?ttl="+ttl, reply(201, "5", node5), rejected))
 		if ok != want || ok && (a.side != right || a.req.target != "/v2/keys/a?ttl=") {
 			t.Errorf("ttl=%s: %t %+v", ttl, ok, a)
 		}
 	}
-	if _, ok := amend(fakeExchange("PUT", "/v2/keys/a?ttl=99999999999", reply(400, "0", lost), refused)); ok {
+	if _, ok := amend(fakeExchange("PUT", "/v2/keys/a?ttl=99999999999", reply(400, "0", lost), rejected)); ok {
 		t.Error("etcd refused it, too")
 	}
 }
@@ -144,8 +144,8 @@ func TestExplains(t *testing.T) {
 	length, version, cors := find(t, "content-length"), find(t, "version"), find(t, "cors-off")
 	all := reply(200, "5", node5).with("Access-Control-Allow-Origin", "*")
 	one := all.with("Access-Control-Allow-Origin", "http://x")
-	chunked := answer{status: 200, chunked: true, length: -1}
-	long, short := answer{status: 200, length: 3000}, answer{status: 200, length: 100}
+	chunked := response{status: 200, chunked: true, length: -1}
+	long, short := response{status: 200, length: 3000}, response{status: 200, length: 100}
 	for _, tc := range []struct {
 		name  string
 		d     deviation
@@ -156,15 +156,15 @@ func TestExplains(t *testing.T) {
 		{"length", length, fakeExchange("GET", "/v2/keys/a", chunked, long), "header:Transfer-Encoding", true},
 		{"length of little", length, fakeExchange("GET", "/v2/keys/a", chunked, short), "header:Transfer-Encoding", false},
 		{"length the other way", length, fakeExchange("GET", "/v2/keys/a", long, chunked), "header:Transfer-Encoding", false},
-		{"length of HEAD", length, fakeExchange("HEAD", "/v2/keys/a", answer{length: -1}, long), "header:Content-Length", true},
-		{"length lost on HEAD", length, fakeExchange("HEAD", "/v2/keys/a", long, answer{length: -1}), "header:Content-Length", false},
+		{"length of HEAD", length, fakeExchange("HEAD", "/v2/keys/a", response{length: -1}, long), "header:Content-Length", true},
+		{"length lost on HEAD", length, fakeExchange("HEAD", "/v2/keys/a", long, response{length: -1}), "header:Content-Length", false},
 		{"cors", cors, fakeExchange("GET", "/v2/keys/a", all, reply(200, "5", node5)), "header:Access-Control-Allow-Origin", true},
 		{"other cors", cors, fakeExchange("GET", "/v2/keys/a", all, one), "header:Access-Control-Allow-Origin", false},
 		{"cors the other way", cors, fakeExchange("GET", "/v2/keys/a", reply(200, "5", node5), all), "header:Access-Control-Allow-Origin", false},
 		{"not cors", cors, fakeExchange("GET", "/v2/keys/a", all, reply(200, "5", node5)), "header:Allow", false},
-		{"version", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "body:etcdserver", true},
-		{"another version", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"9.9.9","etcdcluster":"2.3.0"}`)), "body:etcdserver", false},
-		{"version's type", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "header:Content-Type", false},
+		{"version", version, fakeExchange("GET", "/version", response{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "body:etcdserver", true},
+		{"another version", version, fakeExchange("GET", "/version", response{}, reply(200, "", `{"etcdserver":"9.9.9","etcdcluster":"2.3.0"}`)), "body:etcdserver", false},
+		{"version's type", version, fakeExchange("GET", "/version", response{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "header:Content-Type", false},
 	} {
 		if got := tc.d.explains(tc.x, difference{class: tc.class}); got != tc.want {
 			t.Errorf("%s: %t", tc.name, got)
@@ -173,11 +173,11 @@ func TestExplains(t *testing.T) {
 }
 
 // A difference that is explained must not call for an amendment: both servers
-// may refuse a request alike and differ in their headers alone.
+// may reject a request alike and differ in their headers alone.
 func TestAmendOnlyWhatIsUnexplained(t *testing.T) {
-	refused := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"invalid semicolon separator in query","index":0}`)
-	x := fakeExchange("PUT", "/v2/keys/a?x=1;y=2", refused.with("Access-Control-Allow-Origin", "*"), refused)
-	pl := &player{pair: fakePair(1), deviations: deviations(), report: newReport()}
+	rejected := reply(400, "0", `{"errorCode":210,"message":"Invalid POST form","cause":"invalid semicolon separator in query","index":0}`)
+	x := fakeExchange("PUT", "/v2/keys/a?x=1;y=2", rejected.with("Access-Control-Allow-Origin", "*"), rejected)
+	pl := v2player{&player{pair: fakePair(1), deviations: deviations(), report: newReport()}}
 	c, skip := pl.amend(x, pl.pair.compare(x, true))
 	if skip || pl.report.deviations["semicolons"] != 0 || x.reqs[left].target != "/v2/keys/a?x=1;y=2" {
 		t.Errorf("amended to %q", x.reqs[left].target)

@@ -17,7 +17,7 @@ import (
 //   - Indexes of events (modifiedIndex, createdIndex, names of in-order keys)
 //     map one to one and in order: a pair seen once holds for ever, and a
 //     higher index on the left is a higher one on the right. One client that
-//     waits for each answer must see that even over several groups, because
+//     waits for each response must see that even over several groups, because
 //     each proposal's floor is above all its member has seen (docs/internals/design.md §3).
 //   - X-Etcd-Index and the index of an error are in witan the frontier of
 //     the group of the key's top-level directory (for `/`, the closed index).

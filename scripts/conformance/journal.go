@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// journal records the events in the left server's answers. It predicts the events that a watcher
+// journal records the events in the left server's responses. It predicts the events that a watcher
 // must get (docs/internals/v2-contract.md §2.2 and docs/internals/v2-contract.md §2.4), for the cases in which etcd itself breaks those
 // rules.
 type journal struct {

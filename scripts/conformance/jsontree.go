@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
@@ -23,110 +25,50 @@ type field struct {
 
 var errNotCompact = errors.New("not compact JSON")
 
+// compact removes the spaces that protojson adds at random. It returns other text as it is.
+func compact(text string) string {
+	var b bytes.Buffer
+	if json.Compact(&b, []byte(text)) != nil {
+		return text
+	}
+	return b.String()
+}
+
 // parseTree parses one compact JSON value that takes up all of s.
 func parseTree(s string) (tree, error) {
-	t, rest, err := parseValue(s)
-	if err == nil && rest != "" {
-		err = errNotCompact
+	var b bytes.Buffer
+	if json.Compact(&b, []byte(s)) != nil || b.Len() != len(s) {
+		return tree{}, errNotCompact
 	}
-	return t, err
+	t, _ := cutValue(s)
+	return t, nil
 }
 
-func parseValue(s string) (tree, string, error) {
-	if s == "" {
-		return tree{}, "", errNotCompact
-	}
-	switch s[0] {
-	case '{':
-		return parseObject(s[1:])
-	case '[':
-		return parseArray(s[1:])
+// cutValue parses the value at the start of s, which must be valid and compact.
+func cutValue(s string) (t tree, rest string) {
+	switch t.kind = s[0]; t.kind {
+	case '{', '[':
+		for s = s[1:]; s[0] != '}' && s[0] != ']'; s = strings.TrimPrefix(s, ",") {
+			var first, value tree
+			if first, s = cutValue(s); t.kind == '[' {
+				t.items = append(t.items, first)
+				continue
+			}
+			value, s = cutValue(s[1:]) // after the colon
+			t.fields = append(t.fields, field{name: first.raw[1 : len(first.raw)-1], value: value})
+		}
+		return t, s[1:]
 	case '"':
-		raw, rest, err := cutString(s)
-		return tree{kind: '"', raw: raw}, rest, err
-	}
-	end := strings.IndexAny(s, ",]} \t\r\n")
-	if end < 0 {
-		end = len(s)
-	}
-	if !isLiteral(s[:end]) {
-		return tree{}, "", errNotCompact
-	}
-	return tree{kind: 'v', raw: s[:end]}, s[end:], nil
-}
-
-func isLiteral(s string) bool {
-	switch s {
-	case "true", "false", "null":
-		return true
-	}
-	_, err := strconv.ParseFloat(s, 64)
-	return err == nil
-}
-
-func parseObject(s string) (tree, string, error) {
-	t := tree{kind: '{'}
-	if rest, ok := strings.CutPrefix(s, "}"); ok {
-		return t, rest, nil
-	}
-	for {
-		name, rest, err := cutString(s)
-		if err != nil || !strings.HasPrefix(rest, ":") {
-			return t, "", errNotCompact
+		end := 1
+		for ; s[end] != '"'; end++ {
+			if s[end] == '\\' {
+				end++
+			}
 		}
-		v, rest, err := parseValue(rest[1:])
-		if err != nil {
-			return t, "", err
-		}
-		t.fields = append(t.fields, field{name: name[1 : len(name)-1], value: v})
-		next, end, err := separator(rest, '}')
-		if err != nil || end {
-			return t, next, err
-		}
-		s = next
+		return tree{kind: '"', raw: s[:end+1]}, s[end+1:]
 	}
-}
-
-func parseArray(s string) (tree, string, error) {
-	t := tree{kind: '['}
-	if rest, ok := strings.CutPrefix(s, "]"); ok {
-		return t, rest, nil
-	}
-	for {
-		v, rest, err := parseValue(s)
-		if err != nil {
-			return t, "", err
-		}
-		t.items = append(t.items, v)
-		next, end, err := separator(rest, ']')
-		if err != nil || end {
-			return t, next, err
-		}
-		s = next
-	}
-}
-
-// separator consumes a comma, or the closing bracket (end is then true).
-func separator(s string, closing byte) (rest string, end bool, err error) {
-	if s == "" || s[0] != ',' && s[0] != closing {
-		return "", false, errNotCompact
-	}
-	return s[1:], s[0] == closing, nil
-}
-
-func cutString(s string) (raw, rest string, err error) {
-	if s == "" || s[0] != '"' {
-		return "", "", errNotCompact
-	}
-	for i := 1; i < len(s); i++ {
-		switch s[i] {
-		case '\\':
-			i++
-		case '"':
-			return s[:i+1], s[i+1:], nil
-		}
-	}
-	return "", "", errNotCompact
+	rest = strings.TrimLeft(s, "+-.0123456789Eaeflnrstu") // numbers, true, false and null
+	return tree{kind: 'v', raw: s[:len(s)-len(rest)]}, rest
 }
 
 // get returns the field called name.

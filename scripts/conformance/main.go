@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"slices"
 	"sync"
 	"syscall"
 )
@@ -92,9 +91,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if given["scripts"] && !given["seeds"] {
 		o.seeds = 0
 	}
-	reference, known := map[string]string{"v2": "etcd", "v3": "bin/test/etcd-3.7"}[o.api]
-	o.etcd = cmp.Or(o.etcd, reference)
-	if !known || fs.NArg() > 0 || o.groups < 1 || o.jobs < 1 || o.against != "witan" && o.against != "etcd" {
+	if _, known := apis[o.api]; !known || fs.NArg() > 0 || o.groups < 1 || o.jobs < 1 || o.against != "witan" && o.against != "etcd" {
 		fs.Usage()
 		return o, errUsage
 	}
@@ -104,113 +101,69 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 // compareAll runs all scripts and seeds and prints the report. found says
 // whether there were differences.
 func compareAll(ctx context.Context, o options, stdout io.Writer) (found bool, err error) {
-	work, err := scriptsToRun(o)
+	a, rep, trace := apis[o.api], newReport(), io.Discard
+	a.etcd.config.Binary = cmp.Or(o.etcd, a.etcd.config.Binary)
+	a.witan.config.Binary, a.witan.config.Groups = o.witan, o.groups
+	if o.against == "etcd" {
+		a.witan, a.deviations = a.etcd, nil
+	}
+	if o.trace {
+		trace = stdout
+	}
+	work, err := a.scriptsToRun(o)
 	if err != nil {
 		return false, err
-	}
-	rep := newReport()
-	products := [2]product{etcdProduct(o.etcd), witanProduct(o.witan, o.groups)}
-	list := deviations()
-	if o.api == "v3" {
-		products, list = productsV3(o.etcd, o.witan, o.groups), deviationsV3()
-	}
-	if o.against == "etcd" {
-		products[right], list, o.groups = products[left], nil, 1
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	queue := make(chan script)
 	var wg sync.WaitGroup
-	for range o.jobs {
+	jobs := make(chan struct{}, o.jobs)
+	for _, s := range work {
+		if jobs <- struct{}{}; ctx.Err() != nil {
+			break
+		}
 		wg.Go(func() {
-			for s := range queue {
-				pl := &player{source: s.name, deviations: list, report: rep}
-				if o.trace {
-					pl.trace = stdout
-				}
-				if err := pl.run(ctx, s, products, o.groups); err != nil {
-					cancel(fmt.Errorf("%s: %w", s.name, err))
-				}
+			defer func() { <-jobs }()
+			pl, err := a.newPlayer(ctx, s, rep, trace)
+			if err == nil {
+				err = errors.Join(pl.play(ctx, s.steps...), pl.stop())
+			}
+			if err != nil {
+				cancel(fmt.Errorf("%s: %w", s.name, err))
 			}
 		})
 	}
-	feedQueue(ctx, queue, work)
 	wg.Wait()
+	a.shrinkAll(ctx, rep.findings)
 	if err := context.Cause(ctx); err != nil {
 		return false, err
 	}
-	sh := shrinker{products: products, groups: o.groups, deviations: list}
-	if o.api == "v3" {
-		sh.shrinkV3(ctx, rep, work)
-	} else if err := sh.shrinkAll(ctx, rep); err != nil {
-		return false, err
-	}
-	rep.print(stdout, list, o.verbose)
+	rep.print(stdout, a.deviations, o.verbose)
 	return len(rep.findings) > 0, nil
 }
 
-func feedQueue(ctx context.Context, queue chan<- script, work []script) {
-	defer close(queue)
-	for _, s := range work {
-		select {
-		case queue <- s:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// scriptsToRun returns the scripts to run: files first, then generated ones.
-func scriptsToRun(o options) ([]script, error) {
-	if o.api == "v3" {
-		return scriptsToRunV3(o)
-	}
+// scriptsToRun returns the files and then the generated scripts, each once for each of its encodings.
+func (a api) scriptsToRun(o options) (work []script, err error) {
+	var scripts []script
 	if o.seed != 0 {
-		return []script{generate(o.seed, o.requests, o.groups)}, nil
-	}
-	scripts, err := loadScripts(o.scripts, builtinV2)
-	if err != nil {
+		scripts, o.seeds = a.generate(o.seed, o), 0
+	} else if scripts, err = loadScripts(o.scripts, a.builtin); err != nil {
 		return nil, err
 	}
-	var work []script
-	for _, s := range scripts {
-		if s.groups == 0 || s.groups == o.groups {
-			work = append(work, s)
-		}
-	}
 	for seed := range o.seeds {
-		work = append(work, generate(uint64(seed)+1, o.requests, o.groups))
+		scripts = append(scripts, a.generate(uint64(seed)+1, o)...)
+	}
+	for _, s := range scripts {
+		for _, e := range a.encodings {
+			if cmp.Or(s.groups, o.groups) != o.groups || cmp.Or(s.encoding, e) != e {
+				continue
+			}
+			played := s
+			if e != "" {
+				played.name, played.encoding = s.name+" over "+string(e), e
+			}
+			work = append(work, played)
+		}
 	}
 	return work, nil
-}
-
-// run plays a whole script on a fresh pair of servers.
-func (pl *player) run(ctx context.Context, s script, products [2]product, groups int) (err error) {
-	for i := range products {
-		products[i].config.Members = max(s.members, 1)
-		products[i].config.Extra = slices.Concat(products[i].config.Extra, s.flags)
-	}
-	if s.encoding != "" {
-		return pl.runV3(ctx, s, products)
-	}
-	pl.pair, err = newPair(ctx, products, groups)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, pl.pair.stop()) }()
-	pl.watchers = make(map[string]*watcher)
-	for _, st := range s.steps {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err := pl.play(st); errors.Is(err, errTooMany) {
-			break
-		} else if err != nil {
-			return fmt.Errorf("step %d: %w", pl.position, err)
-		}
-	}
-	for name := range pl.watchers {
-		pl.closeWatch(name)
-	}
-	return nil
 }

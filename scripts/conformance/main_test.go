@@ -31,7 +31,7 @@ func TestSelfCheck(t *testing.T) {
 	}
 }
 
-func TestRunRefuses(t *testing.T) {
+func TestRunRejects(t *testing.T) {
 	for _, args := range [][]string{{"-against", "nobody"}, {"-groups", "0"}, {"surplus"}, {"-unknown"}, {"-etcd", "/nowhere/etcd", "-seed", "1", "-requests", "1"}} {
 		var out, errs bytes.Buffer
 		if code := run(context.Background(), args, &out, &errs); code != exitFailed || errs.Len() == 0 {
@@ -47,9 +47,9 @@ func TestReport(t *testing.T) {
 	rep.used("clean-path")
 	x := fakeExchange("GET", "/v2/keys/a", reply(200, "5", node5), reply(404, "5", lost))
 	for range 4 {
-		rep.add(finding{source: "seed 1", position: 12, differences: []difference{{"status:200/404", "200 against 404"}}, exchange: x, played: []step{x.step}, shrunk: []step{x.step}})
+		rep.add(finding{source: script{name: "seed 1"}, position: 12, differences: []difference{{"status:200/404", "200 against 404"}}, exchange: x, played: []step{x.step}, shrunk: []step{x.step}})
 	}
-	rep.add(finding{source: "seed 2", position: 3, differences: []difference{{"watch:order", "a against b"}}, watcher: fakeWatcher([]string{event("set", "/a", 4)}, nil, false, true)})
+	rep.add(finding{source: script{name: "seed 2"}, position: 3, differences: []difference{{"watch:order", "a against b"}}, watcher: fakeWatcher([]string{event("set", "/a", 4)}, nil, false, true)})
 	var out bytes.Buffer
 	rep.print(&out, deviations(), false)
 	for _, want := range []string{

@@ -14,11 +14,11 @@ const (
 
 // learnMember records the ID of an added member. IDs depend on the time, so they differ between the
 // servers.
-func (m *bindings) learnMember(method string, a answer) {
+func (m *bindings) learnMember(method string, a response) {
 	if method != "POST" || a.status != 201 {
 		return
 	}
-	if t, err := parseTree(strings.TrimSuffix(string(a.body), "\n")); err == nil {
+	if t, err := a.tree(); err == nil {
 		m.added = append(m.added, t.text("id"))
 	}
 }
@@ -43,12 +43,12 @@ func (m *bindings) nthAdded(n int) string {
 }
 
 // memberPause is the pause before a membership change. etcd's leader finishes a change shortly
-// after it has answered it. It drops a change that arrives earlier, and that client waits for 7 s.
+// after it has responded to it. It drops a change that arrives earlier, and that client waits for 7 s.
 const memberPause = 50 * time.Millisecond
 
 // settleMembers waits for memberPause if the clusters have several members.
 func (p *pair) settleMembers() {
-	if len(p.sides[left].others) > 0 {
+	if len(p.sides[left].members) > 1 {
 		time.Sleep(memberPause)
 	}
 }
@@ -59,17 +59,17 @@ const lostChange = 6 * time.Second
 
 // changeMembers sends a membership change to both servers, and to etcd once
 // more if it was lost there.
-func (p *pair) changeMembers(reqs [2]request) [2]answer {
+func (p *pair) changeMembers(reqs [2]request) [2]response {
 	p.settleMembers()
 	begun := time.Now()
-	answers := p.both(reqs)
-	if answers[left].status == 500 && time.Since(begun) > lostChange {
-		answers[left] = p.sides[left].do(reqs[left])
+	responses := p.both(reqs)
+	if responses[left].status == 500 && time.Since(begun) > lostChange {
+		responses[left] = p.sides[left].do(reqs[left])
 	}
-	return answers
+	return responses
 }
 
-// members compares answers of /v2/members. IDs differ between the servers, so they are replaced by
+// members compares responses of /v2/members. IDs differ between the servers, so they are replaced by
 // placeholders, and lists are sorted again.
 func (p *pair) members(c *comparer, method, l, r string) {
 	bodies := [2]string{l, r}
@@ -141,7 +141,7 @@ func (p *pair) machines(c *comparer, l, r string) {
 	}
 }
 
-// memberDeviations are differences in which membership changes are refused, and with which message.
+// memberDeviations are differences in which membership changes are rejected, and with which message.
 func memberDeviations() []deviation {
 	return []deviation{{
 		name: "reason-told", where: "docs/internals/v2-contract.md §4.1",
@@ -151,15 +151,15 @@ func memberDeviations() []deviation {
 		name: "body-types", where: "docs/internals/v2-contract.md §4.1",
 		why: "a body of the wrong JSON type is refused with what it should look like; etcd's text is about Go",
 		explains: func(x *exchange, d difference) bool {
-			return ofMembers(x) && d.class == "body:message" && strings.HasPrefix(messageOf(x.answers[left]), "json: cannot unmarshal ") &&
-				strings.HasPrefix(messageOf(x.answers[right]), "unexpected JSON ")
+			return ofMembers(x) && d.class == "body:message" && strings.HasPrefix(messageOf(x.responses[left]), "json: cannot unmarshal ") &&
+				strings.HasPrefix(messageOf(x.responses[right]), "unexpected JSON ")
 		},
 	}, {
 		name: "peer-urls-once", where: "docs/internals/v2-contract.md §4.1",
 		why: "a peer URL given twice is kept once",
 		explains: func(x *exchange, d difference) bool {
 			return ofMembers(x) && x.reqs[left].method == "POST" && d.class == "body:peerURLs" &&
-				slices.Equal(slices.Compact(peerURLs(x.answers[left])), peerURLs(x.answers[right]))
+				slices.Equal(slices.Compact(peerURLs(x.responses[left])), peerURLs(x.responses[right]))
 		},
 	}, {
 		name: "peer-urls-of-use", where: "docs/internals/v2-contract.md §4.1",
@@ -172,7 +172,7 @@ func ofMembers(x *exchange) bool { return strings.HasPrefix(x.reqs[left].path(),
 
 // tellsReason recognizes witan's specific messages where etcd says "Internal Server Error".
 func tellsReason(x *exchange, d difference) bool {
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	if !ofMembers(x) || d.class != "body:message" || r.status != 500 || messageOf(l) != "Internal Server Error" {
 		return false
 	}
@@ -180,10 +180,10 @@ func tellsReason(x *exchange, d difference) bool {
 		strings.HasPrefix(messageOf(r), "Member permanently removed: ")
 }
 
-// amendMember recognizes witan's refusal of a member that etcd has added, and removes the member
+// amendMember recognizes witan's rejection of a member that etcd has added, and removes the member
 // from etcd.
 func amendMember(x *exchange) (amendment, bool) {
-	l, r := x.answers[left], x.answers[right]
+	l, r := x.responses[left], x.responses[right]
 	if !ofMembers(x) || x.reqs[left].method != "POST" || l.status != 201 || r.status != 400 && r.status != 413 {
 		return amendment{}, false
 	}
@@ -194,7 +194,7 @@ func amendMember(x *exchange) (amendment, bool) {
 	if !slices.ContainsFunc(ours, func(start string) bool { return strings.HasPrefix(messageOf(r), start) }) {
 		return amendment{}, false
 	}
-	t, err := parseTree(strings.TrimSuffix(string(l.body), "\n"))
+	t, err := l.tree()
 	if err != nil {
 		return amendment{}, false
 	}
@@ -202,22 +202,15 @@ func amendMember(x *exchange) (amendment, bool) {
 	return amendment{skip: true, repair: [2][]request{left: {remove}}}, true
 }
 
-// messageOf returns the message of an answer outside the key space, or "".
-func messageOf(a answer) string {
-	t, err := parseTree(string(a.body))
-	if err != nil {
-		return ""
-	}
+// messageOf returns the message of a response outside the key space, or "".
+func messageOf(a response) string {
+	t, _ := parseTree(string(a.body))
 	return t.text("message")
 }
 
-func peerURLs(a answer) []string {
-	t, err := parseTree(strings.TrimSuffix(string(a.body), "\n"))
+func peerURLs(a response) (all []string) {
+	t, _ := a.tree()
 	list, _ := t.get("peerURLs")
-	if err != nil {
-		return nil
-	}
-	var all []string
 	for _, item := range list.items {
 		all = append(all, item.raw)
 	}

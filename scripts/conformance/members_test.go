@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-func jsonReply(status int, body string) answer {
+func jsonReply(status int, body string) response {
 	h := http.Header{}
 	h.Set("Content-Type", "application/json")
 	h.Set("X-Etcd-Cluster-Id", "cdf818194e3a8c32")
-	return answer{status: status, header: h, length: int64(len(body)), body: []byte(body)}
+	return response{status: status, header: h, length: int64(len(body)), body: []byte(body)}
 }
 
 // memberPair returns a pair of clusters with two initial members and one added member each.
@@ -36,7 +36,7 @@ func TestCompareMembers(t *testing.T) {
 	)
 	for _, tc := range []struct {
 		name, method, target string
-		l, r                 answer
+		l, r                 response
 		want                 []string
 	}{
 		{"same", "GET", "/v2/members", jsonReply(200, l), jsonReply(200, r), nil},
@@ -74,7 +74,7 @@ func TestExplainsMembers(t *testing.T) {
 		d      deviation
 		method string
 		target string
-		l, r   answer
+		l, r   response
 		class  string
 		want   bool
 	}{

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -34,27 +35,13 @@ type side struct {
 	clusterID string // X-Etcd-Cluster-Id, once seen
 }
 
-// newPair starts both servers for the v2 API.
-func newPair(ctx context.Context, products [2]product, groups int) (*pair, error) {
-	p, err := startPair(ctx, products, groups)
-	if err != nil {
-		return nil, err
-	}
-	if err = p.reset(); err == nil && groups == 1 && p.idx.offset != 0 {
-		// This is fatal, because all later index comparisons depend on it.
-		err = fmt.Errorf("fresh members should start at the same index; the difference is %d", p.idx.offset)
-	}
-	if err != nil {
-		return nil, errors.Join(err, p.stop())
-	}
-	return p, nil
-}
-
-// startPair starts both servers at the same time.
-func startPair(ctx context.Context, products [2]product, groups int) (*pair, error) {
-	p := &pair{groups: groups, tops: make(map[string]bool)}
+// startPair starts both servers for a script, at the same time.
+func startPair(ctx context.Context, products [2]product, s script) (*pair, error) {
+	p := &pair{groups: max(products[right].config.Groups, 1), tops: make(map[string]bool)}
 	started := make(chan error, 2)
 	for i, product := range products {
+		product.config.Members = max(s.members, 1)
+		product.config.Extra = slices.Concat(product.config.Extra, s.flags)
 		go func() {
 			srv, err := start(ctx, product)
 			if err == nil {
@@ -91,7 +78,7 @@ func (p *pair) reset() error {
 			return fmt.Errorf("%s: index: %w", s.name, err)
 		}
 		at[i] = n
-		s.bindings = newBindings(s.identities(), n+1)
+		s.bindings = newBindings(s.members, n+1)
 	}
 	p.idx = newIndexMap(p.groups == 1, int64(at[right])-int64(at[left]))
 	p.journal = newJournal()
@@ -124,57 +111,57 @@ func (p *pair) wipe() error {
 	return p.reset()
 }
 
-// Time limits for an answer. The longer one is for watches, which may wait for a TTL, and for
+// Time limits for a response. The longer one is for watches, which may wait for a TTL, and for
 // membership changes, which time out after 7 s in etcd.
 const (
-	answerTimeout = 5 * time.Second
-	waitTimeout   = 10 * time.Second
+	responseTimeout = 5 * time.Second
+	waitTimeout     = 10 * time.Second
 )
 
 func timeoutOf(r request) time.Duration {
 	if strings.Contains(r.query(), "wait=") || strings.HasPrefix(r.path(), membersPrefix) {
 		return waitTimeout
 	}
-	return answerTimeout
+	return responseTimeout
 }
 
 // do sends one request to this side alone.
-func (s *side) do(r request) answer {
+func (s *side) do(r request) response {
 	if err := s.conn.send(r, timeoutOf(r)); err != nil {
-		return answer{err: err}
+		return response{err: err}
 	}
 	return s.conn.receive(r.method)
 }
 
 // both sends the requests, one to each side, so that the servers work at the
 // same time.
-func (p *pair) both(reqs [2]request) [2]answer {
-	var answers [2]answer
+func (p *pair) both(reqs [2]request) [2]response {
+	var responses [2]response
 	for i, s := range p.sides {
-		answers[i].err = s.conn.send(reqs[i], timeoutOf(reqs[i]))
+		responses[i].err = s.conn.send(reqs[i], timeoutOf(reqs[i]))
 	}
 	// Read concurrently, so that a slow side does not use up the other side's deadline.
 	var wg sync.WaitGroup
 	for i, s := range p.sides {
-		if answers[i].err == nil {
-			wg.Go(func() { answers[i] = s.conn.receive(reqs[i].method) })
+		if responses[i].err == nil {
+			wg.Go(func() { responses[i] = s.conn.receive(reqs[i].method) })
 		}
 	}
 	wg.Wait()
-	return answers
+	return responses
 }
 
-// expand resolves the templates of r for both sides and notes which top-level
+// expand resolves the templates of a step for both sides, and notes which top-level
 // directory the request is about.
-func (p *pair) expand(r request) [2]request {
-	var reqs [2]request
-	for i, s := range p.sides {
-		reqs[i] = s.bindings.expandRequest(r)
+func (p *pair) expand(s step) *exchange {
+	x := &exchange{step: s}
+	for i, side := range p.sides {
+		x.reqs[i] = s.req.expand(side.bindings.value)
 	}
-	if top := topOf(reqs[left]); top != "" {
+	if top := topOf(x.reqs[left]); top != "" {
 		p.tops[top] = true
 	}
-	return reqs
+	return x
 }
 
 const keysPrefix = "/v2/keys"

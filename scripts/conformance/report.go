@@ -13,7 +13,7 @@ import (
 // finding is one exchange, or one watch, that showed differences no deviation
 // explains.
 type finding struct {
-	source      string
+	source      script
 	position    int // of the step, from 1
 	differences []difference
 	exchange    *exchange // nil for a watch
@@ -61,7 +61,7 @@ func (r *report) print(w io.Writer, list []deviation, verbose bool) {
 			case i < shown || verbose:
 				f.print(w)
 			case i < shown+mentioned:
-				fmt.Fprintf(w, "also: %s: %s\n", label(f.source, f.position), f.differences[0].detail)
+				fmt.Fprintf(w, "also: %s: %s\n", label(f.source.name, f.position), f.differences[0].detail)
 			}
 		}
 		fmt.Fprintln(w)
@@ -103,14 +103,14 @@ func (r *report) summary(w io.Writer, classes map[string][]finding, list []devia
 }
 
 func (f finding) print(w io.Writer) {
-	fmt.Fprintf(w, "-- %s\n", label(f.source, f.position))
+	fmt.Fprintf(w, "-- %s\n", label(f.source.name, f.position))
 	for _, d := range f.differences {
 		fmt.Fprintf(w, "   %s: %s\n", d.class, d.detail)
 	}
 	sides := [2]string{"etcd", "witan"}
 	for i, side := range sides {
 		if f.exchange != nil {
-			fmt.Fprintf(w, "%s <- %s\n%s", side, f.exchange.reqs[i], f.exchange.answers[i])
+			fmt.Fprintf(w, "%s <- %s\n%s", side, f.exchange.reqs[i], f.exchange.responses[i])
 		} else {
 			events, ended, _ := f.watcher.feeds[i].seen()
 			fmt.Fprintf(w, "%s <- %s\n%s   ended: %t\n", side, f.watcher.reqs[i], indent(strings.Join(events, "")), ended)
@@ -136,8 +136,8 @@ func (r request) String() string {
 	return s
 }
 
-// String shows an answer over several indented lines.
-func (a answer) String() string {
+// String shows a response over several indented lines.
+func (a response) String() string {
 	if a.err != nil {
 		return "   " + outcome(a) + "\n"
 	}
@@ -149,6 +149,9 @@ func (a answer) String() string {
 	}
 	return fmt.Sprintf("   %d  %s\n%s", a.status, strings.Join(head, "; "), indent(clip(string(a.body))))
 }
+
+// label formats the position of a step.
+func label(source string, position int) string { return fmt.Sprint(source, " step ", position) }
 
 func indent(s string) string {
 	if s == "" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path"
 	"slices"
@@ -32,6 +33,26 @@ type step struct {
 	count int      // number of writes of fill
 	req   request  // templates not yet expanded
 	line  int      // line number in the file
+}
+
+// sequence is a random script under construction. Its generator does not see the responses, so a seed always gives
+// the same steps. Templates stand for the servers' indexes and revisions.
+type sequence struct {
+	*rand.Rand
+	steps []step
+}
+
+func newSequence(seed, stream uint64) sequence {
+	return sequence{Rand: rand.New(rand.NewPCG(seed, stream))}
+}
+
+func (q *sequence) chance(percent int) bool { return q.IntN(100) < percent }
+
+func (q *sequence) pick(from ...string) string { return from[q.IntN(len(from))] }
+
+// endWatches compares what the watches have got, and closes them.
+func (q *sequence) endWatches(names ...string) {
+	q.steps = append(q.steps, step{verb: "events", names: names}, step{verb: "close", names: names})
 }
 
 //go:embed testdata/*.txt testdata/v3/*.txt

@@ -61,7 +61,7 @@ func TestParseScript(t *testing.T) {
 	}
 }
 
-func TestParseScriptRefuses(t *testing.T) {
+func TestParseScriptRejects(t *testing.T) {
 	for _, text := range []string{"get /v2/keys", "PUT", "events", "watch w", "fill x /v2/keys", "  | body", "GET /\n  body", "GET /\n  | \\x1", "expire", "groups many", "members all"} {
 		if _, err := parseScript("x", text); err == nil {
 			t.Errorf("%q was taken", text)
@@ -109,7 +109,7 @@ func TestExpand(t *testing.T) {
 		"${name /q}": "00000000000000000009", "${name /none}": "none", "${rep 3 ab}": "ababab",
 		"a${mod /b}c${member}": "a6c8e9e", "${client} ${peer}": "http://c http://p", "${unknown}": "${unknown}",
 	} {
-		if got := m.expand(in); got != want {
+		if got := expand(in, m.value); got != want {
 			t.Errorf("%s: %q, want %q", in, got, want)
 		}
 	}

@@ -19,26 +19,18 @@ type product struct {
 	v3     bool         // it is asked through the v3 API alone
 }
 
-func etcdProduct(binary string) product {
-	return product{name: "etcd", config: procs.Config{
-		Kind: procs.Etcd, Binary: binary, Members: 1, Extra: []string{"--logger", "capnslog"}, // etcd's default
-	}}
-}
-
-func witanProduct(binary string, groups int) product {
-	return product{name: "witan", config: procs.Config{
-		Kind: procs.Witan, Binary: binary, Members: 1, Groups: groups, Extra: []string{"--event-history", "1000"},
-	}}
-}
-
 // server is a new cluster of one product. Requests go to its leader, so that the leader has applied
-// every request that was answered.
+// every request that has a response.
 type server struct {
 	product
 	cluster *procs.Cluster
-	addr    string   // HOST:PORT of the leader's client URL
-	self    identity // of the leader
-	others  []identity
+	addr    string     // HOST:PORT of the leader's client URL
+	members []identity // the leader first
+}
+
+// identity holds the name, ID and URLs of a member.
+type identity struct {
+	name, member, client, peer string
 }
 
 // start starts a cluster of p and waits until all members serve and the index no longer changes.
@@ -64,10 +56,6 @@ func start(ctx context.Context, p product) (s *server, err error) {
 func (s *server) await(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if s.v3 {
-		return s.awaitV3(ctx)
-	}
-	var all []identity
 	for _, m := range s.cluster.Members {
 		id := identity{name: m.Name, client: m.Client, peer: m.Peer}
 		err := m.Await(ctx, 10*time.Millisecond, func(ctx context.Context) (err error) {
@@ -77,36 +65,36 @@ func (s *server) await(ctx context.Context) error {
 		if err != nil {
 			return m.WithLog(err)
 		}
-		all = append(all, id)
+		s.members = append(s.members, id)
 	}
-	var leader struct{ Name string }
-	first := s.cluster.Members[0]
-	err := first.Await(ctx, 10*time.Millisecond, func(ctx context.Context) error {
-		return first.GetJSON(ctx, "/v2/members/leader", &leader)
-	})
+	findLeader := func(ctx context.Context) (*procs.Member, error) { return s.cluster.Leader(ctx, s.config.Kind) }
+	if s.v3 {
+		findLeader = s.cluster.LeaderV3
+	}
+	leader, err := findLeader(ctx)
 	if err != nil {
-		return first.WithLog(err)
+		return err
 	}
-	if i := slices.IndexFunc(all, func(id identity) bool { return id.name == leader.Name }); i > 0 {
-		all[0], all[i] = all[i], all[0]
-	}
-	s.self, s.others, s.addr = all[0], all[1:], procs.Address(all[0].client)
+	i := slices.Index(s.cluster.Members, leader)
+	s.members[0], s.members[i], s.addr = s.members[i], s.members[0], procs.Address(leader.Client)
 	return nil
 }
 
-// probe returns the ID of a member if it is ready: it knows the names of all members, answers a
-// quorum read, and has a cluster version, which is the last write of a new cluster.
+// probe returns the ID of a member as its API spells it, if the member is ready: it has a cluster version, which is
+// the last write of a new cluster, knows the names of all members, and serves a quorum read.
 func (s *server) probe(ctx context.Context, m *procs.Member) (id string, err error) {
-	var version struct{ Etcdcluster string }
+	var version struct{ Etcdcluster, Storage string }
 	if err := m.GetJSON(ctx, "/version", &version); err != nil {
 		return "", err
 	}
-	if version.Etcdcluster == "not_decided" {
+	if version.Etcdcluster == "not_decided" || version.Storage == "unknown" {
 		return "", errors.New("the cluster version is not decided yet")
 	}
 	var list struct{ Members []struct{ ID, Name string } }
-	if err := m.GetJSON(ctx, "/v2/members", &list); err != nil {
-		return "", err
+	if s.v3 {
+		err = errors.Join(m.PostJSON(ctx, "/v3/cluster/member/list", "{}", &list), m.PostJSON(ctx, pathRange, `{"key":"AA=="}`, new(json.RawMessage)))
+	} else {
+		err = errors.Join(m.GetJSON(ctx, membersPrefix, &list), m.GetJSON(ctx, "/v2/keys/?quorum=true", new(json.RawMessage)))
 	}
 	started := 0
 	for _, listed := range list.Members {
@@ -117,10 +105,10 @@ func (s *server) probe(ctx context.Context, m *procs.Member) (id string, err err
 			id = listed.ID
 		}
 	}
-	if started != s.config.Members {
-		return "", fmt.Errorf("%d members have started, expected %d", started, s.config.Members)
+	if err == nil && started != s.config.Members {
+		err = fmt.Errorf("%d members have started, expected %d", started, s.config.Members)
 	}
-	return id, m.GetJSON(ctx, "/v2/keys/?quorum=true", new(json.RawMessage))
+	return id, err
 }
 
 // stop kills the members and deletes their data.
@@ -128,6 +116,3 @@ func (s *server) stop() error {
 	s.cluster.Close()
 	return os.RemoveAll(s.config.Dir)
 }
-
-// identities returns the identities of all members, the leader's first.
-func (s *server) identities() []identity { return append([]identity{s.self}, s.others...) }

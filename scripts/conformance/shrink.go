@@ -2,18 +2,10 @@ package main
 
 import (
 	"context"
-	"errors"
+	"io"
 	"slices"
 	"time"
 )
-
-// shrinker looks for a shorter sequence with the same difference. It plays parts of the sequence on
-// its own pair of servers, which it wipes between attempts.
-type shrinker struct {
-	products   [2]product
-	groups     int
-	deviations []deviation
-}
 
 // Limits for the cost of shrinking.
 const (
@@ -21,49 +13,45 @@ const (
 	shrinkClasses = 12
 )
 
-// shrinkAll tries the first finding of each class.
-func (sh *shrinker) shrinkAll(ctx context.Context, rep *report) (err error) {
-	if len(rep.findings) == 0 {
-		return nil
-	}
-	p, err := newPair(ctx, sh.products, sh.groups)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, p.stop()) }()
-	deadline := time.Now().Add(shrinkTime)
+// shrinkAll looks for shorter sequences that lead to the first finding of each class.
+func (a api) shrinkAll(ctx context.Context, findings []finding) {
+	ctx, cancel := context.WithTimeout(ctx, shrinkTime)
+	defer cancel()
 	done := make(map[string]bool)
-	for i := range rep.findings {
-		f := &rep.findings[i]
-		if done[f.class()] || len(done) == shrinkClasses || time.Now().After(deadline) {
-			continue
+	for i, f := range findings {
+		if !done[f.class()] && len(done) < shrinkClasses {
+			done[f.class()] = true
+			findings[i].shrunk = a.shrinkFinding(ctx, f)
 		}
-		done[f.class()] = true
-		f.shrunk = shrink(f.played, func(steps []step) bool {
-			return ctx.Err() == nil && time.Now().Before(deadline) && sh.reproduces(p, steps, f.class())
-		})
 	}
-	return ctx.Err()
 }
 
-// reproduces reports whether the steps lead to a difference of the class.
-func (sh *shrinker) reproduces(p *pair, steps []step, class string) bool {
-	pl := &player{pair: p, deviations: sh.deviations, report: newReport(), watchers: make(map[string]*watcher)}
-	if pl.wipe() != nil {
-		return false
-	}
-	for _, s := range steps {
-		if pl.play(s) != nil {
-			break
-		}
-		if len(pl.report.findings) > 0 {
-			break
+// shrinkFinding plays parts of the steps of f on servers of its own. It wipes them between attempts. v3 has no
+// such step and needs new servers, so it gets less far in the same time.
+func (a api) shrinkFinding(ctx context.Context, f finding) (shrunk []step) {
+	var pl *player
+	stop := func() {
+		if pl != nil {
+			_ = pl.stop() // at worst a temporary directory stays
 		}
 	}
-	for name := range pl.watchers {
-		pl.closeWatch(name)
+	defer stop()
+	shows := func(steps []step) bool {
+		if ctx.Err() == nil && (pl == nil || pl.play(ctx, step{verb: "wipe"}) != nil) {
+			stop()
+			pl, _ = a.newPlayer(ctx, f.source, nil, io.Discard) // without servers nothing shows
+		}
+		if ctx.Err() != nil || pl == nil {
+			return false
+		}
+		pl.report, pl.findings = newReport(), 0
+		return pl.play(ctx, steps...) == nil && slices.ContainsFunc(pl.report.findings, func(g finding) bool { return g.class() == f.class() })
 	}
-	return slices.ContainsFunc(pl.report.findings, func(f finding) bool { return f.class() == class })
+	// Most differences need only the last few steps.
+	for n := 1; shrunk == nil && n < 4*len(f.played); n *= 4 {
+		shrunk = shrink(f.played[max(len(f.played)-n, 0):], shows)
+	}
+	return shrunk
 }
 
 // shrink removes ever smaller ranges of steps while shows stays true. It returns nil if shows is

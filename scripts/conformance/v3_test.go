@@ -8,7 +8,7 @@ import (
 
 func TestV3Templates(t *testing.T) {
 	s := &v3side{members: []identity{{name: "m2", member: "77", peer: "http://p"}}, leases: []string{"123"}}
-	got := s.expand(`'a' <2*'b'> ${bytes 3} ${rev -1} ${oldest 1} ${member 0} ${peer 0} ${lease 0}`, revisions{present: 9, oldest: 4})
+	got := s.expand(request{body: `'a' <2*'b'> ${bytes 3} ${rev -1} ${oldest 1} ${member 0} ${peer 0} ${lease 0}`}, revisions{present: 9, oldest: 4}).body
 	if want := `"YQ==" "Yg==","Yg==" AAAA 8 5 77 http://p 123`; got != want {
 		t.Errorf("expanded to %s, want %s", got, want)
 	}
@@ -28,7 +28,7 @@ func TestV3GeneratorWritesValidMessages(t *testing.T) {
 			t.Fatalf("seed %d is not the same when it is printed and read: %v", seed, err)
 		}
 		for _, s := range append(parsed.steps, generateV3Auth(seed, 300).steps...) {
-			s.req.body = new(v3side).expand(s.req.body, revisions{})
+			s.req = new(v3side).expand(s.req, revisions{})
 			if _, err := decodeRequest(s.req); err != nil && s.req.target != "" {
 				t.Errorf("%s: %v", s, err)
 			}
@@ -65,7 +65,7 @@ func TestV3Transcript(t *testing.T) {
 	}
 }
 
-// The deviation must not hide a transaction that witan refuses without cause.
+// The deviation must not hide a transaction that witan rejects without cause.
 func TestV3HiddenDuplicates(t *testing.T) {
 	const put, del = `{"request_put":{"key":'b'}}`, `{"request_delete_range":{"key":'b'}}`
 	open := func(from string) string {
@@ -82,8 +82,8 @@ func TestV3HiddenDuplicates(t *testing.T) {
 		inner(put, del):                       false,
 		inner(put+","+open("b"), ""):          true,
 	} {
-		r := request{target: pathTxn, body: new(v3side).expand(`{"success":[`+ops+`]}`, revisions{})}
-		if got := refuseHiddenDuplicate(&exchange{reqs: [2]request{r, r}}); got != want {
+		r := new(v3side).expand(request{target: pathTxn, body: `{"success":[` + ops + `]}`}, revisions{})
+		if got := rejectHiddenDuplicate(&exchange{reqs: [2]request{r, r}}); got != want {
 			t.Errorf("%s: %t", ops, got)
 		}
 	}

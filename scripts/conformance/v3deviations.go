@@ -22,7 +22,7 @@ func deviationsV3() []deviation {
 	}, {
 		name: "v3-duplicates", where: "docs/internals/v3-contract.md §3",
 		why:    "a put within any delete of the same transaction is refused; etcd misses open ranges and some inner transactions",
-		before: refuseHiddenDuplicate,
+		before: rejectHiddenDuplicate,
 	}, {
 		name: "v3-error-fields", where: "docs/internals/v3-contract.md §10",
 		why:   "a JSON error also has the fields that etcd 3.4 had, which clients read",
@@ -30,7 +30,7 @@ func deviationsV3() []deviation {
 	}, {
 		name: "v3-strict-json", where: "docs/internals/v3-contract.md §10",
 		why:   "a body that is not one valid request is refused, in words of witan's own; etcd ignores unknown enum names and what follows the request",
-		after: acceptRefusalOfBadJSON,
+		after: acceptRejectionOfBadJSON,
 	}, {
 		name: "v3-alpha", where: "docs/internals/v3-contract.md §10",
 		why: "/v3alpha is served",
@@ -52,11 +52,11 @@ func deviationsV3() []deviation {
 	}, {
 		name: "v3-public", where: "docs/auth.md",
 		why:   "the members, their status and alarms, and whether auth is enabled are shown without a valid token",
-		after: acceptPublicAnswer,
+		after: acceptPublicResponse,
 	}, {
 		name: "v3-caller-first", where: "docs/auth.md",
 		why:   "the caller is checked before the request; etcd first refuses a malformed one, and lets everybody make an empty transaction",
-		after: acceptEarlyRefusal,
+		after: acceptEarlyRejection,
 	}, {
 		name: "v3-lock-codes", where: "docs/internals/v3-contract.md §12",
 		why:   "a lock or an election that auth refuses has the code of that refusal; etcd's is Unknown",
@@ -64,7 +64,7 @@ func deviationsV3() []deviation {
 	}, {
 		name: "v3-long-password", where: "docs/auth.md",
 		why:   "a password that bcrypt cannot take is an invalid argument; etcd passes on the library's error",
-		after: acceptRefusalOfPassword,
+		after: acceptRejectionOfPassword,
 	}}
 }
 
@@ -103,8 +103,8 @@ func operations(txn *pb.TxnRequest) (all []*pb.RequestOp) {
 	return all
 }
 
-// refuseHiddenDuplicate makes etcd refuse a transaction that it might apply.
-func refuseHiddenDuplicate(x *exchange) bool {
+// rejectHiddenDuplicate makes etcd reject a transaction that it might apply.
+func rejectHiddenDuplicate(x *exchange) bool {
 	if x.reqs[left].path() != pathTxn {
 		return false
 	}
@@ -163,21 +163,21 @@ var (
 )
 
 func dropOldErrorFields(x *exchange) bool {
-	if body := &x.answers[right].body; oldStreamError.Match(*body) {
+	if body := &x.responses[right].body; oldStreamError.Match(*body) {
 		*body = oldStreamError.ReplaceAll(*body, []byte(`{"error":{"code":$2,"message":$1}}`))
 		return true
 	}
-	m := oldError.FindSubmatch(x.answers[right].body)
+	m := oldError.FindSubmatch(x.responses[right].body)
 	if m == nil || !bytes.Equal(m[1], m[2]) {
 		return false
 	}
-	x.answers[right].body = fmt.Appendf(nil, `{"code":%s,"message":%s}`, m[3], m[2])
-	x.answers[left].body = []byte(compact(string(x.answers[left].body)))
+	x.responses[right].body = fmt.Appendf(nil, `{"code":%s,"message":%s}`, m[3], m[2])
+	x.responses[left].body = []byte(compact(string(x.responses[left].body)))
 	return true
 }
 
-func acceptRefusalOfBadJSON(x *exchange) bool {
-	r, l, w := x.reqs[right], x.answers[left], x.answers[right]
+func acceptRejectionOfBadJSON(x *exchange) bool {
+	r, l, w := x.reqs[right], x.responses[left], x.responses[right]
 	method := methodOf(r)
 	if method == nil || r.body == "" || w.status != http.StatusBadRequest || !bytes.HasPrefix(w.body, []byte(`{"code":3,`)) || bytes.Equal(l.body, w.body) {
 		return false
@@ -186,21 +186,21 @@ func acceptRefusalOfBadJSON(x *exchange) bool {
 	if err == nil || strings.Contains(err.Error(), "unknown field") {
 		return false
 	}
-	x.answers[left] = w
+	x.responses[left] = w
 	return true
 }
 
 func raiseCampaignRevision(x *exchange) bool {
-	m := headerRevision.FindSubmatch(x.answers[left].body)
+	m := headerRevision.FindSubmatch(x.responses[left].body)
 	if x.reqs[left].path() != "/v3/election/campaign" || m == nil {
 		return false
 	}
 	before, _ := strconv.ParseInt(string(m[1]), 10, 64)
-	raised := bytes.Replace(x.answers[left].body, fmt.Appendf(nil, `"revision":"%d"`, before), fmt.Appendf(nil, `"revision":"%d"`, before+1), 1)
-	if !bytes.Equal(raised, x.answers[right].body) {
+	raised := bytes.Replace(x.responses[left].body, fmt.Appendf(nil, `"revision":"%d"`, before), fmt.Appendf(nil, `"revision":"%d"`, before+1), 1)
+	if !bytes.Equal(raised, x.responses[right].body) {
 		return false
 	}
-	x.answers[left].body = raised
+	x.responses[left].body = raised
 	return true
 }
 
@@ -208,14 +208,14 @@ func raiseCampaignRevision(x *exchange) bool {
 // witan with one.
 func rewriteLockKey(x *exchange, present int64) (request, bool) {
 	isAt := func(side int, revision int64) bool {
-		m := headerRevision.FindSubmatch(x.answers[side].body)
+		m := headerRevision.FindSubmatch(x.responses[side].body)
 		return m != nil && string(m[1]) == strconv.FormatInt(revision, 10)
 	}
 	var granted struct {
 		Key []byte `json:"key"`
 	}
 	put := x.reqs[left]
-	if put.path() != "/v3/lock/lock" || !isAt(left, present) || !isAt(right, present+1) || json.Unmarshal(x.answers[left].body, &granted) != nil {
+	if put.path() != "/v3/lock/lock" || !isAt(left, present) || !isAt(right, present+1) || json.Unmarshal(x.responses[left].body, &granted) != nil {
 		return request{}, false
 	}
 	put.target, put.body = "/v3/kv/put", encodeMessage(&pb.PutRequest{Key: granted.Key, IgnoreValue: true, IgnoreLease: true})

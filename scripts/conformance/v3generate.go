@@ -2,20 +2,18 @@ package main
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 )
 
-// v3generator writes random v3 steps. It needs no model of the store, because revisions are templates.
+// v3generator writes random v3 steps.
 //
 // etcd sorts stably only up to 12 keys. So odd seeds use few keys and sort by everything, and even seeds use many keys
 // and sort only by keys and by values, which are unique there.
 type v3generator struct {
-	*rand.Rand
+	sequence
 	keys   []string
 	values int // written so far
-	steps  []step
 
 	ordered bool // no range ends before it begins
 }
@@ -24,7 +22,7 @@ type v3generator struct {
 type object [][2]string
 
 func generateV3(seed uint64, requests int) script {
-	g := &v3generator{Rand: rand.New(rand.NewPCG(seed, 3))}
+	g := &v3generator{sequence: newSequence(seed, 3)}
 	g.keys = []string{"\x00", "/", "/a", "/a\x00", "/a/", "/a/b", "/a0", "/b", "a", "a\xff", "\xff", "\xff\xff"}
 	if seed%2 == 0 {
 		for i := range 50 {
@@ -47,7 +45,7 @@ func (g *v3generator) round() {
 		}
 		g.request()
 	}
-	g.steps = append(g.steps, step{verb: "events", names: open}, step{verb: "close", names: open})
+	g.endWatches(open...)
 	for range g.IntN(3) {
 		g.post("/v3/kv/compaction", object{{"revision", g.revision()}, {"physical", g.pick("true", "false")}})
 	}
@@ -81,10 +79,6 @@ func (g *v3generator) request() {
 func (g *v3generator) post(path string, o object) {
 	g.steps = append(g.steps, step{req: request{method: "POST", target: path, body: g.spell(o)}})
 }
-
-func (g *v3generator) chance(percent int) bool { return g.IntN(100) < percent }
-
-func (g *v3generator) pick(from ...string) string { return from[g.IntN(len(from))] }
 
 // maybe adds a field with one of the values, with a chance in percent.
 func (g *v3generator) maybe(o *object, percent int, name string, values ...string) {
@@ -247,7 +241,7 @@ func (g *v3generator) txn(depth int) object {
 }
 
 // stream writes the requests of a watch stream. Only a stream without a start revision cancels and asks for progress:
-// otherwise etcd's answers would depend on timing. The last request is a create, whose answer shows that all are read.
+// otherwise etcd's responses would depend on timing. The last request is a create, whose response shows that all are read.
 func (g *v3generator) stream() string {
 	var b strings.Builder
 	past := g.chance(60)

@@ -1,14 +1,11 @@
 package main
 
-import (
-	"fmt"
-	"math/rand/v2"
-)
+import "fmt"
 
 // generateV3Auth returns a sequence in which root changes users and roles, while those users log in and
 // send the requests of generateV3.
 func generateV3Auth(seed uint64, requests int) script {
-	g := &v3generator{Rand: rand.New(rand.NewPCG(seed, 4)), keys: []string{"\x00", "/", "/a", "/a\x00", "/a/", "/a/b", "/a0", "/b", "\xff"}}
+	g := &v3generator{sequence: newSequence(seed, 4), keys: []string{"\x00", "/", "/a", "/a\x00", "/a/", "/a/b", "/a0", "/b", "\xff"}}
 	g.ordered = true // whether etcd permits an empty range depends on how the permissions around it are cut
 	g.post("/v3/auth/user/add", object{{"name", `"root"`}, {"password", `"1"`}})
 	g.post("/v3/auth/user/grant", object{{"user", `"root"`}, {"role", `"root"`}})

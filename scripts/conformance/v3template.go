@@ -7,11 +7,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
-// v3side is one server with what its answers have told. Templates stand for these values:
+// v3side is one server with what its responses have told. Templates stand for these values:
 //
 //	'text'        the text in base64, as a JSON string
 //	<N*text>      the text N times, with commas
@@ -36,22 +35,23 @@ type revisions struct{ present, oldest int64 }
 
 var (
 	repetition = regexp.MustCompile(`<(\d+)\*([^>]*)>`)
-	v3Template = regexp.MustCompile(`'[^']*'|\$\{(\w+) (-?\d+)\}`)
-	tokenOf    = regexp.MustCompile(`\$\{token (\w+)\}`)
+	quoted     = regexp.MustCompile(`'[^']*'`)
 )
 
-func (s *v3side) expand(text string, at revisions) string {
-	text = repetition.ReplaceAllStringFunc(text, func(template string) string {
+// expand returns r as it goes to this server.
+func (s *v3side) expand(r request, at revisions) request {
+	r.body = repetition.ReplaceAllStringFunc(r.body, func(template string) string {
 		m := repetition.FindStringSubmatch(template)
-		n, _ := strconv.Atoi(m[1])
-		return strings.Join(slices.Repeat(m[2:], n), ",")
+		return strings.Join(slices.Repeat(m[2:], atoi(m[1])), ",")
 	})
-	return v3Template.ReplaceAllStringFunc(text, func(template string) string {
-		m := v3Template.FindStringSubmatch(template)
-		n, _ := strconv.Atoi(m[2])
-		switch name := m[1]; {
-		case name == "":
-			return `"` + base64.StdEncoding.EncodeToString([]byte(strings.Trim(template, "'"))) + `"`
+	r.body = quoted.ReplaceAllStringFunc(r.body, func(text string) string {
+		return `"` + base64.StdEncoding.EncodeToString([]byte(strings.Trim(text, "'"))) + `"`
+	})
+	return r.expand(func(template string) string {
+		name, arg, _ := strings.Cut(template, " ")
+		switch n := atoi(arg); {
+		case name == "token":
+			return cmp.Or(s.tokens[arg], "invalid") // the user has not logged in
 		case name == "rev":
 			return fmt.Sprint(at.present + int64(n))
 		case name == "oldest":
@@ -83,21 +83,11 @@ func credentialsOf(user string) []string {
 	return []string{"Authorization: ${token " + user + "}"}
 }
 
-// expandTokens returns a copy of header lines. A user who has not logged in gets a token that is not valid.
-func (s *v3side) expandTokens(header []string) (expanded []string) {
-	for _, line := range header {
-		expanded = append(expanded, tokenOf.ReplaceAllStringFunc(line, func(template string) string {
-			return cmp.Or(s.tokens[tokenOf.FindStringSubmatch(template)[1]], "invalid")
-		}))
-	}
-	return expanded
-}
-
 // learn records the IDs and tokens that the server has chosen.
-func (s *v3side) learn(r request, a answer) {
+func (s *v3side) learn(r request, a response) {
 	switch r.path() {
 	case "/v3/cluster/member/add":
-		t, _ := parseTree(string(a.body))
+		t, _ := a.tree()
 		if added, ok := t.get("member"); ok {
 			s.members = append(s.members, identity{member: added.text("ID")})
 		}
@@ -107,7 +97,7 @@ func (s *v3side) learn(r request, a answer) {
 			s.tokens[login.Name] = login.Token
 		}
 	case "/v3/lease/grant":
-		t, _ := parseTree(string(a.body))
+		t, _ := a.tree()
 		if id := t.text("ID"); id != "" && id[0] != '-' && !strings.Contains(r.body, `"ID"`) {
 			s.leases = append(s.leases, id)
 		}

@@ -3,107 +3,71 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 )
-
-// v3stream is a watch stream on both sides.
-type v3stream struct {
-	x      *exchange
-	cancel context.CancelFunc
-
-	mu       sync.Mutex
-	messages [2][]string // anonymized
-	last     time.Time   // of the latest message
-}
 
 // quietTime is how long equal streams must stay silent. etcd serves watches of the past every 100 ms.
 const quietTime = 250 * time.Millisecond
 
-// open sends the requests of a stream, and waits for the answers to those that create a watch or ask for progress.
-// Later steps then cannot change these answers.
-func (p *v3player) open(ctx context.Context, s step) {
-	p.closeStreams(s.names)
+// watch sends the requests of a stream, and waits for the responses to those that create a watch or ask for progress.
+// Later steps then cannot change these responses. If a side never sends them, the comparison shows what it lacks.
+func (p *v3player) watch(ctx context.Context, s step) error {
+	p.closeWatches(s.names)
 	s.req.method = "POST"
 	ctx, cancel := context.WithCancel(ctx)
-	w := &v3stream{x: p.expand(s), cancel: cancel}
-	p.streams[s.names[0]] = w
+	w := newWatcher(p.expand(s), cancel)
+	p.watchers[s.names[0]] = w
 	for i, side := range p.sides {
 		own := *side // the player goes on learning IDs
-		go own.watch(ctx, w.x.reqs[i], func(message string) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.messages[i], w.last = append(w.messages[i], own.anonymize(s.req, message)), time.Now()
-		})
+		go own.watch(ctx, w.reqs[i], func(message string) { w.feeds[i].add(own.anonymize(s.req, message), false) })
 	}
 	creates := strings.Count(s.req.body, `"create_request"`)
 	for range creates {
 		p.report.watch()
 	}
-	w.await(ctx, func(messages []string) bool {
-		answered := 0
-		for _, m := range messages {
-			if strings.HasPrefix(m, `{"error"`) {
-				return true
-			}
-			if strings.Contains(m, `"created":true`) || strings.Contains(m, `"watch_id":"-1"`) {
-				answered++
-			}
-		}
-		return answered >= creates+strings.Count(s.req.body, `"progress_request"`)
-	})
-}
-
-// await waits until both sides are done. If one never is, the comparison shows what it lacks.
-func (w *v3stream) await(ctx context.Context, done func(messages []string) bool) {
-	for end := time.Now().Add(waitTimeout); time.Now().Before(end) && ctx.Err() == nil; time.Sleep(time.Millisecond) {
-		if messages, _ := w.seen(); done(messages[left]) && done(messages[right]) {
-			return
+	end := time.Now().Add(waitTimeout)
+	for _, f := range w.feeds {
+		for !f.acknowledged(creates+strings.Count(s.req.body, `"progress_request"`)) && time.Now().Before(end) && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
 		}
 	}
+	return ctx.Err()
 }
 
-func (w *v3stream) seen() (messages [2][]string, last time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.messages, w.last
-}
-
-func (p *v3player) closeStreams(names []string) {
-	for _, name := range names {
-		if w := p.streams[name]; w != nil {
-			w.cancel()
-			delete(p.streams, name)
+// acknowledged reports whether n requests for a watch or for progress have their responses, or the stream has failed.
+func (f *feed) acknowledged(n int) bool {
+	messages, _, _ := f.seen()
+	for _, m := range messages {
+		if strings.HasPrefix(m, `{"error"`) {
+			return true
+		}
+		if strings.Contains(m, `"created":true`) || strings.Contains(m, `"watch_id":"-1"`) {
+			n--
 		}
 	}
+	return n <= 0
 }
 
-// compareStreams waits until each stream has brought the same on both sides, and nothing more for a while.
-func (p *v3player) compareStreams(ctx context.Context, names []string) error {
+// events waits until each stream has brought the same on both sides, and nothing more for a while.
+func (p *v3player) events(ctx context.Context, s step) error {
 	began := time.Now()
-	for _, name := range names {
-		w := p.streams[name]
-		for w != nil && ctx.Err() == nil {
+	for _, w := range p.open(s.names) {
+		for ctx.Err() == nil {
 			time.Sleep(max(quietTime-time.Since(began), 10*time.Millisecond))
-			messages, last := w.seen()
-			x := *w.x
-			for i := range messages {
-				x.answers[i].body = []byte(transcript(messages[i]))
-			}
-			l, r := string(x.answers[left].body), string(x.answers[right].body)
-			if l == r && time.Since(last) >= quietTime {
-				if p.trace != nil {
-					fmt.Fprintf(p.trace, "%s %s\n%s", label(p.source, p.position), x.reqs[left], indent(l))
-				}
+			lmessages, _, lchanged := w.feeds[left].seen()
+			rmessages, _, rchanged := w.feeds[right].seen()
+			l, r, silence := transcript(lmessages), transcript(rmessages), min(time.Since(lchanged), time.Since(rchanged))
+			if l == r && silence >= quietTime {
+				p.show(w.reqs[left], indent(l))
 				break
 			}
-			if time.Since(last) > answerTimeout && time.Since(began) > answerTimeout {
-				if err := p.addFinding(finding{differences: []difference{{"watch", firstDifference(l, r)}}, exchange: &x}); err != nil {
+			if min(silence, time.Since(began)) > responseTimeout {
+				x := &exchange{step: w.step, reqs: w.reqs, responses: [2]response{{body: []byte(l)}, {body: []byte(r)}}}
+				if err := p.addFinding(finding{differences: []difference{{"watch", firstDifference(l, r)}}, exchange: x}); err != nil {
 					return err
 				}
 				break
@@ -116,7 +80,7 @@ func (p *v3player) compareStreams(ctx context.Context, names []string) error {
 // fragmentBytes is the limit of a fragment, 2 MiB, in base64.
 const fragmentBytes = 2 << 20 * 4 / 3
 
-// transcript keeps of a stream's messages what all servers must agree on: the order of the answers to creates, and for
+// transcript keeps of a stream's messages what all servers must agree on: the order of the responses to creates, and for
 // each watch the order of its messages and events. How revisions are packed into responses is free, unless one is cut.
 func transcript(messages []string) string {
 	var creates []string

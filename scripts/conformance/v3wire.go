@@ -1,15 +1,12 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"net/http"
 	"strings"
 	"time"
 
@@ -74,9 +71,9 @@ var methods = map[string]string{
 	"/v3/auth/role/revoke": "Auth.RoleRevokePermission",
 }
 
-// transport carries v3 requests to one server. All answers have JSON bodies, with a line for each message of a stream.
+// transport carries v3 requests to one server. All responses have JSON bodies, with a line for each message of a stream.
 type transport interface {
-	call(ctx context.Context, r request) answer
+	call(ctx context.Context, r request) response
 	// watch opens a stream, and gives each message to got until ctx ends. Its error, if any, is the last message.
 	watch(ctx context.Context, r request, got func(message string))
 	close()
@@ -101,9 +98,9 @@ type jsonTransport struct {
 	spaced bool
 }
 
-func (t *jsonTransport) call(_ context.Context, r request) answer {
+func (t *jsonTransport) call(_ context.Context, r request) response {
 	if err := t.send(r, callTimeout); err != nil {
-		return answer{err: err}
+		return response{err: err}
 	}
 	a := t.receive(r.method)
 	if t.spaced {
@@ -117,47 +114,29 @@ func (t *jsonTransport) call(_ context.Context, r request) answer {
 }
 
 func (t *jsonTransport) watch(ctx context.Context, r request, got func(string)) {
-	own := conn{addr: t.addr}
-	if err := own.send(r, time.Hour); err != nil {
-		got(errorMessage(err))
-		return
-	}
-	socket := own.c
-	context.AfterFunc(ctx, func() { _ = socket.Close() })
-	resp, a := own.head(http.MethodPost)
+	body, a := stream(ctx, t.addr, r, time.Hour)
 	if a.err != nil {
 		got(errorMessage(a.err))
 		return
 	}
-	for lines := bufio.NewReader(resp.Body); ; {
-		line, err := lines.ReadString('\n')
+	readLines(body, func(line string, err error) {
 		if line != "" {
 			got(compact(line))
 		}
 		if err != nil {
 			got(errorMessage(err))
-			return
 		}
-	}
+	})
 }
 
 func errorMessage(err error) string { return fmt.Sprintf(`{"error":%q}`, err) }
-
-// compact removes the spaces that protojson adds at random. It returns other text as it is.
-func compact(text string) string {
-	var b bytes.Buffer
-	if json.Compact(&b, []byte(text)) != nil {
-		return text
-	}
-	return b.String()
-}
 
 type grpcTransport struct{ conn *grpc.ClientConn }
 
 func (t grpcTransport) close() { _ = t.conn.Close() }
 
 // call gives the gRPC code as the status. The chunks of RangeStream are merged, since servers may cut them anywhere.
-func (t grpcTransport) call(ctx context.Context, r request) answer {
+func (t grpcTransport) call(ctx context.Context, r request) response {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var all []proto.Message
@@ -171,15 +150,15 @@ func (t grpcTransport) call(ctx context.Context, r request) answer {
 	if err != nil {
 		s := status.Convert(err)
 		if s.Code() == codes.Unavailable && !strings.HasPrefix(s.Message(), "etcdserver: ") {
-			return answer{err: err} // not from the server
+			return response{err: err} // not from the server
 		}
-		return answer{status: int(s.Code()), body: fmt.Appendf(nil, `{"message":%q}`, s.Message())}
+		return response{status: int(s.Code()), body: fmt.Appendf(nil, `{"message":%q}`, s.Message())}
 	}
 	var lines []string
 	for _, m := range all {
 		lines = append(lines, encodeMessage(m))
 	}
-	return answer{body: []byte(strings.Join(lines, "\n"))}
+	return response{body: []byte(strings.Join(lines, "\n"))}
 }
 
 func (t grpcTransport) watch(ctx context.Context, r request, got func(string)) {

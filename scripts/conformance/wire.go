@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -76,8 +77,8 @@ func (r request) query() string {
 	return q
 }
 
-// answer is an HTTP response. If err is set, the other fields are not meaningful.
-type answer struct {
+// response is an HTTP response. If err is set, the other fields are not meaningful.
+type response struct {
 	status  int
 	header  http.Header
 	length  int64 // Content-Length, -1 if there was none
@@ -86,6 +87,9 @@ type answer struct {
 	body    []byte
 	err     error
 }
+
+// tree parses a body of JSON, which may end in a newline.
+func (a response) tree() (tree, error) { return parseTree(strings.TrimSuffix(string(a.body), "\n")) }
 
 // conn is a keep-alive connection. It dials when first used, and again after the server has closed
 // it. It is not safe for concurrent use.
@@ -97,7 +101,7 @@ type conn struct {
 
 var errNotSent = errors.New("the request could not be sent")
 
-// send writes the request and does not wait for the answer.
+// send writes the request and does not wait for the response.
 func (c *conn) send(r request, timeout time.Duration) error {
 	if c.c == nil {
 		nc, err := net.DialTimeout("tcp", c.addr, timeout)
@@ -109,8 +113,8 @@ func (c *conn) send(r request, timeout time.Duration) error {
 	if err := c.c.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	// A server may answer and close before it has read a large body. Then the write fails, but the
-	// answer can still be read.
+	// A server may respond and close before it has read a large body. Then the write fails, but the
+	// response can still be read.
 	if _, err := c.c.Write(r.encode(c.addr)); err != nil && len(r.body) < 1<<20 {
 		c.close()
 		return fmt.Errorf("%w: %w", errNotSent, err)
@@ -118,8 +122,8 @@ func (c *conn) send(r request, timeout time.Duration) error {
 	return nil
 }
 
-// receive reads the answer to the request sent last, body included.
-func (c *conn) receive(method string) answer {
+// receive reads the response to the request sent last, body included.
+func (c *conn) receive(method string) response {
 	resp, a := c.head(method)
 	if a.err != nil {
 		return a
@@ -132,25 +136,52 @@ func (c *conn) receive(method string) answer {
 }
 
 // head reads status and headers; the body is left in resp.Body.
-func (c *conn) head(method string) (*http.Response, answer) {
+func (c *conn) head(method string) (*http.Response, response) {
 	if c.c == nil {
-		return nil, answer{err: errNotSent}
+		return nil, response{err: errNotSent}
 	}
 	for {
 		resp, err := http.ReadResponse(c.r, &http.Request{Method: method})
 		if err != nil {
 			c.close()
-			return nil, answer{err: err}
+			return nil, response{err: err}
 		}
 		if resp.StatusCode == http.StatusContinue {
 			continue
 		}
-		return resp, answer{
+		return resp, response{
 			status:  resp.StatusCode,
 			header:  resp.Header,
 			length:  resp.ContentLength,
 			chunked: len(resp.TransferEncoding) > 0,
 			closes:  resp.Close,
+		}
+	}
+}
+
+// stream sends r on a connection of its own, which is closed when ctx ends. It returns as soon as the head has
+// arrived. The timeout does not hold for the body.
+func stream(ctx context.Context, addr string, r request, timeout time.Duration) (io.Reader, response) {
+	c := conn{addr: addr}
+	if err := c.send(r, timeout); err != nil {
+		return nil, response{err: err}
+	}
+	socket := c.c
+	context.AfterFunc(ctx, func() { _ = socket.Close() })
+	resp, a := c.head(r.method)
+	if a.err != nil {
+		return nil, a
+	}
+	_ = socket.SetDeadline(time.Time{}) // on a broken connection the read fails too
+	return resp.Body, a
+}
+
+// readLines calls got for each line of body, and last with the rest and the error that ends it.
+func readLines(body io.Reader, got func(line string, err error)) {
+	for lines := bufio.NewReader(body); ; {
+		line, err := lines.ReadString('\n')
+		if got(line, err); err != nil {
+			return
 		}
 	}
 }

@@ -93,7 +93,7 @@ func TestConnKeepsAlive(t *testing.T) {
 	}
 }
 
-// serveTwo answers two requests, an interim 100 first, and closes.
+// serveTwo responses two requests, an interim 100 first, and closes.
 func serveTwo(c net.Conn) {
 	defer c.Close()
 	r := bufio.NewReader(c)

@@ -1,106 +1,42 @@
 package main
 
 import (
-	"bufio"
+	"context"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 )
 
-// watcher is one watch that is open on both servers.
-type watcher struct {
-	step  step
-	spec  watchSpec
-	reqs  [2]request
-	feeds [2]*feed
-}
-
-// feed collects the events that one server sends to a watch.
-type feed struct {
-	conn conn
-
-	mu      sync.Mutex
-	events  []string // whole lines
-	ended   bool     // the server ended the body
-	changed time.Time
-}
-
-// openWatch starts a watch on both servers and returns their answers in the exchange. The watcher
-// is nil if either server refused.
-func (p *pair) openWatch(s step, reqs [2]request) (*watcher, *exchange) {
-	x := &exchange{step: s, reqs: reqs}
-	w := &watcher{step: s, reqs: x.reqs}
+// openWatch starts a watch on both servers, and puts their responses into x. It returns nil if either server rejects it.
+func (p *pair) openWatch(x *exchange) *watcher {
+	ctx, cancel := context.WithCancel(context.Background())
+	w := newWatcher(x, cancel)
 	for i, side := range p.sides {
-		w.feeds[i] = &feed{conn: conn{addr: side.addr}, changed: time.Now()}
-		x.answers[i] = w.feeds[i].open(x.reqs[i])
+		body, a := stream(ctx, side.addr, x.reqs[i], waitTimeout)
+		if a.status == 200 {
+			go readLines(body, func(line string, err error) { w.feeds[i].add(line, err != nil) })
+		} else if a.err == nil {
+			timer := time.AfterFunc(waitTimeout, cancel)
+			a.body, a.err = io.ReadAll(body)
+			timer.Stop()
+		}
+		x.responses[i] = a
 	}
-	if x.answers[left].status != 200 || x.answers[right].status != 200 {
+	if x.responses[left].status != 200 || x.responses[right].status != 200 {
 		w.close()
-		return nil, x
+		return nil
 	}
 	w.spec = p.watchSpecOf(x)
-	return w, x
-}
-
-// open sends the request. If it is accepted, the events are collected until
-// the feed is closed; an error answer is read at once.
-func (f *feed) open(r request) answer {
-	if err := f.conn.send(r, waitTimeout); err != nil {
-		return answer{err: err}
-	}
-	resp, a := f.conn.head(r.method)
-	if a.err != nil {
-		return a
-	}
-	if a.status != 200 {
-		a.body, a.err = io.ReadAll(resp.Body)
-		return a
-	}
-	if a.err = f.conn.c.SetDeadline(time.Time{}); a.err == nil {
-		go f.collect(bufio.NewReader(resp.Body))
-	}
-	return a
-}
-
-func (f *feed) collect(body *bufio.Reader) {
-	for {
-		line, err := body.ReadString('\n')
-		f.mu.Lock()
-		f.changed = time.Now()
-		if line != "" {
-			f.events = append(f.events, line)
-		}
-		f.ended = err != nil
-		f.mu.Unlock()
-		if err != nil {
-			return
-		}
-	}
-}
-
-func (f *feed) seen() (events []string, ended bool, changed time.Time) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.Clone(f.events), f.ended, f.changed
-}
-
-// close ends the watch from the client's side; collect ends by itself then.
-func (w *watcher) close() {
-	for _, f := range w.feeds {
-		if f.conn.c != nil {
-			_ = f.conn.c.Close() // collect may still be using the connection
-		}
-	}
+	return w
 }
 
 // watchSpecOf returns the parameters of a watch, with the left server's indexes.
 func (p *pair) watchSpecOf(x *exchange) watchSpec {
 	r := x.reqs[left]
 	key, _ := keyOf(r)
-	accepted, _ := strconv.ParseUint(x.answers[left].header.Get("X-Etcd-Index"), 10, 64)
+	accepted, _ := strconv.ParseUint(x.responses[left].header.Get("X-Etcd-Index"), 10, 64)
 	from, _ := strconv.ParseUint(r.parameter("waitIndex"), 10, 64)
 	w := watchSpec{
 		key: key, from: from, past: from != 0 && from <= accepted,
@@ -132,7 +68,7 @@ func (p *pair) settle(watchers []*watcher) {
 }
 
 // settled reports whether no more events are expected. At least waited has passed since the last
-// write was answered.
+// write got its response.
 func (w *watcher) settled(expected int, waited time.Duration) bool {
 	l, lended, lchanged := w.feeds[left].seen()
 	r, rended, rchanged := w.feeds[right].seen()

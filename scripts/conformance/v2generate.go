@@ -2,25 +2,21 @@ package main
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"net/url"
 	"strings"
 )
 
-// generator makes random scripts. It does not see the answers, so a seed always gives the same
-// steps; templates stand for the servers' indexes. It uses few keys and values, so that requests
-// collide.
+// generator writes random v2 steps. It uses few keys and values, so that requests collide.
 type generator struct {
-	*rand.Rand
+	sequence
 	groups int
-	steps  []step
 	left   int // requests still to make
 	serial int // counter for the names of watches
 }
 
 // generate returns the script for a seed, with about the given number of requests.
 func generate(seed uint64, requests, groups int) script {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), groups: groups, left: requests}
+	g := &generator{sequence: newSequence(seed, 0), groups: groups, left: requests}
 	for g.left > 0 {
 		switch n := g.IntN(1000); {
 		case n < 1:
@@ -33,10 +29,6 @@ func generate(seed uint64, requests, groups int) script {
 	}
 	return script{name: fmt.Sprintf("seed %d", seed), steps: g.steps}
 }
-
-func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
-
-func (g *generator) pick(all ...string) string { return all[g.IntN(len(all))] }
 
 func (g *generator) emit(s step) {
 	g.steps = append(g.steps, s)
@@ -294,7 +286,7 @@ func (g *generator) headers(r *request) {
 	if g.chance(3) {
 		add("Authorization: Basic cm9vdDpzZWNyZXQ=")
 	}
-	if g.chance(2) && (r.method == "GET" || r.method == "HEAD") { // witan refuses a foreign page's changes (docs/differences.md)
+	if g.chance(2) && (r.method == "GET" || r.method == "HEAD") { // witan rejects a foreign page's changes (docs/differences.md)
 		add("Origin: http://example.com")
 	}
 	if r.body == "" || !g.chance(8) {
@@ -331,8 +323,7 @@ func (g *generator) watchBatch() {
 	for range 2 + g.IntN(10) {
 		g.request()
 	}
-	g.emit(step{verb: "events", names: open})
-	g.emit(step{verb: "close", names: open})
+	g.endWatches(open...)
 }
 
 // waitIndex returns an index in the past, the present or the near future. With several groups
@@ -383,7 +374,6 @@ func (g *generator) expiry() {
 	for _, key := range []string{"/k4", "/_k1", "/k2", "/k3"} {
 		g.emit(step{verb: "expire", req: request{method: "GET", target: dir + key}})
 	}
-	g.emit(step{verb: "events", names: []string{name}})
-	g.emit(step{verb: "close", names: []string{name}})
+	g.endWatches(name)
 	g.emit(step{req: request{method: "DELETE", target: dir + "?recursive=true"}})
 }

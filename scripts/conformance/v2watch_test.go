@@ -121,7 +121,7 @@ func TestWatchExplained(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			rep := newReport()
-			pl := &player{pair: fakePair(1), deviations: deviations(), report: rep}
+			pl := v2player{&player{pair: fakePair(1), deviations: deviations(), report: rep}}
 			pl.pair.journal = journalOf(t, all...)
 			w := fakeWatcher(tc.l, tc.r, false, false)
 			w.spec.past = tc.past
