@@ -221,7 +221,7 @@ func (d *diskInjector) expectExit(nem *Nemesis, m *procs.Member, disk *powerfs.D
 	}, nil
 }
 
-// fills reduces the free space step by step, just until the member refuses writes.
+// fills reduces the free space step by step, just until the member rejects writes.
 func (d *diskInjector) fills(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	m, disk, err := d.reserve(nem, "disk-fills")
 	if err != nil {
@@ -234,7 +234,7 @@ func (d *diskInjector) fills(ctx context.Context, nem *Nemesis) (healFunc, error
 	}
 	for free := int64(200 << 20); free > 100<<20; free -= 10 << 20 {
 		disk.Occupy(free)
-		if nem.clients.RefusesWrites(ctx, m) {
+		if nem.clients.RejectsWrites(ctx, m) {
 			nem.Logf("%s takes no writes with %d MiB free", m.Name, free>>20)
 			return heal, nil
 		}

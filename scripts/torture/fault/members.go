@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 // queryTimeout bounds the requests of the nemesis to a member, which may be paused or partitioned.
@@ -107,7 +107,7 @@ func injectJoinLeave(ctx context.Context, nem *Nemesis) (healFunc, error) {
 // removeExtraMember removes m from the cluster and waits for its process to exit by itself.
 func (nem *Nemesis) removeExtraMember(ctx context.Context, m *procs.Member, id string) error {
 	host := nem.Cluster.Members[nem.rng.IntN(nem.Config.Members)]
-	v, err := api.Admin{Base: host.Client, Timeout: 2 * queryTimeout}.Remove(ctx, id)
+	v, err := apiclient.Admin{Base: host.Client, Timeout: 2 * queryTimeout}.Remove(ctx, id)
 	if err != nil || (v.Status != http.StatusNoContent && v.Status != http.StatusGone) {
 		return errNotYet
 	}
@@ -125,7 +125,7 @@ func (nem *Nemesis) removeExtraMember(ctx context.Context, m *procs.Member, id s
 
 // ownID returns the ID under which m lists itself.
 func ownID(ctx context.Context, m *procs.Member) (string, error) {
-	list, err := api.Admin{Base: m.Client, Timeout: queryTimeout}.Members(ctx)
+	list, err := apiclient.Admin{Base: m.Client, Timeout: queryTimeout}.Members(ctx)
 	return harness.MemberID(list, m), err
 }
 

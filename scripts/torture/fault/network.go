@@ -107,7 +107,7 @@ func (n *Network) injectHalfOpen(ctx context.Context, nem *Nemesis) (healFunc, e
 }
 
 // injectVanish kills a member and hides that from the others: its connections are not closed, and
-// new ones are not refused.
+// new ones are not rejected.
 func (n *Network) injectVanish(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	if err := n.LearnIDs(ctx, nem.Cluster); err != nil {
 		return nil, errSkipped

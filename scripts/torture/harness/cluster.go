@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/internal/secure"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 )
 
@@ -138,10 +138,12 @@ func AllowSelfReplace(m *procs.Member) {
 }
 
 // Admin returns a client for the members API of m.
-func Admin(m *procs.Member) api.Admin { return api.Admin{Base: m.Client, Timeout: adminTimeout} }
+func Admin(m *procs.Member) apiclient.Admin {
+	return apiclient.Admin{Base: m.Client, Timeout: adminTimeout}
+}
 
 // MemberID returns the ID under which list contains m, or "" if it does not.
-func MemberID(list []api.Member, m *procs.Member) string {
+func MemberID(list []apiclient.Member, m *procs.Member) string {
 	for _, entry := range list {
 		if slices.Contains(entry.PeerURLs, m.Peer) {
 			return entry.ID

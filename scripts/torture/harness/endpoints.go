@@ -3,13 +3,13 @@ package harness
 import (
 	"sync"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 // Endpoints lists the client URLs of the members by member number (procs.Member.ID). Numbers are
 // never reused. It is safe for concurrent use.
 type Endpoints struct {
-	api.Dialer // makes the clients of these URLs
+	apiclient.Dialer // makes the clients of these URLs
 
 	mu   sync.RWMutex
 	urls []string // "" for a member that has left

@@ -96,12 +96,12 @@ func (r *diskFullRun) round(ctx context.Context, round int) error {
 	r.Report.CountFault(fmt.Sprintf("%d full %s", len(hit), how))
 	begin := r.Now()
 	for _, m := range hit {
-		if err := r.fillers[m.ID].Fill(ctx, atOnce, func() bool { return r.clients.RefusesWrites(ctx, m) }); err != nil {
+		if err := r.fillers[m.ID].Fill(ctx, atOnce, func() bool { return r.clients.RejectsWrites(ctx, m) }); err != nil {
 			return err
 		}
 	}
 	for _, m := range hit {
-		if err := r.await(ctx, m, "refuses writes", func() bool { return r.clients.RefusesWrites(ctx, m) }); err != nil {
+		if err := r.await(ctx, m, "refuses writes", func() bool { return r.clients.RejectsWrites(ctx, m) }); err != nil {
 			return err
 		}
 	}

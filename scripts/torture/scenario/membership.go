@@ -6,20 +6,20 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/scenario/membership"
+	"github.com/witan-kv/witan/scripts/torture/scenario/reconfig"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
 // membershipOptions are embedded by the four scenarios that package membership implements.
 type membershipOptions struct {
 	common
-	membership.Options
+	reconfig.Options
 }
 
 func membershipDefaults(name, summary string) membershipOptions {
 	return membershipOptions{
 		common: common{name: name, summary: summary, Config: harness.Config{Members: 3, Groups: 4}},
-		Options: membership.Options{
+		Options: reconfig.Options{
 			Rate:       20,
 			MaxMembers: 5,
 			// A group that loses its leader needs one election, or two after a split vote.
@@ -51,30 +51,30 @@ func (s *memberRotation) flags(f *flag.FlagSet) {
 }
 
 func (s *memberRotation) execute(ctx context.Context, run *harness.Run) error {
-	return membership.Rotate(ctx, run, s.Options, s.replacements)
+	return reconfig.Rotate(ctx, run, s.Options, s.replacements)
 }
 
 // membershipRounds is a scenario that repeats one kind of membership fault.
 type membershipRounds struct {
 	membershipOptions
 	rounds int
-	script func(ctx context.Context, run *harness.Run, opt membership.Options, rounds int) error
+	script func(ctx context.Context, run *harness.Run, opt reconfig.Options, rounds int) error
 }
 
 func newCoordinatorKill() *membershipRounds {
 	opt := membershipDefaults("coordinator-kill", "kill the member that executes a membership change, after a random step")
-	return &membershipRounds{membershipOptions: opt, rounds: 20, script: membership.KillCoordinators}
+	return &membershipRounds{membershipOptions: opt, rounds: 20, script: reconfig.KillCoordinators}
 }
 
 func newDiskLoss() *membershipRounds {
 	opt := membershipDefaults("disk-loss", "wipe or roll back disks; members must replace themselves or be rejected")
-	return &membershipRounds{membershipOptions: opt, rounds: 2, script: membership.LoseDisks}
+	return &membershipRounds{membershipOptions: opt, rounds: 2, script: reconfig.LoseDisks}
 }
 
 func newLeaderRemoval() *membershipRounds {
 	opt := membershipDefaults("leader-removal", "remove a paused leader while another member is killed, then resume it")
 	opt.Members = 5
-	return &membershipRounds{membershipOptions: opt, rounds: 5, script: membership.RemoveLeaders}
+	return &membershipRounds{membershipOptions: opt, rounds: 5, script: reconfig.RemoveLeaders}
 }
 
 func (s *membershipRounds) flags(f *flag.FlagSet) {

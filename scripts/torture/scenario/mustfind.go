@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/report"
 	"github.com/witan-kv/witan/scripts/torture/workload"
@@ -46,7 +46,7 @@ type mutant struct {
 
 func (s *mustFind) mutants() []mutant {
 	d := s.duration
-	mutatedNemesis := func(mutation string, corruption api.Corruption) Scenario {
+	mutatedNemesis := func(mutation string, corruption apiclient.Corruption) Scenario {
 		n := newNemesis()
 		n.Duration, n.Faults, n.Mutation, n.clientMutations.Corruption = d, "kill", mutation, corruption
 		return n
@@ -68,21 +68,21 @@ func (s *mustFind) mutants() []mutant {
 		{"lying-disk", []string{"durable"},
 			with(newPowerCut(), func(s *powerCut) { s.ignoreSync, s.rounds = true, 2 })},
 	}
-	checks := map[api.Corruption][]string{
-		api.LostWrite:     {"log", "durable"},
-		api.WrittenTwice:  {"log"},
-		api.RefusedWrite:  {"log"},
-		api.OtherVersion:  {"chain"},
-		api.OldRead:       {"linearizable", "quorum-read"},
-		api.SameIndex:     {"unique"},
-		api.EarlierHeader: {"connection"},
-		api.WrongName:     {"names"},
-		api.DroppedEvent:  {"watch"},
-		api.RepeatedEvent: {"watch"},
-		api.SwappedEvents: {"watch"},
-		api.WrongEvent:    {"watch", "log"},
+	checks := map[apiclient.Corruption][]string{
+		apiclient.LostWrite:     {"log", "durable"},
+		apiclient.WrittenTwice:  {"log"},
+		apiclient.RejectedWrite: {"log"},
+		apiclient.OtherVersion:  {"chain"},
+		apiclient.OldRead:       {"linearizable", "quorum-read"},
+		apiclient.SameIndex:     {"unique"},
+		apiclient.EarlierHeader: {"connection"},
+		apiclient.WrongName:     {"names"},
+		apiclient.DroppedEvent:  {"watch"},
+		apiclient.RepeatedEvent: {"watch"},
+		apiclient.SwappedEvents: {"watch"},
+		apiclient.WrongEvent:    {"watch", "log"},
 	}
-	for _, c := range api.Corruptions() {
+	for _, c := range apiclient.Corruptions() {
 		out = append(out, mutant{"corruption " + string(c), checks[c], mutatedNemesis("", c)})
 	}
 	return append(out, v3Mutants()...)

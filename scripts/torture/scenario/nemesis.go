@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
@@ -44,7 +44,7 @@ func (s *nemesis) flags(f *flag.FlagSet) {
 	f.BoolVar(&s.secure, "secure", false, secureHelp)
 	f.BoolVar(&s.clientMutations.PlainAsQuorum, "plain-as-quorum", false, plainAsQuorumHelp)
 	f.StringVar((*string)(&s.clientMutations.Corruption), "corruption", "",
-		fmt.Sprintf("clients falsify requests or answers; must fail: %v", api.Corruptions()))
+		fmt.Sprintf("clients falsify requests or answers; must fail: %v", apiclient.Corruptions()))
 	f.StringVar(&s.Mutation, "mutation", "",
 		"must fail: unhealed (a member stays paused), crash (a member gets SIGSEGV), leak (watches stay open)")
 }

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// partitionTime is how long a shape lasts. A minority shape lasts until the member has refused
+	// partitionTime is how long a shape lasts. A minority shape lasts until the member has rejected
 	// all requests.
 	partitionTime = 3 * time.Second
-	// refusalTimeout is the server's request timeout (docs/internals/v2-contract.md §3.2) plus some slack.
-	refusalTimeout = 7*time.Second + time.Second
+	// rejectionTimeout is the server's request timeout (docs/internals/v2-contract.md §3.2) plus some slack.
+	rejectionTimeout = 7*time.Second + time.Second
 	// maxTermGrowth allows for one election and one split vote.
 	maxTermGrowth = 2
 )
@@ -192,7 +192,7 @@ func (r *partitionRun) round(ctx context.Context, sh *shape) error {
 	}
 	r.Report.CountFault(sh.name)
 	if sh.minority {
-		r.checkRefuses(ctx, sh, m)
+		r.checkRejects(ctx, sh, m)
 	} else if err := harness.Sleep(ctx, partitionTime); err != nil {
 		return err
 	}
@@ -241,16 +241,16 @@ func (r *partitionRun) client(m *procs.Member, timeout time.Duration) *workload.
 	return c
 }
 
-// checkRefuses sends writes and quorum reads to a member without a quorum. It must answer each with
+// checkRejects sends writes and quorum reads to a member without a quorum. It must answer each with
 // an error in time.
-func (r *partitionRun) checkRefuses(ctx context.Context, sh *shape, m *procs.Member) {
+func (r *partitionRun) checkRejects(ctx context.Context, sh *shape, m *procs.Member) {
 	asked := make(chan *history.Op)
 	kinds := []history.Kind{history.Set, history.QuorumGet, history.Create, history.Delete}
 	n := 0
 	for g := range r.Config.Groups {
 		for _, kind := range kinds {
 			n++
-			c := r.client(m, refusalTimeout+time.Second)
+			c := r.client(m, rejectionTimeout+time.Second)
 			go func() {
 				defer c.Close()
 				asked <- c.Do(ctx, &history.Op{Kind: kind, Key: fmt.Sprintf("%s/cut%d", workload.GroupDir(g), c.ID)})
@@ -268,9 +268,9 @@ func (r *partitionRun) checkRefuses(ctx context.Context, sh *shape, m *procs.Mem
 		switch {
 		case op.Outcome == history.OK, op.Outcome == history.Fail && op.Code > 0:
 			r.Report.Violatef("cut-off", "%s: %s has no quorum and answered %s", sh.name, m.Name, op)
-		case took > refusalTimeout:
+		case took > rejectionTimeout:
 			r.Report.Violatef("cut-off", "%s: %s did not say within %v that it has no quorum: %s",
-				sh.name, m.Name, refusalTimeout, op)
+				sh.name, m.Name, rejectionTimeout, op)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -125,7 +125,7 @@ func (r removal) run(ctx context.Context, run *harness.Run) error {
 func (r removal) awaitReport(ctx context.Context, run *harness.Run, leaving, survivor *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, run.Allow(harness.ConvergeTimeout))
 	defer cancel()
-	c, err := api.NewEtcdClient(ctx, []string{leaving.Client}, "")
+	c, err := apiclient.NewEtcdClient(ctx, []string{leaving.Client}, "")
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (r removal) awaitReport(ctx context.Context, run *harness.Run, leaving, sur
 // addLearners adds two learners at the same time, as two runs of kubeadm join do. Then it starts each with the
 // members that the answer to its addition listed.
 func addLearners(ctx context.Context, run *harness.Run) error {
-	c, err := api.NewEtcdClient(ctx, run.ClientURLs(), "")
+	c, err := apiclient.NewEtcdClient(ctx, run.ClientURLs(), "")
 	if err != nil {
 		return err
 	}
@@ -208,12 +208,12 @@ func addLearner(ctx context.Context, c *clientv3.Client, m *procs.Member) error 
 func awaitWrites(ctx context.Context, run *harness.Run, m *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, run.Allow(harness.ConvergeTimeout))
 	defer cancel()
-	v2 := api.NewClient(m.Client, time.Second)
+	v2 := apiclient.NewClient(m.Client, time.Second)
 	defer v2.Close()
 	err := m.Await(ctx, 20*time.Millisecond, func(ctx context.Context) error {
 		for group := range run.Config.Groups {
-			a, err := v2.Do(ctx, api.Request{Method: http.MethodPut, Key: workload.GroupDir(group) + "/probe"})
-			if api.Outcome(a, err) != history.OK {
+			a, err := v2.Do(ctx, apiclient.Request{Method: http.MethodPut, Key: workload.GroupDir(group) + "/probe"})
+			if apiclient.Outcome(a, err) != history.OK {
 				return errors.Join(fmt.Errorf("key group %d takes no write", group), err)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/workload"
@@ -86,7 +86,7 @@ func (s *smallDisk) execute(ctx context.Context, run *harness.Run) error {
 }
 
 func (s *smallDisk) executeV3(ctx context.Context, run *harness.Run, writer, away *procs.Member) error {
-	w, err := api.DialV3(ctx, writer.Client, "")
+	w, err := apiclient.DialV3(ctx, writer.Client, "")
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (s *smallDisk) executeV3(ctx context.Context, run *harness.Run, writer, awa
 	if err != nil {
 		return err
 	}
-	r, err := api.DialV3(ctx, away.Client, "")
+	r, err := apiclient.DialV3(ctx, away.Client, "")
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -153,8 +153,8 @@ func (d *Driver) AcceptsWrites(ctx context.Context, m *procs.Member) bool {
 	return d.tryWrite(ctx, m).Outcome == history.OK
 }
 
-// RefusesWrites reports whether m rejects a write with the error for a full disk.
-func (d *Driver) RefusesWrites(ctx context.Context, m *procs.Member) bool {
+// RejectsWrites reports whether m rejects a write with the error for a full disk.
+func (d *Driver) RejectsWrites(ctx context.Context, m *procs.Member) bool {
 	op := d.tryWrite(ctx, m)
-	return op.Outcome == history.Fail && op.Code == api.CodeRaftInternal
+	return op.Outcome == history.Fail && op.Code == apiclient.CodeRaftInternal
 }

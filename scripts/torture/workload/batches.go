@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -77,7 +77,7 @@ func (l *batchLoad) list(ctx context.Context, c *Client, dir string) *history.Ba
 
 // drawBatch returns a batch and its request. The condition comes after some of the sets, so the
 // server must undo them when it fails.
-func drawBatch(c *Client, listed *history.Batch) (*history.Batch, api.Request) {
+func drawBatch(c *Client, listed *history.Batch) (*history.Batch, apiclient.Request) {
 	b := &history.Batch{Dir: listed.Dir}
 	var ops []map[string]any
 	for _, i := range c.rng.Perm(batchKeys)[:2+c.rng.IntN(2)] {
@@ -96,7 +96,7 @@ func drawBatch(c *Client, listed *history.Batch) (*history.Batch, api.Request) {
 	if err != nil {
 		panic(err) // these types always encode
 	}
-	return b, api.Request{Method: http.MethodPost, Batch: string(body)}
+	return b, apiclient.Request{Method: http.MethodPost, Batch: string(body)}
 }
 
 // change sends a batch and records it, both as a whole and as single sets.
@@ -104,7 +104,7 @@ func (l *batchLoad) change(ctx context.Context, c *Client, listed *history.Batch
 	b, request := drawBatch(c, listed)
 	b.Call = c.rec.Clock.Now()
 	answer, err := c.http.Do(ctx, request)
-	b.Return, b.Outcome = c.rec.Clock.Now(), api.Outcome(answer, err)
+	b.Return, b.Outcome = c.rec.Clock.Now(), apiclient.Outcome(answer, err)
 	b.Refused = b.Outcome == history.Fail && err == nil && answer.Status < http.StatusInternalServerError
 	if b.Outcome == history.Unknown {
 		b.Return = history.Never

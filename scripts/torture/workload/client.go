@@ -11,7 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -34,15 +34,15 @@ type Client struct {
 	endpoints *harness.Endpoints
 	member    int // index into endpoints
 	pinned    bool
-	http      *api.Client // nil while disconnected
-	conn      int         // number of the current connection
-	last      struct {    // identifies the connection that conn refers to
-		client *api.Client
+	http      *apiclient.Client // nil while disconnected
+	conn      int               // number of the current connection
+	last      struct {          // identifies the connection that conn refers to
+		client *apiclient.Client
 		conns  int
 	}
 
 	plainAsQuorum bool
-	corruption    api.Corruption
+	corruption    apiclient.Corruption
 }
 
 // NewClient returns a client of the given member, modulo the number of members. Unless it is
@@ -76,9 +76,9 @@ func (c *Client) Do(ctx context.Context, op *history.Op) *history.Op {
 	op.Return = c.rec.Clock.Now()
 	op.Conn = c.connection()
 	if op.Kind.Writes() {
-		op.Outcome = api.Outcome(answer, err)
+		op.Outcome = apiclient.Outcome(answer, err)
 	} else {
-		op.Outcome = api.ReadOutcome(answer, err)
+		op.Outcome = apiclient.ReadOutcome(answer, err)
 	}
 	fillResult(op, answer)
 	if err != nil {
@@ -175,8 +175,8 @@ func (c *Client) failOver() {
 func (c *Client) memberLeft() bool { return c.pinned && c.endpoints.URL(c.member) == "" }
 
 // request encodes op (docs/internals/v2-contract.md §1.2).
-func (c *Client) request(op *history.Op) api.Request {
-	r := api.Request{Method: http.MethodPut, Key: op.Key, Form: url.Values{}, Seen: c.seen}
+func (c *Client) request(op *history.Op) apiclient.Request {
+	r := apiclient.Request{Method: http.MethodPut, Key: op.Key, Form: url.Values{}, Seen: c.seen}
 	switch op.Kind {
 	case history.Get, history.QuorumGet:
 		r.Method = http.MethodGet
@@ -208,7 +208,7 @@ func (c *Client) request(op *history.Op) api.Request {
 	return r
 }
 
-func fillResult(op *history.Op, a api.Answer) {
+func fillResult(op *history.Op, a apiclient.Answer) {
 	op.Header, op.Code = a.Index, a.Code
 	if op.Outcome != history.OK {
 		return

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 // Mutations make clients misbehave on purpose, to show that the checks notice. The zero value means
 // correct clients.
 type Mutations struct {
-	PlainAsQuorum bool           // send plain reads, but record them as quorum reads
-	Corruption    api.Corruption // applied by the clients of a Mix and by every Watcher
+	PlainAsQuorum bool                 // send plain reads, but record them as quorum reads
+	Corruption    apiclient.Corruption // applied by the clients of a Mix and by every Watcher
 	V3            V3Corruption
 }
 

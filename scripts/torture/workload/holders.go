@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -195,7 +195,7 @@ func (t *v2Tenancy) renew(ctx context.Context, l *check.Lease) history.Outcome {
 	t.connect()
 	a, err := t.http.Do(context.WithoutCancel(ctx), refreshRequest(l))
 	switch {
-	case api.Outcome(a, err) == history.OK:
+	case apiclient.Outcome(a, err) == history.OK:
 		return history.OK
 	case err == nil && a.Status == http.StatusNotFound:
 		return history.Fail
@@ -205,9 +205,9 @@ func (t *v2Tenancy) renew(ctx context.Context, l *check.Lease) history.Outcome {
 	return history.Unknown
 }
 
-func refreshRequest(l *check.Lease) api.Request {
+func refreshRequest(l *check.Lease) apiclient.Request {
 	form := url.Values{"ttl": {strconv.Itoa(int(l.TTL.Seconds()))}, "refresh": {"true"}, "prevExist": {"true"}}
-	return api.Request{Method: http.MethodPut, Key: l.Key, Form: form}
+	return apiclient.Request{Method: http.MethodPut, Key: l.Key, Form: form}
 }
 
 type v3Tenancy struct {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -55,14 +55,14 @@ func (d *Driver) PutLeases(ctx context.Context, m *procs.Member, from, to int, m
 	return leases, nil
 }
 
-func (d *Driver) putLease(ctx context.Context, c *api.Client, i int, maxTTL time.Duration) (check.Lease, error) {
+func (d *Driver) putLease(ctx context.Context, c *apiclient.Client, i int, maxTTL time.Duration) (check.Lease, error) {
 	seconds := 1 + i%int(maxTTL.Seconds())
 	l := check.Lease{Key: fmt.Sprintf("/lease%d/%d", i%16, i), TTL: time.Duration(seconds) * time.Second}
 	form := url.Values{"ttl": {strconv.Itoa(seconds)}, "value": {strconv.Itoa(i)}}
 	l.Call = d.Now()
-	a, err := c.Do(ctx, api.Request{Method: http.MethodPut, Key: l.Key, Form: form})
+	a, err := c.Do(ctx, apiclient.Request{Method: http.MethodPut, Key: l.Key, Form: form})
 	l.Return = d.Now()
-	if err != nil || api.Outcome(a, err) != history.OK {
+	if err != nil || apiclient.Outcome(a, err) != history.OK {
 		return l, fmt.Errorf("put %s: status %d, error %d: %w", l.Key, a.Status, a.Code, err)
 	}
 	return l, nil
@@ -94,15 +94,15 @@ func (d *Driver) refresh(ctx context.Context, m *procs.Member, i int) (check.Lea
 	c := d.Endpoints.NewClient(m.Client, DefaultTimeout)
 	defer c.Close()
 	l := check.Lease{Key: fmt.Sprintf("/lease%d/refreshed%d", i%16, i), TTL: refreshTTL, Call: d.Now()}
-	a, err := c.Do(ctx, api.Request{Method: http.MethodPut, Key: l.Key, Form: url.Values{"ttl": {"1"}, "value": {"x"}}})
+	a, err := c.Do(ctx, apiclient.Request{Method: http.MethodPut, Key: l.Key, Form: url.Values{"ttl": {"1"}, "value": {"x"}}})
 	l.Return = d.Now()
-	if err != nil || api.Outcome(a, err) != history.OK {
+	if err != nil || apiclient.Outcome(a, err) != history.OK {
 		return l, fmt.Errorf("put %s: status %d: %w", l.Key, a.Status, err)
 	}
 	for harness.Sleep(ctx, time.Duration(refreshAfterMs-refreshJitterMs+rng.IntN(2*refreshJitterMs))*time.Millisecond) == nil {
 		call := d.Now()
 		a, err := c.Do(context.WithoutCancel(ctx), refreshRequest(&l))
-		switch api.Outcome(a, err) {
+		switch apiclient.Outcome(a, err) {
 		case history.OK:
 			l.Call, l.Return, l.Refreshed = call, d.Now(), l.Refreshed+1
 		case history.Unknown:

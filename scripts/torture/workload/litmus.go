@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -205,7 +205,7 @@ func nextEvent(ctx context.Context, c *Client, key string, from uint64) (history
 		c.http = c.endpoints.NewClient(c.endpoints.URL(c.member), c.Timeout)
 	}
 	var got history.Event
-	err := c.http.Watch(ctx, api.Watch{Key: key, From: from}, nil, func(e history.Event) bool { got = e; return true })
+	err := c.http.Watch(ctx, apiclient.Watch{Key: key, From: from}, nil, func(e history.Event) bool { got = e; return true })
 	if err == nil && got.Index == 0 {
 		err = errors.New("ended without an event")
 	}

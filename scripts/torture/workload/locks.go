@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -51,9 +51,9 @@ type Locks struct {
 	holds  []check.Hold
 	stalls int
 	// The remaining fields simulate a fenced resource outside the cluster.
-	newest  map[string]uint64 // highest token seen, by lock
-	fenced  []check.Fenced    // accepted writes
-	refused int               // rejected writes
+	newest   map[string]uint64 // highest token seen, by lock
+	fenced   []check.Fenced    // accepted writes
+	rejected int               // rejected writes
 }
 
 // StartLocks starts the Locks workload. Check verifies its results.
@@ -106,7 +106,7 @@ func (l *Locks) awaitFree(ctx context.Context, c *Client, op *history.Op) {
 		_ = harness.Sleep(ctx, 100*time.Millisecond)
 		return
 	}
-	err := c.http.Watch(ctx, api.Watch{Key: op.Key, From: op.Header + 1}, nil, func(history.Event) bool { return false })
+	err := c.http.Watch(ctx, apiclient.Watch{Key: op.Key, From: op.Header + 1}, nil, func(history.Event) bool { return false })
 	if err != nil && ctx.Err() == nil {
 		_ = harness.Sleep(ctx, 100*time.Millisecond)
 	}
@@ -160,7 +160,7 @@ func (l *Locks) writeOutside(lock string, holder int, token uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if token < l.newest[lock] && !l.opt.Unfenced {
-		l.refused++
+		l.rejected++
 		return
 	}
 	l.newest[lock] = max(l.newest[lock], token)
@@ -233,7 +233,7 @@ func (l *Locks) check(ops []*history.Op, log *check.Log) {
 	}
 	r.Count("locks held", len(l.holds))
 	r.Count("stalls of holders", l.stalls)
-	r.Count("fenced off", l.refused)
+	r.Count("fenced off", l.rejected)
 	r.Count("take-overs", len(took))
 	if len(took) > 0 {
 		slices.Sort(took)

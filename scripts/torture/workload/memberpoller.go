@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 )
 
@@ -70,7 +70,7 @@ func (p *MemberPoller) poll(ctx context.Context, member int) {
 		return
 	}
 	process := p.process(member)
-	list, err := api.Admin{Base: url, Timeout: pollTimeout}.Members(ctx)
+	list, err := apiclient.Admin{Base: url, Timeout: pollTimeout}.Members(ctx)
 	if err != nil || p.process(member) != process {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -73,7 +73,7 @@ func (r *randomWatchers) draw(rng *rand.Rand) check.ShortWatch {
 func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w check.ShortWatch) *check.ShortWatch {
 	at := r.driver.Endpoints.Next(rng.IntN(r.driver.Endpoints.Len()))
 	// A stream of etcd replays only one past event (docs/internals/v2-contract.md §2.4).
-	req := api.Watch{Key: w.Key, From: w.From, Recursive: w.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
+	req := apiclient.Watch{Key: w.Key, From: w.From, Recursive: w.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
 	w.Watcher = fmt.Sprintf("random %d@m%d", id, at)
 	most, slow := 1+rng.IntN(2*indexSpread), id == 0
 	c := r.driver.Endpoints.NewClient(r.driver.Endpoints.URL(at), time.Second)

@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -60,8 +60,8 @@ func (d *Driver) emptyTree(ctx context.Context) error {
 			dirs["/"+history.Segment(key)] = true
 		}
 		for dir := range dirs {
-			a, err := c.Do(ctx, api.Request{Method: http.MethodDelete, Key: dir, Form: url.Values{"recursive": {"true"}}})
-			if api.Outcome(a, err) != history.OK {
+			a, err := c.Do(ctx, apiclient.Request{Method: http.MethodDelete, Key: dir, Form: url.Values{"recursive": {"true"}}})
+			if apiclient.Outcome(a, err) != history.OK {
 				return errors.Join(fmt.Errorf("delete %s: status %d: %s", dir, a.Status, a.Message), err)
 			}
 		}
@@ -69,13 +69,13 @@ func (d *Driver) emptyTree(ctx context.Context) error {
 }
 
 // emptyV3 deletes the keys, the leases, and what the visitor may still do.
-func (d *Driver) emptyV3(ctx context.Context, conn *api.V3) error {
+func (d *Driver) emptyV3(ctx context.Context, conn *apiclient.V3) error {
 	leases, err := conn.LeaseLeases(ctx, &pb.LeaseLeasesRequest{})
 	if err != nil {
 		return err
 	}
 	for _, lease := range leases.Leases {
-		if _, err := conn.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID}); api.V3Outcome(err) == history.Unknown { // it may have expired
+		if _, err := conn.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID}); apiclient.V3Outcome(err) == history.Unknown { // it may have expired
 			return err
 		}
 	}
@@ -84,7 +84,7 @@ func (d *Driver) emptyV3(ctx context.Context, conn *api.V3) error {
 			return err
 		}
 	}
-	key, end := api.Prefix("")
+	key, end := apiclient.Prefix("")
 	r, err := conn.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: key, RangeEnd: end})
 	d.base.revision = r.GetHeader().GetRevision()
 	return err

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -30,7 +30,7 @@ const (
 )
 
 // v3Load is the workload of the v3 API: transactions, watchers, leases, locks and compactions, all at
-// once. It owns the whole flat key space, which must be new, or emptied by [Driver.Next].
+// once. It owns the whole v3 key space, which must be new, or emptied by [Driver.Next].
 type v3Load struct {
 	workers // all but the watchers
 	driver  *Driver
@@ -102,7 +102,7 @@ type v3Client struct {
 	timeout time.Duration // of a call
 	values  int           // generated so far
 	member  int
-	conn    *api.V3 // nil while disconnected
+	conn    *apiclient.V3 // nil while disconnected
 }
 
 func (l *v3Load) newClient(user v3User) *v3Client {
@@ -112,7 +112,7 @@ func (l *v3Load) newClient(user v3User) *v3Client {
 
 // call connects if need be, and calls do with the client's timeout. The end of ctx does not cancel it,
 // because that would make its outcome unknown.
-func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) error) (err error) {
+func (c *v3Client) call(ctx context.Context, do func(context.Context, *apiclient.V3) error) (err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.timeout)
 	defer cancel()
 	if c.conn == nil {
@@ -121,11 +121,11 @@ func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) e
 	if err == nil {
 		err = do(ctx, c.conn)
 	}
-	denied := api.Denied(err) && c.user != v3Visitor
+	denied := apiclient.Denied(err) && c.user != v3Visitor
 	if denied {
 		c.load.driver.Report.Violatef("v3-auth", "at %v m%d denied %s, whose token and permissions are valid: %v", c.now(), c.member, c.user, err)
 	}
-	if denied || api.V3Outcome(err) == history.Unknown {
+	if denied || apiclient.V3Outcome(err) == history.Unknown {
 		c.moveOn()
 		time.Sleep(c.load.driver.redialPause())
 	}
@@ -158,10 +158,10 @@ func (c *v3Client) do(ctx context.Context, t *history.Txn) bool { return c.recor
 
 // record performs t and records it, unless there was no connection.
 func (c *v3Client) record(ctx context.Context, t *history.Txn) error {
-	return c.call(ctx, func(ctx context.Context, conn *api.V3) error {
+	return c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error {
 		t.Client, t.Member, t.Call = c.id, c.member, c.now()
 		err := c.send(ctx, conn, t)
-		if t.Return, t.Outcome = c.now(), api.V3Outcome(err); err != nil {
+		if t.Return, t.Outcome = c.now(), apiclient.V3Outcome(err); err != nil {
 			t.Err = err.Error()
 		}
 		if t.Outcome == history.Unknown {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -53,7 +53,7 @@ func (l *v3Load) readMembers(ctx context.Context, revision int64) error {
 	var hashes []check.V3Hash
 	for _, m := range l.driver.Subject.Members() {
 		c := l.newClient(v3Root)
-		read := func(ctx context.Context, conn *api.V3) error {
+		read := func(ctx context.Context, conn *apiclient.V3) error {
 			listing, err := conn.List(ctx, "", 0)
 			if err != nil {
 				return err

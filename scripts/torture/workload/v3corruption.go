@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -37,8 +37,8 @@ func (c *v3Client) corrupts(kind V3Corruption, odds int) bool {
 	return c.load.driver.Mutations.V3 == kind && c.rng.IntN(odds) == 0
 }
 
-// send is api.V3.Do with the corruptions of transactions.
-func (c *v3Client) send(ctx context.Context, conn *api.V3, t *history.Txn) error {
+// send is apiclient.V3.Do with the corruptions of transactions.
+func (c *v3Client) send(ctx context.Context, conn *apiclient.V3, t *history.Txn) error {
 	switch {
 	case len(t.If) == 0 && len(t.Puts) > 0 && len(t.Reads) > 0 && c.corrupts(V3LostWrite, 10):
 		puts := t.Puts
@@ -86,16 +86,16 @@ func (c *v3Client) falsify(r history.WatchResponse) []history.WatchResponse {
 	return []history.WatchResponse{before, r}
 }
 
-// keepAlive is api.V3.Renew with its corruption.
-func (c *v3Client) keepAlive(ctx context.Context, conn *api.V3, lease *history.V3Lease) (int64, error) {
+// keepAlive is apiclient.V3.Renew with its corruption.
+func (c *v3Client) keepAlive(ctx context.Context, conn *apiclient.V3, lease *history.V3Lease) (int64, error) {
 	if c.corrupts(V3LostRenewal, 1) {
 		return int64(lease.TTL / time.Second), nil
 	}
 	return conn.Renew(ctx, lease.ID)
 }
 
-// lock is api.V3.Lock with its corruption.
-func (c *v3Client) lock(ctx context.Context, conn *api.V3, name string, lease int64) (string, error) {
+// lock is apiclient.V3.Lock with its corruption.
+func (c *v3Client) lock(ctx context.Context, conn *apiclient.V3, name string, lease int64) (string, error) {
 	if c.corrupts(V3SharedLock, 2) {
 		own := history.KV{Key: fmt.Sprintf("%s/%x", name, lease), Lease: lease}
 		return own.Key, conn.Do(ctx, &history.Txn{Puts: []history.KV{own}})
@@ -103,8 +103,8 @@ func (c *v3Client) lock(ctx context.Context, conn *api.V3, name string, lease in
 	return conn.Lock(ctx, name, lease)
 }
 
-// forbid is api.V3.Forbid for the visitor, with its corruption.
-func (c *v3Client) forbid(ctx context.Context, conn *api.V3, prefix string) error {
+// forbid is apiclient.V3.Forbid for the visitor, with its corruption.
+func (c *v3Client) forbid(ctx context.Context, conn *apiclient.V3, prefix string) error {
 	if c.corrupts(V3LostRevocation, 1) {
 		return nil
 	}

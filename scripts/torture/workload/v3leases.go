@@ -8,7 +8,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -24,7 +24,7 @@ const (
 
 // grant returns a new lease.
 func (c *v3Client) grant(ctx context.Context, ttl time.Duration) (lease history.V3Lease, err error) {
-	err = c.call(ctx, func(ctx context.Context, conn *api.V3) error {
+	err = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error {
 		sent := c.now()
 		r, err := conn.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(ttl / time.Second)})
 		lease = history.V3Lease{
@@ -38,7 +38,7 @@ func (c *v3Client) grant(ctx context.Context, ttl time.Duration) (lease history.
 
 // revoke tries once to end a lease.
 func (c *v3Client) revoke(ctx context.Context, id int64) {
-	_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { // it expires otherwise
+	_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { // it expires otherwise
 		_, err := conn.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
 		return err
 	})
@@ -73,7 +73,7 @@ func (l *v3Load) runKeeper(ctx context.Context, c *v3Client) {
 
 // renew keeps a lease alive once, and notes the result in it.
 func (c *v3Client) renew(ctx context.Context, lease *history.V3Lease) {
-	_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { // the keeper tries again
+	_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { // the keeper tries again
 		sent := c.now()
 		ttl, err := c.keepAlive(ctx, conn, lease)
 		switch {
@@ -99,7 +99,7 @@ func (l *v3Load) runCountdown(ctx context.Context, c *v3Client) {
 			lease, _ = c.grant(ctx, ttl) // without an ID if it fails
 			continue
 		}
-		_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { // one answer less
+		_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { // one answer less
 			r, err := conn.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: lease.ID})
 			if err == nil && r.TTL < 0 {
 				lease.Missed = min(lease.Missed, c.now())

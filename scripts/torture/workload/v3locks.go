@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 const (
@@ -25,7 +25,7 @@ func (l *v3Load) runLocker(ctx context.Context, c *v3Client) {
 			continue
 		}
 		var own string
-		err = c.call(ctx, func(ctx context.Context, conn *api.V3) (err error) {
+		err = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) (err error) {
 			own, err = c.lock(ctx, conn, fmt.Sprint(v3Queues, c.id%v3Locks), lease.ID)
 			return err
 		})
@@ -34,7 +34,7 @@ func (l *v3Load) runLocker(ctx context.Context, c *v3Client) {
 			if c.rng.IntN(v3DeathOdds) == 0 {
 				continue
 			}
-			_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { return conn.Unlock(ctx, own) }) // or else the lease's end does
+			_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { return conn.Unlock(ctx, own) }) // or else the lease's end does
 		}
 		c.revoke(ctx, lease.ID)
 	}
@@ -44,6 +44,6 @@ func (l *v3Load) runLocker(ctx context.Context, c *v3Client) {
 func (l *v3Load) hold(ctx context.Context, c *v3Client, own string) {
 	claim := c.put(fmt.Sprint(v3Guarded, c.id%v3Locks), 0)
 	l.observe(func() { l.claims[claim.Value] = own })
-	_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { return conn.PutIfExists(ctx, own, claim) }) // the log tells
+	_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { return conn.PutIfExists(ctx, own, claim) }) // the log tells
 	_ = harness.Sleep(ctx, harness.Between(c.rng, 0, v3HoldTime))
 }

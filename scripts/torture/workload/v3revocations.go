@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -34,7 +34,7 @@ func (l *v3Load) runRevoker(ctx context.Context, c *v3Client) {
 		}
 		c.moveOn()
 		// A grant is sent once, and nothing is checked if it fails: it may take effect after the revocation.
-		if c.call(ctx, func(ctx context.Context, conn *api.V3) error {
+		if c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error {
 			return conn.Permit(ctx, string(v3Visitor), authpb.Permission_READWRITE, r.Prefix)
 		}) == nil {
 			r.Granted = c.now()
@@ -53,7 +53,7 @@ func (l *v3Load) runRevoker(ctx context.Context, c *v3Client) {
 func (c *v3Client) revokePermission(ctx context.Context, r *history.Revocation) {
 	c.load.observe(func() { r.Sent = c.now() })
 	for {
-		err := c.call(ctx, func(ctx context.Context, conn *api.V3) error { return c.forbid(ctx, conn, r.Prefix) })
+		err := c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { return c.forbid(ctx, conn, r.Prefix) })
 		if err == nil {
 			c.load.observe(func() { r.Revoked = c.now() })
 		}
@@ -88,7 +88,7 @@ func (l *v3Load) startVisitors(ctx context.Context, r *history.Revocation) {
 
 // watchAsVisitor records the events of one watch, until the member ends it or ctx ends.
 func watchAsVisitor(ctx context.Context, c *v3Client, r *history.Revocation) {
-	_ = c.call(ctx, func(_ context.Context, conn *api.V3) error { // only its events matter
+	_ = c.call(ctx, func(_ context.Context, conn *apiclient.V3) error { // only its events matter
 		return conn.Follow(ctx, r.Prefix, 0, func(got history.WatchResponse) bool {
 			if got.Member, got.At = c.member, c.now(); len(got.Changes) > 0 {
 				c.load.observe(func() { r.Events = append(r.Events, got) })
@@ -106,7 +106,7 @@ func askAsVisitor(ctx context.Context, c *v3Client, r *history.Revocation) {
 		if c.rng.IntN(4) == 0 {
 			t = &history.Txn{Puts: []history.KV{c.put(r.Prefix+"visit", 0)}}
 		}
-		if err := c.record(ctx, t); err == nil || api.Denied(err) {
+		if err := c.record(ctx, t); err == nil || apiclient.Denied(err) {
 			c.load.observe(func() {
 				r.Attempts = append(r.Attempts, history.Attempt{Member: member, Call: t.Call, Return: t.Return, Served: err == nil})
 				over = err != nil && t.Call > r.Revoked

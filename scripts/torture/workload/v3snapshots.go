@@ -11,7 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 const snapshotInterval = 5 * time.Second
@@ -21,7 +21,7 @@ const snapshotInterval = 5 * time.Second
 func (l *v3Load) runSnapshots(ctx context.Context, c *v3Client) {
 	for ; harness.Sleep(ctx, snapshotInterval) == nil; c.moveOn() {
 		var file []byte
-		err := c.call(ctx, func(ctx context.Context, conn *api.V3) error {
+		err := c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error {
 			stream, err := conn.Snapshot(ctx, &pb.SnapshotRequest{})
 			for err == nil {
 				var part *pb.SnapshotResponse

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 // v3User is a user of the v3 API, and its role. Without auth it makes no difference.
@@ -32,7 +32,7 @@ func (u v3User) password() string {
 }
 
 // tokenTTL is longer than any run, whatever its clocks do. So each user logs in once, and a member that
-// ever refuses the token is wrong.
+// ever rejects the token is wrong.
 const tokenTTL = 30 * 24 * time.Hour
 
 // BootSecure boots a cluster with mutual TLS on all ports, and with users on each API that is tested.
@@ -45,9 +45,9 @@ func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
 		return err
 	}
 	d.tokens = map[v3User]string{}
-	for _, step := range []func(context.Context, *api.V3) error{
+	for _, step := range []func(context.Context, *apiclient.V3) error{
 		d.login(v3Root), addV3Users, // until v3 has its own root, v2's opens it
-		func(ctx context.Context, conn *api.V3) error {
+		func(ctx context.Context, conn *apiclient.V3) error {
 			if status, err := conn.AuthStatus(ctx, &pb.AuthStatusRequest{}); err != nil || status.Enabled {
 				return err
 			}
@@ -65,7 +65,7 @@ func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
 }
 
 // asRoot calls do with a new connection to the first member.
-func (d *Driver) asRoot(ctx context.Context, do func(context.Context, *api.V3) error) error {
+func (d *Driver) asRoot(ctx context.Context, do func(context.Context, *apiclient.V3) error) error {
 	conn, err := d.Endpoints.DialV3(ctx, d.ClientURLs()[0], d.tokens[v3Root])
 	if err != nil {
 		return err
@@ -75,15 +75,15 @@ func (d *Driver) asRoot(ctx context.Context, do func(context.Context, *api.V3) e
 }
 
 // login returns a step that gets the token of a user.
-func (d *Driver) login(user v3User) func(context.Context, *api.V3) error {
-	return func(ctx context.Context, conn *api.V3) (err error) {
+func (d *Driver) login(user v3User) func(context.Context, *apiclient.V3) error {
+	return func(ctx context.Context, conn *apiclient.V3) (err error) {
 		d.tokens[user], err = conn.Login(ctx, string(user), user.password())
 		return err
 	}
 }
 
 // addV3Users makes the users and their roles. It may be repeated after an error.
-func addV3Users(ctx context.Context, conn *api.V3) error {
+func addV3Users(ctx context.Context, conn *apiclient.V3) error {
 	for _, user := range []v3User{v3Root, v3Worker, v3Reader, v3Visitor} {
 		if err := conn.AddUser(ctx, string(user), user.password()); err != nil {
 			return err

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -47,7 +47,7 @@ func (l *v3Load) firstRevision() int64 { return max(l.driver.base.revision, 1) +
 // follow watches through one member for a while.
 func (w *v3Watcher) follow(ctx context.Context, c *v3Client) {
 	c.timeout = harness.Between(c.rng, 500*time.Millisecond, idleTimeout)
-	_ = c.call(ctx, func(call context.Context, conn *api.V3) error { // any error leads to the next member
+	_ = c.call(ctx, func(call context.Context, conn *apiclient.V3) error { // any error leads to the next member
 		call, cancel := context.WithCancel(call)
 		defer cancel()
 		defer context.AfterFunc(ctx, cancel)()
@@ -61,7 +61,7 @@ func (w *v3Watcher) follow(ctx context.Context, c *v3Client) {
 			w.next.Store(max(w.next.Load(), reached+1))
 			return true
 		})
-		if errors.As(err, new(*api.CompactedError)) { // the compactor stays behind the watchers
+		if errors.As(err, new(*apiclient.CompactedError)) { // the compactor stays behind the watchers
 			c.load.driver.Report.Violatef("v3-compaction", "m%d ended %s at revision %d: %v", c.member, w.Name, w.next.Load(), err)
 		}
 		return err
@@ -89,12 +89,12 @@ func (l *v3Load) runCompactor(ctx context.Context, c *v3Client) {
 		}
 		last = revision
 		l.observe(func() { l.compacted = append(l.compacted, revision) })
-		_ = c.call(ctx, func(ctx context.Context, conn *api.V3) error { return l.compact(ctx, c, conn, revision) }) // the next one may succeed
+		_ = c.call(ctx, func(ctx context.Context, conn *apiclient.V3) error { return l.compact(ctx, c, conn, revision) }) // the next one may succeed
 	}
 }
 
 // compact compacts at a revision, and then reads and watches on both sides of it.
-func (l *v3Load) compact(ctx context.Context, c *v3Client, conn *api.V3, revision int64) error {
+func (l *v3Load) compact(ctx context.Context, c *v3Client, conn *apiclient.V3, revision int64) error {
 	if _, err := conn.Compact(ctx, &pb.CompactionRequest{Revision: revision}); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (l *v3Load) compact(ctx context.Context, c *v3Client, conn *api.V3, revisio
 		watch.Responses = append(watch.Responses, r)
 		return len(r.Changes) == 0
 	})
-	var cancelled *api.CompactedError
+	var cancelled *apiclient.CompactedError
 	if errors.As(watchBelow, &cancelled) {
 		seen.WatchBelow = cancelled.Revision
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -35,7 +35,7 @@ type Watcher struct {
 	pinned      bool
 	stream      bool
 	redialPause time.Duration
-	corruption  api.Corruption
+	corruption  apiclient.Corruption
 	cancel      context.CancelFunc
 	done        chan struct{}
 	received    chan struct{} // signalled after each event
@@ -140,7 +140,7 @@ func (w *Watcher) stop() {
 
 func (w *Watcher) run(ctx context.Context) {
 	defer close(w.done)
-	var client *api.Client
+	var client *apiclient.Client
 	for ctx.Err() == nil {
 		if client == nil {
 			client = w.endpoints.NewClient(w.endpoints.URL(w.member), time.Second)
@@ -162,7 +162,7 @@ func (w *Watcher) run(ctx context.Context) {
 }
 
 // watchOnce makes one request and reports whether the same member should be asked again.
-func (w *Watcher) watchOnce(ctx context.Context, client *api.Client) bool {
+func (w *Watcher) watchOnce(ctx context.Context, client *apiclient.Client) bool {
 	w.mu.Lock()
 	from := w.next
 	w.mu.Unlock()
@@ -171,13 +171,13 @@ func (w *Watcher) watchOnce(ctx context.Context, client *api.Client) bool {
 	silence := time.AfterFunc(idleTimeout, cancel)
 	defer silence.Stop()
 	events := 0
-	err := client.Watch(ctx, api.Watch{Key: "/", From: from, Recursive: true, Stream: w.stream}, w.onAccepted, func(e history.Event) bool {
+	err := client.Watch(ctx, apiclient.Watch{Key: "/", From: from, Recursive: true, Stream: w.stream}, w.onAccepted, func(e history.Event) bool {
 		silence.Reset(idleTimeout)
 		events++
 		w.onEvent(e)
 		return true
 	})
-	if errors.Is(err, api.ErrCleared) {
+	if errors.Is(err, apiclient.ErrCleared) {
 		w.onHistoryCleared(err)
 	}
 	return err == nil && events > 0

@@ -14,7 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -55,7 +55,7 @@ func (w *Writers) Start(ctx context.Context, rate int) (stop func()) {
 	clients := &workers{cancel: cancel}
 	endpoints, interval := w.driver.ClientURLs(), 2*time.Second/time.Duration(rate)
 	client := func(life time.Duration) {
-		c, err := api.NewEtcdClient(ctx, endpoints, string(v3Worker))
+		c, err := apiclient.NewEtcdClient(ctx, endpoints, string(v3Worker))
 		if err != nil {
 			w.driver.Report.Violatef("write-failed", "a client could not connect or log in: %v", err)
 			return
@@ -83,7 +83,7 @@ func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) er
 	value := padding(d.Rand(1<<38), 4*size)[:size]
 	var done sync.WaitGroup
 	if d.Config.V3 {
-		c, err := api.NewEtcdClient(ctx, []string{m.Client}, string(v3Worker))
+		c, err := apiclient.NewEtcdClient(ctx, []string{m.Client}, string(v3Worker))
 		if err != nil {
 			return err
 		}
@@ -95,10 +95,10 @@ func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) er
 	}
 	for i := range puts {
 		done.Go(func() {
-			c := api.NewClient(m.Client, harness.ConvergeTimeout)
+			c := apiclient.NewClient(m.Client, harness.ConvergeTimeout)
 			defer c.Close()
-			r := api.Request{Method: http.MethodPut, Key: fmt.Sprint(GroupDir(0), "/_burst/", i), Form: url.Values{"value": {value}}}
-			d.Report.Count(fmt.Sprint("v2 puts of bursts ", api.Outcome(c.Do(ctx, r))), 1)
+			r := apiclient.Request{Method: http.MethodPut, Key: fmt.Sprint(GroupDir(0), "/_burst/", i), Form: url.Values{"value": {value}}}
+			d.Report.Count(fmt.Sprint("v2 puts of bursts ", apiclient.Outcome(c.Do(ctx, r))), 1)
 		})
 	}
 	done.Wait()
@@ -109,7 +109,7 @@ func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) er
 func (w *Writers) Compacted(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, w.driver.Allow(harness.ConvergeTimeout))
 	defer cancel()
-	c, err := api.NewEtcdClient(ctx, w.driver.ClientURLs(), string(v3Worker))
+	c, err := apiclient.NewEtcdClient(ctx, w.driver.ClientURLs(), string(v3Worker))
 	if err != nil {
 		return false, err
 	}

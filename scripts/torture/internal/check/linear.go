@@ -95,7 +95,7 @@ func step(state string, op *history.Op) (bool, string) {
 	case history.Unknown:
 		return true, effect(state, op)
 	case history.Fail:
-		return refused(state, op), state
+		return rejected(state, op), state
 	case history.OK:
 	}
 	switch op.Kind {
@@ -140,8 +140,8 @@ func effect(state string, op *history.Op) string {
 	return state
 }
 
-// refused reports whether the store may answer op's error code in that state (docs/internals/v2-contract.md §3.1).
-func refused(state string, op *history.Op) bool {
+// rejected reports whether the store may answer op's error code in that state (docs/internals/v2-contract.md §3.1).
+func rejected(state string, op *history.Op) bool {
 	switch op.Code {
 	case 100: // key not found
 		return state == ""

@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// V3Log is every change of the flat key space, as one watcher of all keys received it. The other
+// V3Log is every change of the v3 key space, as one watcher of all keys received it. The other
 // observations are compared with it, so a fault of the log shows as a difference too.
 type V3Log struct {
 	changes []history.Change
@@ -97,7 +97,7 @@ func txnViolation(check string, txns []*history.Txn, format string, args ...any)
 
 // Txns checks each transaction against the log. An acknowledged one has read the state before its
 // revision, and that revision has exactly its writes. One of unknown outcome is there whole or not at
-// all, and a refused one is not there.
+// all, and a rejected one is not there.
 func (l *V3Log) Txns(txns []*history.Txn) (out []Violation) {
 	for _, t := range txns {
 		if check, wrong := l.judge(t); wrong != "" {

@@ -103,7 +103,7 @@ type Compaction struct {
 
 	ReadBelow  bool  // a read of the revision before it was served
 	WatchBelow int64 // the compaction revision with which a watch from there was cancelled; 0 if it was not
-	Refused    bool  // a read or a watch at the revision itself was refused as compacted
+	Refused    bool  // a read or a watch at the revision itself was rejected as compacted
 }
 
 // Revocation is a permission that was granted once and then taken away for good, and what its user got.

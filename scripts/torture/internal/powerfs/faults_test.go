@@ -95,7 +95,7 @@ func statfs(t *testing.T, dir string) int64 {
 	return int64(st.Bavail) * st.Bsize
 }
 
-// TestSpace counts what is written, allocated, truncated and removed, and refuses what does not fit.
+// TestSpace counts what is written, allocated, truncated and removed, and rejects what does not fit.
 func TestSpace(t *testing.T) {
 	const size = 1 << 20
 	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Kept, Capacity: size})

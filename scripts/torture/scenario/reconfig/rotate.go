@@ -1,4 +1,4 @@
-package membership
+package reconfig
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
 // Rotate grows the cluster, replaces members one by one, moves one to a new peer URL, and shrinks
@@ -111,7 +111,7 @@ func (o *operator) move(ctx context.Context, m *procs.Member) error {
 	if err := o.Cluster.Move(m); err != nil {
 		return err
 	}
-	err := o.retry(ctx, "update", func(ctx context.Context) (bool, api.Reply, error) {
+	err := o.retry(ctx, "update", func(ctx context.Context) (bool, apiclient.Reply, error) {
 		v, err := harness.Admin(o.anyMember()).Update(ctx, o.ids[m], m.Peer)
 		return err == nil && v.Status == http.StatusNoContent, v, err
 	})

@@ -1,8 +1,8 @@
-// Package membership implements the scenarios that change the members of a cluster under load.
+// Package reconfig implements the scenarios that change the members of a cluster under load.
 //
 // All four share an operator, which makes changes through the members API as a person would and
 // tracks the membership that must result.
-package membership
+package reconfig
 
 import (
 	"context"
@@ -44,8 +44,8 @@ type operator struct {
 	changes []workload.Span          // completed changes, for the gaps they caused
 	outages []workload.Span          // times when all members were down
 
-	paused      *procs.Member // must not be sent requests
-	lastRefusal string        // keeps repeated refusals out of the log
+	paused        *procs.Member // must not be sent requests
+	lastRejection string        // keeps repeated rejections out of the log
 }
 
 // timeouts are fields so that tests can shorten them.

@@ -1,4 +1,4 @@
-package api
+package apiclient
 
 import (
 	"bytes"
@@ -23,7 +23,7 @@ type Member struct {
 // Reply is a member's answer to a membership change.
 type Reply struct {
 	Status  int
-	Message string // of a refusal
+	Message string // of a rejection
 	Member  Member // of an addition
 }
 
@@ -86,13 +86,13 @@ func (a Admin) change(ctx context.Context, method, path string, body []byte) (Re
 		}
 		return v, nil
 	}
-	var refusal struct {
+	var rejection struct {
 		Message string `json:"message"`
 	}
-	if json.Unmarshal(text, &refusal) != nil {
-		refusal.Message = string(text)
+	if json.Unmarshal(text, &rejection) != nil {
+		rejection.Message = string(text)
 	}
-	v.Message = refusal.Message
+	v.Message = rejection.Message
 	return v, nil
 }
 

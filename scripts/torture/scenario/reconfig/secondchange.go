@@ -1,4 +1,4 @@
-package membership
+package reconfig
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // proposeSecondChange asks to add a member that never starts, while another change is in progress.
-// The request must wait for the first change or be refused. It returns nil and asks nothing after
+// The request must wait for the first change or be rejected. It returns nil and asks nothing after
 // all members were killed, or while a new member is joining, because that member would find other
 // members than it was told.
 func (o *operator) proposeSecondChange(ctx context.Context, c *change) (*procs.Member, error) {

@@ -1,4 +1,4 @@
-package membership
+package reconfig
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -17,7 +17,7 @@ import (
 // killAllOdds means that all members are killed in one round out of this many.
 const killAllOdds = 4
 
-var errRefused = errors.New("refused")
+var errRejected = errors.New("refused")
 
 // KillCoordinators makes one change per round and kills its coordinator, the member that executes
 // it, after a random step. Each change must complete by itself, and its steps must not interleave
@@ -126,7 +126,7 @@ func (o *operator) propose(ctx context.Context, c *change) {
 	c.since = o.Now()
 	admin, id := harness.Admin(o.anyMember()), o.ids[c.member]
 	go func() {
-		var v api.Reply
+		var v apiclient.Reply
 		var err error
 		if c.add {
 			v, err = admin.Add(ctx, c.member.Peer)
@@ -134,7 +134,7 @@ func (o *operator) propose(ctx context.Context, c *change) {
 			v, err = admin.Remove(ctx, id)
 		}
 		if err == nil && v.Status != http.StatusCreated && v.Status != http.StatusNoContent {
-			err = fmt.Errorf("%s: %w", v, errRefused)
+			err = fmt.Errorf("%s: %w", v, errRejected)
 		}
 		c.answer <- err
 	}()
@@ -183,7 +183,7 @@ func (o *operator) proposeAndKill(ctx context.Context, c *change) (*procs.Member
 	}
 }
 
-// handleAnswer handles the answer to the change, if it has arrived. It proposes a refused change
+// handleAnswer handles the answer to the change, if it has arrived. It proposes a rejected change
 // again, and starts a member that was added.
 func (o *operator) handleAnswer(ctx context.Context, c *change) error {
 	select {

@@ -1,4 +1,4 @@
-package membership
+package reconfig
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 )
 
-// changeTimeout bounds a membership change, including refusals and elections.
+// changeTimeout bounds a membership change, including rejections and elections.
 const changeTimeout = 60 * time.Second
 
 // join adds a member with an empty disk, starts it, and waits until it votes in every group.
@@ -38,7 +38,7 @@ func (o *operator) startAdded(ctx context.Context, m *procs.Member) error {
 // requestAdd asks the cluster to add m until that succeeds. since is the time of the first request,
 // which the caller may have sent.
 func (o *operator) requestAdd(ctx context.Context, m *procs.Member, since time.Duration) error {
-	return o.retry(ctx, "add", func(ctx context.Context) (bool, api.Reply, error) {
+	return o.retry(ctx, "add", func(ctx context.Context) (bool, apiclient.Reply, error) {
 		v, err := harness.Admin(o.anyMember(m)).Add(ctx, m.Peer)
 		id := v.Member.ID
 		if id == "" { // the request may have succeeded anyway
@@ -55,7 +55,7 @@ func (o *operator) requestAdd(ctx context.Context, m *procs.Member, since time.D
 // requestRemove is like requestAdd for a removal.
 func (o *operator) requestRemove(ctx context.Context, m *procs.Member, since time.Duration) error {
 	id := o.ids[m]
-	return o.retry(ctx, "remove", func(ctx context.Context) (bool, api.Reply, error) {
+	return o.retry(ctx, "remove", func(ctx context.Context) (bool, apiclient.Reply, error) {
 		v, err := harness.Admin(o.anyMember()).Remove(ctx, id)
 		done := err == nil && (v.Status == http.StatusNoContent || v.Status == http.StatusGone)
 		if done {
@@ -67,7 +67,7 @@ func (o *operator) requestRemove(ctx context.Context, m *procs.Member, since tim
 
 // retry calls ask until it reports that the change is made. Exceeding changeTimeout is a liveness
 // violation.
-func (o *operator) retry(ctx context.Context, what string, ask func(context.Context) (bool, api.Reply, error)) error {
+func (o *operator) retry(ctx context.Context, what string, ask func(context.Context) (bool, apiclient.Reply, error)) error {
 	soon, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
@@ -82,21 +82,21 @@ func (o *operator) retry(ctx context.Context, what string, ask func(context.Cont
 	}
 }
 
-// countReply counts a reply to a change, and logs it if it is a refusal.
-func (o *operator) countReply(what string, v api.Reply, err error) {
+// countReply counts a reply to a change, and logs it if it is a rejection.
+func (o *operator) countReply(what string, v apiclient.Reply, err error) {
 	if err != nil {
 		o.Report.Count(what+" without an answer", 1)
 		o.Logf("  %s: %v", what, err)
 		return
 	}
 	o.Report.Count(fmt.Sprintf("%s answered %d", what, v.Status), 1)
-	if text := fmt.Sprintf("  %s: %s", what, v); v.Status >= 300 && text != o.lastRefusal {
-		o.lastRefusal = text // log a repeated refusal once
+	if text := fmt.Sprintf("  %s: %s", what, v); v.Status >= 300 && text != o.lastRejection {
+		o.lastRejection = text // log a repeated rejection once
 		o.Logf("%s", text)
 	}
 }
 
-func describeReply(v api.Reply, err error) string {
+func describeReply(v apiclient.Reply, err error) string {
 	if err != nil {
 		return err.Error()
 	}

@@ -1,4 +1,4 @@
-package api
+package apiclient
 
 import (
 	"context"
@@ -26,7 +26,7 @@ func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]strin
 
 func (bearer) RequireTransportSecurity() bool { return false }
 
-// Denied reports whether err refuses the caller's token or permissions. It looks at the text too, because
+// Denied reports whether err rejects the caller's token or permissions. It looks at the text too, because
 // a cancelled watch and an answer in JSON have no gRPC status.
 func Denied(err error) bool {
 	if err == nil {
@@ -35,8 +35,8 @@ func Denied(err error) bool {
 	if code := status.Code(err); code == codes.PermissionDenied || code == codes.Unauthenticated {
 		return true
 	}
-	refusals := []error{rpctypes.ErrPermissionDenied, rpctypes.ErrInvalidAuthToken, rpctypes.ErrUserEmpty, rpctypes.ErrAuthOldRevision}
-	return slices.ContainsFunc(refusals, func(refusal error) bool { return strings.Contains(err.Error(), refusal.Error()) })
+	rejections := []error{rpctypes.ErrPermissionDenied, rpctypes.ErrInvalidAuthToken, rpctypes.ErrUserEmpty, rpctypes.ErrAuthOldRevision}
+	return slices.ContainsFunc(rejections, func(rejection error) bool { return strings.Contains(err.Error(), rejection.Error()) })
 }
 
 // Login returns a token.

@@ -1,4 +1,4 @@
-package api
+package apiclient
 
 import (
 	"net/http"
@@ -17,7 +17,7 @@ type Corruption string
 const (
 	LostWrite     Corruption = "lost-write"     // acknowledged and never sent
 	WrittenTwice  Corruption = "written-twice"  // sent again after it was answered
-	RefusedWrite  Corruption = "refused-write"  // done, but answered with an error that says it was not
+	RejectedWrite Corruption = "refused-write"  // done, but answered with an error that says it was not
 	OtherVersion  Corruption = "other-version"  // a compare-and-swap sent without its condition
 	OldRead       Corruption = "old-read"       // a quorum read answered with what an earlier one saw
 	SameIndex     Corruption = "same-index"     // acknowledged with an index that was given before
@@ -32,7 +32,7 @@ const (
 // Corruptions returns all kinds of corruption.
 func Corruptions() []Corruption {
 	return []Corruption{
-		LostWrite, WrittenTwice, RefusedWrite, OtherVersion, OldRead, SameIndex, EarlierHeader, WrongName,
+		LostWrite, WrittenTwice, RejectedWrite, OtherVersion, OldRead, SameIndex, EarlierHeader, WrongName,
 		DroppedEvent, RepeatedEvent, SwappedEvents, WrongEvent,
 	}
 }
@@ -81,7 +81,7 @@ func (c *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
 	switch c.kind {
 	case WrittenTwice:
 		return a, acked && r.Method == http.MethodPut && len(r.Form) == 1 && c.due()
-	case RefusedWrite:
+	case RejectedWrite:
 		if acked && c.due() {
 			return Answer{Status: http.StatusPreconditionFailed, Index: a.Index, Code: 101, Message: "Compare failed"}, false
 		}
