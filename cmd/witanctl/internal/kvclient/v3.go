@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
@@ -14,21 +13,10 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/keyrange"
-)
-
-// A range is limited by its keys and not by its bytes. So the size of a page follows from the one before.
-const (
-	firstPageKeys = 100
-	maxPageKeys   = 10_000 // etcd counts the rest of the range for each page, so they must be few
-	pageBytes     = 4 << 20
-	// maxPageBytes is where a page is dropped unread, and asked for again with fewer keys.
-	maxPageBytes = 4 * pageBytes
 )
 
 var errMissing = errors.New("there is no v3 key")
@@ -47,16 +35,7 @@ type v3 struct {
 // V3 returns the v3 keys of a cluster, and takes over c. Each request may take timeout. warnf is told
 // what a listing leaves out because the user may not read it.
 func V3(c *clientv3.Client, timeout time.Duration, warnf func(format string, args ...any)) Client {
-	return &v3{client: c, pages: clientv3.NewKVFromKVClient(boundedKV{clientv3.RetryKVClient(c)}, c), timeout: timeout, warnf: warnf}
-}
-
-type boundedKV struct{ pb.KVClient }
-
-func (b boundedKV) Range(ctx context.Context, r *pb.RangeRequest, opts ...grpc.CallOption) (*pb.RangeResponse, error) {
-	if r.Limit > 1 {
-		opts = append(slices.Clip(opts), grpc.MaxCallRecvMsgSize(maxPageBytes))
-	}
-	return b.KVClient.Range(ctx, r, opts...)
+	return &v3{client: c, pages: clientv3.NewKVFromKVClient(BoundedKV{clientv3.RetryKVClient(c)}, c), timeout: timeout, warnf: warnf}
 }
 
 func (*v3) Layout() treefile.Layout { return treefile.V3 }
@@ -151,38 +130,29 @@ func (s *v3) warnOfDenied(part keyrange.Range) {
 }
 
 func (s *v3) listRange(ctx context.Context, part keyrange.Range, l *listing) error {
-	for limit := firstPageKeys; ; {
-		key, end := part.Request()
-		opts := []clientv3.OpOption{clientv3.WithRev(l.revision)}
-		if !part.Single() {
-			opts = append(opts, clientv3.WithRange(string(end)), clientv3.WithLimit(int64(limit)))
-		}
-		page, err := s.get(ctx, string(key), opts...)
-		switch {
-		case cli.V3Code(err) == codes.ResourceExhausted && limit > 1:
-			limit = max(limit/8, 1)
-			continue
-		case errors.Is(err, rpctypes.ErrCompacted) && l.visited > 0:
+	get := func(r *pb.RangeRequest) (*pb.RangeResponse, error) {
+		page, err := s.get(ctx, string(r.Key), clientv3.WithRange(string(r.RangeEnd)), clientv3.WithLimit(r.Limit), clientv3.WithRev(l.revision))
+		return (*pb.RangeResponse)(page), err
+	}
+	for page, err := range Pages(part, get) {
+		if errors.Is(err, rpctypes.ErrCompacted) && l.visited > 0 {
 			return fmt.Errorf("revision %d was compacted while it was read; try again: %w", l.revision, err)
-		case err != nil:
+		} else if err != nil {
 			return err
 		}
 		l.revision = cmp.Or(l.revision, page.Header.Revision)
-		size, err := s.visitPage(ctx, page.Kvs, l)
-		if err != nil || !page.More || len(page.Kvs) == 0 {
+		if err := s.visitPage(ctx, page.Kvs, l); err != nil {
 			return err
 		}
-		part.Start = keyrange.Of(page.Kvs[len(page.Kvs)-1].Key, nil).End
-		limit = max(min(len(page.Kvs)*(pageBytes>>10)/(size>>10+1), 4*limit, maxPageKeys), 1)
 	}
+	return nil
 }
 
-// visitPage returns the bytes of the keys and values.
-func (s *v3) visitPage(ctx context.Context, kvs []*mvccpb.KeyValue, l *listing) (size int, err error) {
+func (s *v3) visitPage(ctx context.Context, kvs []*mvccpb.KeyValue, l *listing) (err error) {
 	var ttls map[int64]int64
 	if l.ttls {
 		if ttls, err = s.timesToLive(ctx, kvs); err != nil {
-			return 0, err
+			return err
 		}
 	}
 	for _, kv := range kvs {
@@ -192,9 +162,8 @@ func (s *v3) visitPage(ctx context.Context, kvs []*mvccpb.KeyValue, l *listing) 
 		}
 		l.visited++
 		if err := l.visit(n); err != nil {
-			return 0, err
+			return err
 		}
-		size += len(kv.Key) + len(kv.Value)
 	}
-	return size, nil
+	return nil
 }

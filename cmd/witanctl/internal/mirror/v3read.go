@@ -21,45 +21,23 @@ import (
 	"github.com/witan-kv/witan/internal/keyrange"
 )
 
-// A range is limited by its keys only, so a page grows or shrinks with the bytes of the one before.
-// One that still has more than maxPageBytes is rejected unread, and asked for again with fewer keys.
-const (
-	firstPageKeys = 16
-	maxPageKeys   = 2048
-	pageBytes     = 4 << 20
-	maxPageBytes  = 64 << 20
-)
-
 // scan yields the keys with an absolute prefix in order, as they were at a revision. With 0, each page shows the present.
 func (s *v3side) scan(ctx context.Context, prefix string, revision uint64) iter.Seq2[*mvccpb.KeyValue, error] {
+	get := func(r *pb.RangeRequest) (*pb.RangeResponse, error) {
+		r.Revision = int64(revision)
+		return call(ctx, s, kvclient.BoundedKV{KVClient: s.kv}.Range, r, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	}
 	return func(yield func(*mvccpb.KeyValue, error) bool) {
-		next := &pb.RangeRequest{Revision: int64(revision), Limit: firstPageKeys}
-		next.Key, next.RangeEnd = keyrange.PrefixRequest([]byte(prefix))
-		for {
-			limit := maxPageBytes
-			if next.Limit == 1 {
-				limit = math.MaxInt32
-			}
-			r, err := call(ctx, s, s.kv.Range, next, grpc.MaxCallRecvMsgSize(limit))
-			if kvclient.IsTooLarge(err) && next.Limit > 1 {
-				next.Limit = max(next.Limit/firstPageKeys, 1)
-				continue
-			}
+		for page, err := range kvclient.Pages(keyrange.Prefix(prefix), get) {
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			size := 0
-			for _, kv := range r.Kvs {
-				if size += len(kv.Key) + len(kv.Value); !yield(kv, nil) {
+			for _, kv := range page.Kvs {
+				if !yield(kv, nil) {
 					return
 				}
 			}
-			if !r.More || len(r.Kvs) == 0 {
-				return
-			}
-			next.Key = []byte(keyrange.Of(r.Kvs[len(r.Kvs)-1].Key, nil).End)
-			next.Limit = max(min(next.Limit*pageBytes/int64(size), 4*next.Limit, maxPageKeys), 1)
 		}
 	}
 }

@@ -9,6 +9,12 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
+// Repairs are collected up to these sizes before they are written.
+const (
+	repairKeys  = 2048
+	repairBytes = 4 << 20
+)
+
 // repair writes what differs from the source at a revision, and returns the number of keys there. With
 // onlyLost it just brings back keys that have ended with a lease that still lives at the source.
 func (c *v3ends) repair(ctx context.Context, revision uint64, onlyLost bool) (keys int, err error) {
@@ -33,7 +39,7 @@ func (c *v3ends) repair(ctx context.Context, revision uint64, onlyLost bool) (ke
 			pending, size = append(pending, ops...), size+ops.bytes()
 		}
 		c.progress.Updatef("copying: %d keys", p.counted)
-		if max(len(pending), len(ids)) < maxPageKeys && size < pageBytes {
+		if max(len(pending), len(ids)) < repairKeys && size < repairBytes {
 			return nil
 		}
 		return flush()
