@@ -3,7 +3,11 @@
 // the keys from the key up to, and without, the range_end.
 package keyrange
 
-import "slices"
+import (
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+)
 
 // Range is the keys from Start up to, and without, End. An empty End means no bound, so the zero Range has all
 // keys. Ranges can be compared with == and used as keys of maps.
@@ -39,6 +43,12 @@ func only(next string) Range { return Range{next[:len(next)-1], next} }
 
 // IsOpen reports whether a request's range_end means "all keys from the key on".
 func IsOpen(rangeEnd []byte) bool { return len(rangeEnd) == 1 && rangeEnd[0] == 0 }
+
+// Sorts reports whether a request wants its keys in another order than that of the store. Only
+// a range that does not sort can be sent in parts.
+func Sorts(r *pb.RangeRequest) bool {
+	return r.SortTarget != pb.RangeRequest_KEY || r.SortOrder == pb.RangeRequest_DESCEND
+}
 
 // KeyOrLowest returns key, or the lowest key that can exist if key is empty.
 func KeyOrLowest(key []byte) []byte {

@@ -8,6 +8,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
 // RangeInParts is Range in bounded memory, for a request in key order. begin gets the response without its
@@ -26,7 +28,7 @@ func (s *Store) RangeInPartsContext(
 	if err := CheckRange(r); err != nil {
 		return err
 	}
-	if sorts(r) {
+	if keyrange.Sorts(r) {
 		return errStreamSorted
 	}
 	rd := reader{view: view{ctx: ctx}}

@@ -103,7 +103,7 @@ func (rd *reader) read(r *pb.RangeRequest, at uint64, written rangeSet) (*pb.Ran
 	room.resp.Header = &room.header
 	sel := selection{reader: rd, request: r, resp: &room.resp, complete: r.CountOnly}
 	whole := recordsOf(r.Key, r.RangeEnd)
-	paging := r.Limit > 0 && len(written) == 0 && !r.CountOnly && !sorts(r) && !filters(r)
+	paging := r.Limit > 0 && len(written) == 0 && !r.CountOnly && !keyrange.Sorts(r) && !filters(r)
 	var count int64
 	if paging && r.Revision > 0 {
 		count, sel.counted = rd.store.counts.get(whole, at)
@@ -132,11 +132,6 @@ func (rd *reader) read(r *pb.RangeRequest, at uint64, written rangeSet) (*pb.Ran
 	return resp, rd.budget.settle()
 }
 
-// sorts reports whether r wants another order than that of the keys.
-func sorts(r *pb.RangeRequest) bool {
-	return r.SortTarget != pb.RangeRequest_KEY || r.SortOrder == pb.RangeRequest_DESCEND
-}
-
 func filters(r *pb.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
@@ -154,7 +149,7 @@ func (sel *selection) visit(stored string, record mvcc.Version) bool {
 	var e entry
 	switch r := sel.request; {
 	case sel.fail(e.decode(stored[len(recordSpace):], record)) || !passes(&e, r):
-	case sorts(r):
+	case keyrange.Sorts(r):
 		sel.fail(sel.hold(&e))
 	case r.Limit > 0 && int64(len(sel.resp.Kvs)) == r.Limit:
 		sel.resp.More, sel.complete = true, true

@@ -31,7 +31,7 @@ func (s *Store) RangeStreamContext(ctx context.Context, r *pb.RangeRequest, send
 	switch err := CheckRange(r); {
 	case err != nil:
 		return err
-	case sorts(r):
+	case keyrange.Sorts(r):
 		return errStreamSorted
 	case filters(r):
 		return errStreamFiltered

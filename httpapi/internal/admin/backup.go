@@ -9,15 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
-
-// BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
-type BackupLimit interface {
-	OpenBackup() *apierror.Error
-	CloseBackup()
-}
 
 // backupType is the media type of a backup: `zstd -d` can unpack it.
 const backupType = "application/zstd"

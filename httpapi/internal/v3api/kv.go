@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -19,7 +20,7 @@ func (s kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResp
 	if err != nil {
 		return nil, err
 	}
-	if len(r.RangeEnd) > 0 && r.SortTarget == pb.RangeRequest_KEY && r.SortOrder != pb.RangeRequest_DESCEND && s.config.Memory != nil {
+	if len(r.RangeEnd) > 0 && !keyrange.Sorts(r) && s.config.Memory != nil {
 		if w := v3kv.RangeWriterOf(ctx); w != nil {
 			return s.rangeOrParts(ctx, space, r, w)
 		}

@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -53,8 +54,8 @@ type Config struct {
 	Watches               WatchLimit
 	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes
 
-	Backups      BackupLimit
-	WriteTimeout time.Duration // for a client to take one message of a snapshot
+	Backups      *admission.Limiter // counts the backups that this member serves
+	WriteTimeout time.Duration      // for a client to take one message of a snapshot
 }
 
 // WatchLimit counts the watches of a member. *admission.Limiter implements it.

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/store"
 )
@@ -21,12 +20,6 @@ import (
 const snapshotChunk = 32 << 10
 
 var errSnapshotStalled = status.Error(codes.Unavailable, "the client has not read the snapshot in time")
-
-// BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
-type BackupLimit interface {
-	OpenBackup() *apierror.Error
-	CloseBackup()
-}
 
 // Snapshot streams a backup of the whole cluster in the form that etcd's clients save
 // (docs/internals/v3-contract.md §12). It needs no v3 key space.
