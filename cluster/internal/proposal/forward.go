@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
@@ -102,10 +104,10 @@ func (p *Proposer[C, R]) admit(entry []byte, permitted uint64) {
 
 // report posts the outcomes of renewals to the members that have lately been overdue.
 func (p *Proposer[C, R]) report(commands []C, results []R, raftIndex uint64) {
-	r := p.replica
+	r, lagging := p.replica, p.laggingMembers()
 	for i := range commands {
 		e, _ := p.codec.Envelope(&commands[i])
-		if p.renewals == nil || !p.renewals.Renews(commands[i]) || !p.lags(e.Origin) {
+		if p.renewals == nil || !p.renewals.Renews(commands[i]) || !slices.Contains(lagging, e.Origin) {
 			continue
 		}
 		if outcome := p.renewals.Encode(results[i]); outcome != nil {
@@ -118,16 +120,12 @@ func (p *Proposer[C, R]) report(commands []C, results []R, raftIndex uint64) {
 	}
 }
 
-func (p *Proposer[C, R]) lags(member uint64) bool {
+// laggingMembers also forgets the members that have not been overdue for a request's time-out.
+func (p *Proposer[C, R]) laggingMembers() []uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for id, since := range p.lagging {
-		if time.Since(since) > p.replica.Timeout {
-			delete(p.lagging, id)
-		}
-	}
-	_, lags := p.lagging[member]
-	return lags
+	maps.DeleteFunc(p.lagging, func(_ uint64, since time.Time) bool { return time.Since(since) > p.replica.Timeout })
+	return slices.Collect(maps.Keys(p.lagging))
 }
 
 // receiveOutcome responds to the caller of a renewal that the leader has applied.
