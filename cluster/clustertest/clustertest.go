@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -141,11 +142,24 @@ func (c *Cluster) Restart(members ...int) {
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup
 	for j, i := range members {
+		c.spareReserve(c.configs[i].DataDir)
 		wg.Go(func() { c.Nodes[i], errs[j] = cluster.Open(ctx, c.configs[i]) })
 	}
 	wg.Wait()
 	if err := errors.Join(errs...); err != nil {
 		c.tb.Fatalf("start members %v: %v", members, err)
+	}
+}
+
+// spareReserve gives a member in simulated time a reserve file of one block, which it takes for its own.
+// Allocating the 100 MB of a real reserve would take a tenth of the CPU of a test.
+func (c *Cluster) spareReserve(dir string) {
+	c.tb.Helper()
+	if simtest.Of(c.tb) == nil {
+		return
+	}
+	if err := errors.Join(datadir.Create(dir), os.WriteFile(filepath.Join(dir, datadir.ReserveFile), []byte{0}, 0o600)); err != nil {
+		c.tb.Fatal(err)
 	}
 }
 

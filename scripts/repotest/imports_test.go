@@ -36,11 +36,11 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/relay", "reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
 	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
-	{"httpapi/internal/v3api", "keyrange wakeup reauth access reply route audit password apierror cluster store budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3api", "keyrange wakeup reauth admission access reply route audit password apierror cluster store budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver apierror", "it knows no service"},
-	{"httpapi/internal/admin", "v3kv access console reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "v3kv admission access console reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
 	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
 	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit apierror", "all APIs share it"},
@@ -61,7 +61,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
-	{"cluster/clustertest", "cluster offline simtest poll", "tests use the public API"},
+	{"cluster/clustertest", "cluster offline datadir simtest poll", "tests use the public API; datadir only names the reserve"},
 	{"cluster/internal/nodetest", "simtest cluster clustertest datadir store v3kv poll", "it is only for tests"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store watch v3kv v3auth", "httpapi uses it, not the other way round"},

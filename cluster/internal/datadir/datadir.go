@@ -28,10 +28,10 @@ const (
 	NextIdentityFile = "identity.next.json" // exists while a recovery is unfinished
 	RestoringFile    = "restore-unfinished" // exists while a restore is unfinished
 	LockFile         = "lock"               // see Lock
+	ReserveFile      = "reserve"            // see DiskSpace
 	CertificatesDir  = "fixtures"           // self-signed certificates; the name is etcd's
 
 	instanceFile = "instance" // see LoadInstance
-	reserveFile  = "reserve"  // see DiskSpace
 )
 
 // RaftDir returns the directory of the raft log, which all groups share.

@@ -60,7 +60,7 @@ type DiskSpace struct {
 // BeforeWrite calls halt if the directory is lost.
 func NewDiskSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *DiskSpace {
 	var st unix.Stat_t
-	err := unix.Stat(filepath.Join(lock.dir, reserveFile), &st)
+	err := unix.Stat(filepath.Join(lock.dir, ReserveFile), &st)
 	reserved := err == nil && st.Blocks > 0 // a copy of the file has no blocks
 	return &DiskSpace{lock: lock, groups: groups, halt: halt, log: log, reserved: reserved}
 }
@@ -169,7 +169,7 @@ func FreeSpace(dir string) (free, size uint64, err error) {
 
 // releaseLocked removes the reserve file and returns the free bytes afterwards.
 func (s *DiskSpace) releaseLocked(before uint64) (free uint64, err error) {
-	if err := os.Remove(filepath.Join(s.lock.dir, reserveFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(s.lock.dir, ReserveFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, fmt.Errorf("cluster: give back the reserve of space: %w", err)
 	}
 	s.reserved = false
@@ -180,7 +180,7 @@ func (s *DiskSpace) releaseLocked(before uint64) (free uint64, err error) {
 
 // reserveLocked creates the reserve file. If that fails, the member runs without a reserve.
 func (s *DiskSpace) reserveLocked(size uint64) {
-	path := filepath.Join(s.lock.dir, reserveFile)
+	path := filepath.Join(s.lock.dir, ReserveFile)
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		s.log.Debug().Err(err).Msg("no reserve of space")
