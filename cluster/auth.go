@@ -14,14 +14,14 @@ var _ v3auth.Users = (*Node)(nil)
 // under a lease. If the lease has expired, it needs a quorum.
 func (n *Node) AuthTables(ctx context.Context) (*auth.Table, *v3auth.Table, error) {
 	t, err := n.parts.Auth.Current(ctx)
-	return t.Tree, t.Flat, err
+	return t.V2, t.V3, err
 }
 
 // LocalAuthTables is AuthTables without waiting. The caller must not grant anything from the tables
 // unless current is true, not even because one has auth disabled.
 func (n *Node) LocalAuthTables() (v2 *auth.Table, v3 *v3auth.Table, current bool) {
 	t, current := n.parts.Auth.Local()
-	return t.Tree, t.Flat, current
+	return t.V2, t.V3, current
 }
 
 // Auth returns v2's table of AuthTables.

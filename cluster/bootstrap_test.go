@@ -139,7 +139,7 @@ func TestAutoBootstrapsOnlyWithAllInitialMembers(t *testing.T) {
 		mustPut(t, a.serves(), "/k", "v")
 		b.serves()
 		for i := range 3 {
-			if id := identityOf(t, c, i); id.Joined || id.Founding == 0 || id.Founding != identityOf(t, c, 0).Founding {
+			if id := identityOf(t, c, i); id.Joined || id.BootstrapID == 0 || id.BootstrapID != identityOf(t, c, 0).BootstrapID {
 				t.Errorf("member %d: %+v", i, id)
 			}
 		}
@@ -178,7 +178,7 @@ func TestSecondBootstrapIsKeptApart(t *testing.T) {
 				c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 2})
 				loseTwoDisks(t, c)
 				if id := identityOf(t, c, 2); !recorded {
-					id.Founding = 0
+					id.BootstrapID = 0
 					if err := id.Save(c.Config(2).DataDir); err != nil {
 						t.Fatal(err)
 					}
@@ -256,13 +256,13 @@ func TestBootstrapBehindSnapshot(t *testing.T) {
 			awaitSnapshot(t, c, groupid.MetaShard)
 			if len(dirs) == 1 {
 				joined := c.Join(0)
-				if got, want := identityOf(t, c, joined).Founding, identityOf(t, c, 0).Founding; got != want || got == 0 {
+				if got, want := identityOf(t, c, joined).BootstrapID, identityOf(t, c, 0).BootstrapID; got != want || got == 0 {
 					t.Errorf("a new member has the founding %x, want %x", got, want)
 				}
 			}
 			c.Stop(0)
 			id := identityOf(t, c, 0)
-			id.Founding, dirs = 0, append(dirs, c.CopyData(0))
+			id.BootstrapID, dirs = 0, append(dirs, c.CopyData(0))
 			if err := id.Save(dirs[len(dirs)-1]); err != nil {
 				t.Fatal(err)
 			}

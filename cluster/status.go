@@ -138,7 +138,7 @@ func (n *Node) CaughtUp() bool { return n.parts.Life.Reached(lifecycle.Serving) 
 func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.members.Identity.ClusterID, Name: n.cfg.Name,
-		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, Flat: n.groups.V3, Transport: n.members.Transport,
+		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, V3: n.groups.V3, Transport: n.members.Transport,
 		Latencies: n.groups.Latency, Members: n.members.State, Position: n.parts.Peers.Position, Disk: n.groups.DiskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)

@@ -27,8 +27,8 @@ func DiscardIfNeverLed(c Config) (discarded bool, err error) {
 		return false, err
 	}
 	// An initial member's log begins with one entry for each initial member. The next one is the first leader's.
-	founding := uint64(len(id.Members))
-	led := m.metaLog.Last > founding || slices.ContainsFunc(m.groups, func(g *group) bool { return g.log.Last > founding })
+	bootstrapEntries := uint64(len(id.Members))
+	led := m.metaLog.Last > bootstrapEntries || slices.ContainsFunc(m.groups, func(g *group) bool { return g.log.Last > bootstrapEntries })
 	filled := slices.ContainsFunc(m.stores, func(st *store.Store) bool { return st.Applied() > 0 || st.Lineage() != "" })
 	if err := m.close(); err != nil || led || filled {
 		return false, err

@@ -111,14 +111,14 @@ func (m *member) loadMeta() (err error) {
 	if m.metaIndex, err = m.meta.Replay(m.metaLog); err != nil {
 		return err
 	}
-	if logged := m.meta.Founding(); logged != 0 && logged != m.founding() {
-		return fmt.Errorf("the raft log is of founding %x, but %s of %x: the directory is put together from two clusters", logged, datadir.IdentityFile, m.founding())
+	if logged := m.meta.BootstrapID(); logged != 0 && logged != m.bootstrapID() {
+		return fmt.Errorf("the raft log is of founding %x, but %s of %x: the directory is put together from two clusters", logged, datadir.IdentityFile, m.bootstrapID())
 	}
 	return nil
 }
 
 // bootstrap returns the bootstrap id of the member's cluster, or 0 if the directory does not tell.
-func (m *member) founding() uint64 { return cmp.Or(m.id.Founding, m.meta.Founding()) }
+func (m *member) bootstrapID() uint64 { return cmp.Or(m.id.BootstrapID, m.meta.BootstrapID()) }
 
 // applyCommitted brings every store up to the commit index of its log, durably.
 func (m *member) applyCommitted(ctx context.Context) error {

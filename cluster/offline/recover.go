@@ -138,8 +138,8 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	next := *id
 	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
 	next.Removed, next.Lineage = removed, hex.EncodeToString(random)
-	next.Auth, next.FlatAuth, next.FirstVersion, next.ClaimsV3 = t.Auth, t.FlatAuth, t.Version, t.ClaimsV3
-	next.Founding, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.founding()) // the new log gives a new id
+	next.Auth, next.V3Auth, next.FirstVersion, next.ClaimsV3 = t.Auth, t.V3Auth, t.Version, t.ClaimsV3
+	next.BootstrapID, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.bootstrapID()) // the new log gives a new id
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	next.Added, next.Inherited = nil, nil
 	for _, g := range id.Added {
@@ -151,14 +151,14 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	}
 	next.FirstIndex = m.firstNumber(c)
 	if next.FirstVersion >= formats.ClusterGroups {
-		next.FlatAuth = next.FlatAuth.Renumbered(next.FirstIndex)
+		next.V3Auth = next.V3Auth.Renumbered(next.FirstIndex)
 	}
 	return &next, nil
 }
 
 // firstNumber returns the number at which the recovered cluster begins. Its stores may be closed.
 func (m *member) firstNumber(c *Config) uint64 {
-	highest, now := m.meta.Auth().Flat.Version, time.Now
+	highest, now := m.meta.Auth().V3.Version, time.Now
 	for _, g := range m.groups {
 		index, _ := g.store.Position()
 		highest = max(highest, index)

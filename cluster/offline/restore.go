@@ -105,7 +105,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
 	if first.revision > 0 {
 		inheritV3(id, first.version)
-		id.FlatAuth = v3Users
+		id.V3Auth = v3Users
 	}
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err

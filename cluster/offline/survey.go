@@ -118,11 +118,11 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	}
 	self, _ := s.open.meta.Record(id.MemberID)
 	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
-	s.Founding = s.open.founding()
+	s.Founding = s.open.bootstrapID()
 	for _, st := range s.open.stores {
 		s.Indexes = append(s.Indexes, st.Frontier())
 	}
-	if _, st := s.open.flat(); st != nil {
+	if _, st := s.open.v3(); st != nil {
 		stats := st.Stats()
 		s.Revision, s.FlatKeys, s.Leases = stats.Revision, stats.Keys, stats.Leases
 	}

@@ -57,8 +57,8 @@ type v3Store interface {
 	Events(flat.EventQuery) ([]*mvccpb.Event, int64, error)
 }
 
-// flat returns the member's v3 group and its store, or nil if it has none.
-func (m *member) flat() (*group, v3Store) {
+// v3 returns the member's v3 group and its store, or nil if it has none.
+func (m *member) v3() (*group, v3Store) {
 	for _, g := range m.groups {
 		if st, ok := g.store.(v3Store); ok {
 			return g, st
@@ -71,7 +71,7 @@ func (m *member) flat() (*group, v3Store) {
 func (s *Survivor) compareV3(all []*Survivor) error {
 	var best v3Store
 	for _, other := range all {
-		if _, st := other.open.flat(); st != nil && (best == nil || st.Applied() > best.Applied()) {
+		if _, st := other.open.v3(); st != nil && (best == nil || st.Applied() > best.Applied()) {
 			best = st
 		}
 	}
@@ -81,7 +81,7 @@ func (s *Survivor) compareV3(all []*Survivor) error {
 	if err := s.findMissingV3(best); err != nil {
 		return err
 	}
-	g, _ := s.open.flat()
+	g, _ := s.open.v3()
 	if g == nil {
 		return nil
 	}

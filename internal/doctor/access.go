@@ -41,7 +41,7 @@ func (a access) withoutAuth() (api, other string) {
 
 // probeAccess asks the members as a guest. It writes nothing.
 func probeAccess(ctx context.Context, asker Asker, members []*Member) (a access) {
-	withV3 := slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return m.flat() == nil })
+	withV3 := slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return m.v3() == nil })
 	askAny(ctx, asker, members, whoAmI, &a.guest)
 	if !askAny(ctx, asker, withV3, v3AuthStatus, &a.v3) {
 		if len(withV3) > 0 && a.guest != nil && !a.guest.Enabled {
@@ -89,7 +89,7 @@ func (f *Findings) checkLoneAuth(a access) {
 			fmt.Sprintf("That is what --unprotected-api=%s does. To protect them: %s", api, enable))
 	case len(a.locked) > 0:
 		severity, keys := Note, "the keys of "+api+" are"
-		if stored := a.locked[0].flat().Keys; api == "v3" && stored > 0 {
+		if stored := a.locked[0].v3().Keys; api == "v3" && stored > 0 {
 			severity, keys = Warning, fmt.Sprintf("the keys of v3, which has %d, are", stored)
 		}
 		f.add(severity, what+keys+" refused to everybody",

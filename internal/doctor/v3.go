@@ -26,8 +26,8 @@ type V3Space struct {
 	Hash         string   `json:"hash,omitempty"` // "same" or "differs"; "" if no other member is at the same log entry
 }
 
-// flat returns nil for a member without the v3 API.
-func (m *Member) flat() *V3Space {
+// v3 returns nil for a member without the v3 API.
+func (m *Member) v3() *V3Space {
 	if _, has := m.metrics["witan_v3_revision"]; !has {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (m *Member) flat() *V3Space {
 // AddV3Status fills in member.V3, and reports whether any member has the v3 API.
 func AddV3Status(members []*Member) (served bool) {
 	for _, m := range members {
-		if m.V3 = m.flat(); m.V3 != nil {
+		if m.V3 = m.v3(); m.V3 != nil {
 			m.V3.Hash, served = m.v3Agreement(members), true
 		}
 	}
@@ -81,7 +81,7 @@ func (f *Findings) checkV3(m *Member) {
 	if m.metrics["witan_v3_corrupt"] > 0 {
 		f.add(Problem, m.label()+" refuses v3 writes with the alarm CORRUPT", "A client has activated it. If the members hold the same data: witanctl alarm disarm")
 	}
-	s := m.flat()
+	s := m.v3()
 	if s == nil || s.QuotaBytes == 0 || slices.Contains(s.Alarms, "NOSPACE") {
 		return
 	}

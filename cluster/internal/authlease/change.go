@@ -36,16 +36,16 @@ type change struct {
 func (l *Lease) Change(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error) {
 	from, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {
-			t.Tree, err = tryTree(t.Tree, cmd, allow)
+			t.V2, err = tryV2(t.V2, cmd, allow)
 			return err
 		},
 		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeAuth(ctx, version, cmd) },
 		unconfirmed: func(text string) error { return &auth.Error{Kind: auth.Conflict, Text: text} },
 	})
-	return from.Tree, to.Tree, err
+	return from.V2, to.V2, err
 }
 
-func tryTree(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.Table, error) {
+func tryV2(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.Table, error) {
 	if allow != nil {
 		if err := allow(); err != nil {
 			return nil, err
@@ -70,13 +70,13 @@ func (l *Lease) ChangeV3(ctx context.Context, cmd *v3auth.Command, allow func(*v
 	}
 	_, to, err := l.change(ctx, change{
 		try: func(t *membership.AuthTables) (err error) {
-			t.Flat, err = tryV3(t.Flat, cmd, allow)
+			t.V3, err = tryV3(t.V3, cmd, allow)
 			return err
 		},
-		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeFlatAuth(ctx, version, cmd) },
+		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeV3Auth(ctx, version, cmd) },
 		unconfirmed: func(text string) error { return status.Error(codes.FailedPrecondition, "etcdserver: auth is "+text) },
 	})
-	return to.Flat, err
+	return to.V3, err
 }
 
 func tryV3(before *v3auth.Table, cmd *v3auth.Command, allow func(*v3auth.Table) error) (*v3auth.Table, error) {
@@ -109,7 +109,7 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 	}
 	// While auth is disabled, members hold no leases that could expire. So enabling it needs a
 	// confirmation from every member. That goes for the second API too: a member may have missed the first.
-	enabling := after.Tree.Enabled && !before.Tree.Enabled || after.Flat.Enabled && !before.Flat.Enabled
+	enabling := after.V2.Enabled && !before.V2.Enabled || after.V3.Enabled && !before.V3.Enabled
 	limit := duration + clockMargin
 	if deadline, ok := ctx.Deadline(); enabling && ok {
 		limit = min(l.timeout, max(limit, time.Until(deadline)-responseMargin))

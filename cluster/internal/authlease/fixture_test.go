@@ -47,8 +47,8 @@ type member struct {
 func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &group{table: membership.AuthTables{
-			Tree: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}},
-			Flat: &v3auth.Table{Users: map[string]v3auth.User{v3auth.Root: {Roles: []string{v3auth.Root}}}},
+			V2: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}},
+			V3: &v3auth.Table{Users: map[string]v3auth.User{v3auth.Root: {Roles: []string{v3auth.Root}}}},
 		}}
 		for id := range g.seen {
 			m := &member{group: g, id: id, table: g.table, changed: make(chan struct{})}
@@ -129,14 +129,14 @@ func (m *member) ReadIndex(ctx context.Context) error {
 
 func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error {
 	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
-		t.Tree, err = t.Tree.Apply(cmd)
+		t.V2, err = t.V2.Apply(cmd)
 		return err
 	})
 }
 
-func (m *member) ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
+func (m *member) ChangeV3Auth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
 	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
-		t.Flat, err = t.Flat.Apply(cmd)
+		t.V3, err = t.V3.Apply(cmd)
 		return err
 	})
 }

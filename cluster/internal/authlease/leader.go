@@ -109,7 +109,7 @@ func (l *Lease) receiveVersion(leader uint64, post []byte) {
 // receiveTables puts another member's tables in force, if they are newer. That extends no lease.
 func (l *Lease) receiveTables(text []byte) error {
 	var t membership.AuthTables
-	if err := strictjson.Decode(text, &t); err != nil || t.Tree == nil || t.Flat == nil {
+	if err := strictjson.Decode(text, &t); err != nil || t.V2 == nil || t.V3 == nil {
 		return errors.Join(errPost, err)
 	}
 	l.enforceMu.Lock()

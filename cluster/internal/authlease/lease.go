@@ -38,7 +38,7 @@ type state interface {
 // manager proposes to the meta group: a *membership.Manager.
 type manager interface {
 	ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error
-	ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error
+	ChangeV3Auth(ctx context.Context, version uint64, cmd *v3auth.Command) error
 	ConfirmAuth(ctx context.Context, version uint64) error
 }
 

@@ -56,7 +56,7 @@ func TestLeaseRunsFromTheStartOfTheRead(t *testing.T) {
 		if _, current := m.Local(); current {
 			t.Error("the lease has outlasted its duration")
 		}
-		if table, err := m.Current(t.Context()); table.Tree != nil || !errors.Is(err, replica.ErrTimeout) {
+		if table, err := m.Current(t.Context()); table.V2 != nil || !errors.Is(err, replica.ErrTimeout) {
 			t.Errorf("without a lease or a quorum: %v, %v", table, err)
 		}
 		m.cutOff(false)
@@ -162,7 +162,7 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
 		m := g.members[2]
 		g.update(func() {
-			g.table.Tree = &auth.Table{Version: 1}
+			g.table.V2 = &auth.Table{Version: 1}
 			m.table, m.seen, m.cut = g.table, [3]uint64{1, 1, 0}, true // its last news before it is cut off
 			close(m.changed)
 			m.changed = make(chan struct{})
@@ -183,7 +183,7 @@ func TestOversizedTableMayOnlyShrink(t *testing.T) {
 			t.Errorf("a huge role: %v", err)
 		}
 		g.update(func() {
-			g.table.Tree = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
+			g.table.V2 = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
 		})
 		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}, nil); err != nil {
 			t.Errorf("shrinking: %v", err)
@@ -258,7 +258,7 @@ func TestOversizedV3TableMayOnlyShrink(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
 		m, huge := g.members[0], v3auth.Role{Permissions: []v3auth.Permission{{Key: make([]byte, v3auth.MaxTableBytes*3/4)}}}
 		g.update(func() {
-			g.table.Flat = &v3auth.Table{Version: 1, Roles: map[string]v3auth.Role{"huge": huge, "small": {}}}
+			g.table.V3 = &v3auth.Table{Version: 1, Roles: map[string]v3auth.Role{"huge": huge, "small": {}}}
 		})
 		_, err := m.ChangeV3(t.Context(), &v3auth.Command{Op: v3auth.OpAddRole, Role: "more"}, nil)
 		if status.Code(err) != codes.InvalidArgument {

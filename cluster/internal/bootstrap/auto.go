@@ -160,17 +160,17 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		}
 		return nil, err
 	}
-	answering := len(members) - len(missing)
-	if answering < quorum {
+	responding := len(members) - len(missing)
+	if responding < quorum {
 		reason := fmt.Sprintf("it has no data, and only %d of %d members of its cluster answer, which is no quorum to take it in; missing: %s",
-			answering, len(members), strings.Join(missing, ", "))
+			responding, len(members), strings.Join(missing, ", "))
 		if w.report(reason, noQuorumAdvice) {
 			w.Log.Warn().Str("reason", reason).Str("help", noQuorumAdvice).Msg("the cluster cannot accept this member: it has no quorum")
 		}
 	}
 	// Try even so: members that have never started are listed, but do not count for the quorum.
 	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf})
-	if err != nil && answering >= quorum && w.report("it waits to be taken in by its cluster", err.Error()) {
+	if err != nil && responding >= quorum && w.report("it waits to be taken in by its cluster", err.Error()) {
 		w.Log.Info().Err(err).Msg("the cluster has not accepted this member yet")
 	}
 	return joined, err

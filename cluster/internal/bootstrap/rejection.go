@@ -100,7 +100,7 @@ func (h *RejectionHandler) checkRecovered(ctx context.Context) {
 		return // package healthlog reports it
 	}
 	responses := h.cfg.query(ctx, urlsOf(h.directory.Others()), h.cfg.queryTimeout())
-	if h.alone.IsZero() || slices.ContainsFunc(responses, func(r response) bool { return r.Founding == h.directory.Founding() }) {
+	if h.alone.IsZero() || slices.ContainsFunc(responses, func(r response) bool { return r.Founding == h.directory.BootstrapID() }) {
 		h.alone = time.Now()
 	}
 	if time.Since(h.alone) > aloneElections*h.cfg.ElectionTimeout {

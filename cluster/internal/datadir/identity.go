@@ -44,9 +44,9 @@ type Identity struct {
 	// Published says that the cluster has accepted the member with this directory.
 	Published bool `json:"published,omitempty"`
 
-	// Founding tells this cluster from others that were bootstrapped with the same flags, and so have the
-	// same ids. It is 0 until the member has learned it (membership.Directory.Founding).
-	Founding uint64 `json:"founding,omitempty,string"`
+	// BootstrapID tells this cluster from others that were bootstrapped with the same flags, and so have the
+	// same ids. It is 0 until the member has learned it (membership.Directory.BootstrapID).
+	BootstrapID uint64 `json:"founding,omitempty,string"`
 	// Ancestors are the bootstraps that the cluster was recovered from, with 0 for an unknown one.
 	Ancestors []uint64 `json:"ancestors,omitempty"`
 
@@ -71,8 +71,8 @@ type Identity struct {
 	Lineage string `json:"seed,omitempty"`
 	// Auth holds the users and roles of that initial state, until they are in the log.
 	Auth *auth.Table `json:"auth,omitempty"`
-	// FlatAuth is the same for the v3 API. It needs a FirstVersion of 2.
-	FlatAuth *v3auth.Table `json:"flatAuth,omitempty"`
+	// V3Auth is the same for the v3 API. It needs a FirstVersion of 2.
+	V3Auth *v3auth.Table `json:"flatAuth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.
 	Removed []uint64 `json:"removed,omitempty"`
 	// Rebuilt maps the number of each group whose store was fetched from another member to the raft index of that

@@ -31,7 +31,7 @@ func TestInitialMembersGetTheSameState(t *testing.T) {
 		if restored.FlatKeys != 251 || restored.FirstRevision != 300+offline.DefaultIndexBump || restored.Etcd.Checksummed != (i == 0) {
 			t.Errorf("%+v, %+v", restored, restored.Etcd)
 		}
-		if id, err := datadir.LoadIdentity(c.DataDir); err != nil || !id.FlatAuth.Enabled || !id.ClaimsV3 {
+		if id, err := datadir.LoadIdentity(c.DataDir); err != nil || !id.V3Auth.Enabled || !id.ClaimsV3 {
 			t.Errorf("%+v, %v", id, err)
 		}
 		reports[i], err = offline.VerifyDir(c)

@@ -25,7 +25,7 @@ func (s *Set) OpenBackup(ctx context.Context, program string) (*store.Backup, er
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
-	b, err := s.pinTree(ctx, users.Tree.Encode(), users.Flat.Encode(), program)
+	b, err := s.pinTree(ctx, users.V2.Encode(), users.V3.Encode(), program)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}

@@ -19,23 +19,24 @@ import (
 const keptAuthNonces = 256
 
 // AuthTables holds the users and roles of both APIs at one point of the log. Neither table is nil.
+// Members send it to each other as JSON, so the names in the tags must stay.
 type AuthTables struct {
-	Tree *auth.Table   // of the v2 API
-	Flat *v3auth.Table // of the v3 API
+	V2 *auth.Table   `json:"Tree"`
+	V3 *v3auth.Table `json:"Flat"`
 }
 
 // noAuth is the AuthTables of a cluster that has never had users or roles.
 var noAuth = AuthTables{new(auth.Table), new(v3auth.Table)}
 
 // Version rises with each change of either table, so one compare-and-swap and one confirmation cover
-// both. Below cluster version 2 it is the version of Tree.
-func (a AuthTables) Version() uint64 { return a.Tree.Version + a.Flat.Version }
+// both. Below cluster version 2 it is the version of V2.
+func (a AuthTables) Version() uint64 { return a.V2.Version + a.V3.Version }
 
 // Enabled reports whether either API has auth enabled.
-func (a AuthTables) Enabled() bool { return a.Tree.Enabled || a.Flat.Enabled }
+func (a AuthTables) Enabled() bool { return a.V2.Enabled || a.V3.Enabled }
 
 func (t *Table) auth() AuthTables {
-	return AuthTables{cmp.Or(t.Auth, noAuth.Tree), cmp.Or(t.FlatAuth, noAuth.Flat)}
+	return AuthTables{cmp.Or(t.Auth, noAuth.V2), cmp.Or(t.V3Auth, noAuth.V3)}
 }
 
 // changeAuth is a compare-and-swap on the version, so that a repeated or delayed proposal cannot
@@ -57,11 +58,11 @@ func (t *Table) changeAuth(cmd *command) result {
 // applyAuth applies a change to the table of its API.
 func (t *Table) applyAuth(cmd *command) error {
 	if cmd.Op == opV3AuthChange {
-		next, err := t.auth().Flat.Apply(cmd.FlatAuth)
-		t.FlatAuth = cmp.Or(next, t.FlatAuth)
+		next, err := t.auth().V3.Apply(cmd.V3Auth)
+		t.V3Auth = cmp.Or(next, t.V3Auth)
 		return err
 	}
-	next, err := t.auth().Tree.Apply(cmd.Auth)
+	next, err := t.auth().V2.Apply(cmd.Auth)
 	t.Auth = cmp.Or(next, t.Auth)
 	return err
 }
@@ -91,7 +92,7 @@ func (t *Table) applyV3Auth(cmd *command) result {
 	case cmd.Op == opV3AuthChange:
 		return t.changeAuth(cmd)
 	}
-	t.FlatAuth = cmp.Or(t.FlatAuth, cmd.V3AuthSeed)
+	t.V3Auth = cmp.Or(t.V3Auth, cmd.V3AuthSeed)
 	return result{status: done}
 }
 
@@ -119,10 +120,10 @@ func (m *Manager) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Comm
 	return err
 }
 
-// ChangeFlatAuth is ChangeAuth for the v3 API. The caller must have seen cluster version 2, because
+// ChangeV3Auth is ChangeAuth for the v3 API. The caller must have seen cluster version 2, because
 // older members do not know the command.
-func (m *Manager) ChangeFlatAuth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
-	_, err := m.propose(ctx, &command{Op: opV3AuthChange, Nonce: rand.Uint64(), AuthVersion: version, FlatAuth: cmd})
+func (m *Manager) ChangeV3Auth(ctx context.Context, version uint64, cmd *v3auth.Command) error {
+	_, err := m.propose(ctx, &command{Op: opV3AuthChange, Nonce: rand.Uint64(), AuthVersion: version, V3Auth: cmd})
 	return err
 }
 
@@ -143,7 +144,7 @@ func (m *Manager) SeedAuth(ctx context.Context, seed *auth.Table) error {
 func (m *Manager) SeedV3Auth(ctx context.Context, seed *v3auth.Table) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.MetaGroup.Timeout, replica.ErrTimeout)
 	defer cancel()
-	seeded := func() bool { return m.State.Auth().Flat != noAuth.Flat }
+	seeded := func() bool { return m.State.Auth().V3 != noAuth.V3 }
 	if seeded() {
 		return nil
 	}

@@ -14,18 +14,20 @@ import (
 
 // Cluster and member ids are computed from the flags, as in etcd, so two bootstraps with the same
 // flags share them. The bootstrap id tells them apart. It comes from the meta group's log
-// (State.Founding), and each member keeps it in its identity, because snapshots do not hold it.
+// (State.BootstrapID), and each member keeps it in its identity, because snapshots do not hold it.
 
-// Founding returns the bootstrap id of this member's cluster, or 0 while it is unknown.
-func (d *Directory) Founding() uint64 { return cmp.Or(d.founding.Load(), d.state.Founding()) }
+// BootstrapID returns the bootstrap id of this member's cluster, or 0 while it is unknown.
+func (d *Directory) BootstrapID() uint64 { return cmp.Or(d.bootstrapID.Load(), d.state.BootstrapID()) }
 
 // LearnBootstrapID records a bootstrap id that is known to be this cluster's, unless there is one.
-func (d *Directory) LearnBootstrapID(founding uint64) { d.founding.CompareAndSwap(0, founding) }
+func (d *Directory) LearnBootstrapID(bootstrapID uint64) {
+	d.bootstrapID.CompareAndSwap(0, bootstrapID)
+}
 
 // checkBootstrap returns an error if a member has sent the id of another bootstrap. A member that a
 // recovery has removed passes with the id from before, so that it learns of its removal.
 func (d *Directory) checkBootstrap(member, theirs uint64) error {
-	own := d.Founding()
+	own := d.BootstrapID()
 	if own == 0 || theirs == 0 || own == theirs {
 		return nil
 	}

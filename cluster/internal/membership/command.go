@@ -40,7 +40,7 @@ type command struct {
 	AuthVersion uint64        `json:"authVersion,omitempty"`
 	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
 
-	FlatAuth   *v3auth.Command `json:"flatAuth,omitempty"`
+	V3Auth     *v3auth.Command `json:"flatAuth,omitempty"`
 	V3AuthSeed *v3auth.Table   `json:"flatAuthSeed,omitempty"`
 
 	Version  int               `json:"version,omitempty"`  // of the cluster
@@ -73,7 +73,7 @@ const (
 	opAddLearner op = "addLearner"     // like opAdd, for a member that stays a learner
 	opPromote    op = "promoteLearner" // let a learner become a voter
 
-	opV3AuthChange op = "flatAuthChange" // like opAuthChange, for FlatAuth
+	opV3AuthChange op = "flatAuthChange" // like opAuthChange, for V3Auth
 	opV3AuthSeed   op = "flatAuthSeed"   // like opAuthSeed, for V3AuthSeed
 
 	opRenumber op = "renumber" // set FirstNumber, unless the table has one
@@ -129,11 +129,11 @@ func (c *command) checkOp() error {
 		}
 		return fmt.Errorf("the operation %q on users and roles is unknown", c.Auth.Op)
 	case opV3AuthChange:
-		if c.FlatAuth == nil {
+		if c.V3Auth == nil {
 			return errors.New("a change of users and roles is empty")
 		}
-		if !c.FlatAuth.Op.Known() {
-			return fmt.Errorf("the operation %q on users and roles is unknown", c.FlatAuth.Op)
+		if !c.V3Auth.Op.Known() {
+			return fmt.Errorf("the operation %q on users and roles is unknown", c.V3Auth.Op)
 		}
 		return nil
 	}

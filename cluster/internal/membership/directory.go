@@ -24,12 +24,12 @@ const maxAnnounced = 100
 // (Raft §4.1). So the Directory also uses the contacts that this member received when it joined, and
 // the URLs that members announce when they connect.
 type Directory struct {
-	id        *datadir.Identity
-	state     *State
-	life      *lifecycle.State
-	published atomic.Bool
-	founding  atomic.Uint64 // from the identity or another member; see Founding
-	promised  atomic.Int64  // the cluster version that the data directory requires
+	id          *datadir.Identity
+	state       *State
+	life        *lifecycle.State
+	published   atomic.Bool
+	bootstrapID atomic.Uint64 // from the identity or another member; see BootstrapID
+	promised    atomic.Int64  // the cluster version that the data directory requires
 
 	mu        sync.Mutex          // lock order: mu, then State.mu
 	announced map[uint64][]string // peer URLs by member
@@ -39,7 +39,7 @@ type Directory struct {
 func NewDirectory(id *datadir.Identity, state *State, life *lifecycle.State) *Directory {
 	d := &Directory{id: id, state: state, life: life, announced: map[uint64][]string{}}
 	d.published.Store(id.Published)
-	d.founding.Store(id.Founding)
+	d.bootstrapID.Store(id.BootstrapID)
 	d.promised.Store(int64(id.Required()))
 	return d
 }

@@ -12,7 +12,7 @@ func (t *Table) renumber(cmd *command) result {
 		return result{status: versionTooLow, reason: "the cluster's version does not allow a first number"}
 	}
 	if t.FirstNumber == 0 {
-		t.FirstNumber, t.FlatAuth = cmd.FirstNumber, t.FlatAuth.Renumbered(cmd.FirstNumber)
+		t.FirstNumber, t.V3Auth = cmd.FirstNumber, t.V3Auth.Renumbered(cmd.FirstNumber)
 	}
 	return result{status: done}
 }

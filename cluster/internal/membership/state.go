@@ -27,7 +27,7 @@ type State struct {
 	table   Table
 	changed chan struct{} // closed and replaced when the table changes
 	// bootstrap is derived from the log and is no part of the table: snapshots do not hold it.
-	founding uint64
+	bootstrapID uint64
 
 	auth atomic.Pointer[AuthTables] // table.auth(), for requests to read without mu
 }
@@ -119,13 +119,13 @@ func (s *State) Table() Table {
 	return t
 }
 
-// Founding returns the bootstrap id that the log gives: the random nonce of the first member that
+// BootstrapID returns the bootstrap id that the log gives: the random nonce of the first member that
 // published itself. It is 0 before that entry, and if a snapshot has replaced it. A started member
 // always remains in the table, so no later entry is taken for the first.
-func (s *State) Founding() uint64 {
+func (s *State) BootstrapID() uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.founding
+	return s.bootstrapID
 }
 
 // Changed returns a channel that is closed at the next change of the table. To miss no change, call
@@ -183,8 +183,8 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 	defer s.mu.Unlock()
 	started, _ := s.table.count(0)
 	res := s.table.apply(cmd, e.Index)
-	if cmd.Op == opPublish && res.status == done && started == 0 && s.founding == 0 {
-		s.founding = cmd.Nonce
+	if cmd.Op == opPublish && res.status == done && started == 0 && s.bootstrapID == 0 {
+		s.bootstrapID = cmd.Nonce
 	}
 	s.notifyLocked()
 	return res.encode(), nil

@@ -85,8 +85,8 @@ func TestV3AuthInLogAndSnapshot(t *testing.T) {
 	if err := errors.Join(s.SaveSnapshot(&saved, nil, nil), other.RecoverFromSnapshot(&saved, nil, nil)); err != nil {
 		t.Fatal(err)
 	}
-	if got := other.Auth(); got.Version() != 7 || len(got.Flat.Roles) != 1 || string(got.Flat.TokenKey) != "key" {
-		t.Errorf("the snapshot has version %d and %s", got.Version(), got.Flat.Encode())
+	if got := other.Auth(); got.Version() != 7 || len(got.V3.Roles) != 1 || string(got.V3.TokenKey) != "key" {
+		t.Errorf("the snapshot has version %d and %s", got.Version(), got.V3.Encode())
 	}
 	select {
 	case <-changed:

@@ -26,8 +26,8 @@ type Table struct {
 	Change *change `json:"change,omitempty"`
 	// Auth holds the users and roles of the v2 API. It is nil before their first change.
 	Auth *auth.Table `json:"auth,omitempty"`
-	// FlatAuth is the same for the v3 API. It is nil below cluster version 2.
-	FlatAuth *v3auth.Table `json:"flatAuth,omitempty"`
+	// V3Auth is the same for the v3 API. It is nil below cluster version 2.
+	V3Auth *v3auth.Table `json:"flatAuth,omitempty"`
 	// AuthNonces identifies the latest changes of both, newest first.
 	AuthNonces []uint64 `json:"authNonces,omitempty"`
 	// Version is 0 until the cluster's version first rises. Use ClusterVersion.

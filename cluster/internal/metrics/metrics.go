@@ -60,7 +60,7 @@ type Source struct {
 	Meta      *replica.Replica
 	Replicas  func() []*replica.Replica // of all groups
 	Keys      *v2groups.Keyspace
-	Flat      func() *v3group.Group // nil while the member has none
+	V3        func() *v3group.Group // nil while the member has none
 	Transport *peer.Transport
 	Latencies Latencies
 
@@ -91,7 +91,7 @@ func (m *Source) Collect(out chan<- prometheus.Metric) {
 		m.collectGroup(s, g.Group, disk.Stores[g.ID], g.Proposer.Stats())
 		collectTree(s, g)
 	}
-	if space := m.Flat(); space != nil {
+	if space := m.V3(); space != nil {
 		status := space.Status()
 		m.collectGroup(s.with("group", space.Group.Name()), space.Group, status.DbSize, space.Proposer.Stats())
 		collectV3(s, space, status)
@@ -160,7 +160,7 @@ func (m *Source) collectWatchers(s samples) {
 		total.Dropped += stats.Dropped
 	}
 	var flat flatwatch.Stats
-	if space := m.Flat(); space != nil {
+	if space := m.V3(); space != nil {
 		flat = space.Hub.Stats()
 	}
 	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams, "v3": flat.Streams} {

@@ -41,7 +41,7 @@ func (h *Handler) Release() peer.Release {
 // DescribeData tells other initial members whether this member is empty.
 func (h *Handler) DescribeData() peer.Data {
 	switch opened := h.Life.Reached(lifecycle.OpeningLog); {
-	case h.Members.Directory.Published() || h.Members.Directory.Founding() != 0 || len(h.Members.Identity.Contacts) > 0:
+	case h.Members.Directory.Published() || h.Members.Directory.BootstrapID() != 0 || len(h.Members.Identity.Contacts) > 0:
 		return peer.DataSome
 	case h.Members.Identity.Lineage != "":
 		return peer.DataRestored

@@ -54,7 +54,7 @@ func discardRejectedInitialMember(c *Config, openErr error) (again bool, err err
 // recallBootstrapID reads the bootstrap id from the stored log, if the identity lacks it. It must run
 // before the replicas start, which would otherwise take messages from another bootstrap.
 func (s *starter) recallBootstrapID() error {
-	if s.id.Founding != 0 || !s.id.Started {
+	if s.id.BootstrapID != 0 || !s.id.Started {
 		return nil
 	}
 	log, err := s.Groups.Host.ReadLog(s.id.MetaReplica())
@@ -65,20 +65,20 @@ func (s *starter) recallBootstrapID() error {
 	if _, err := past.Replay(log); err != nil {
 		return err
 	}
-	s.Members.Directory.LearnBootstrapID(past.Founding())
+	s.Members.Directory.LearnBootstrapID(past.BootstrapID())
 	return s.saveBootstrapID()
 }
 
 // saveBootstrapID stores the bootstrap id in the identity, once the member has learned it.
 func (s *starter) saveBootstrapID() error {
-	if s.id.Founding != 0 {
+	if s.id.BootstrapID != 0 {
 		return nil
 	}
 	s.Members.Transport.Recheck() // learns the id from members that the table now knows, and drops other bootstraps
-	founding := s.Members.Directory.Founding()
-	if founding == 0 {
+	bootstrapID := s.Members.Directory.BootstrapID()
+	if bootstrapID == 0 {
 		return nil
 	}
-	s.cfg.Log.Info().Str("founding", peer.Target(founding)).Msg("the founding of the cluster is known")
-	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Founding = founding })
+	s.cfg.Log.Info().Str("founding", peer.Target(bootstrapID)).Msg("the founding of the cluster is known")
+	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.BootstrapID = bootstrapID })
 }

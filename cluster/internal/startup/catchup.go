@@ -77,7 +77,7 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 // seedAuth moves the users and roles of a restored cluster from the identity into the meta group's
 // log, where members that join later find them. It runs before any client is served.
 func (s *starter) seedAuth(ctx context.Context) (err error) {
-	tree, v3 := s.id.Auth, s.id.FlatAuth
+	tree, v3 := s.id.Auth, s.id.V3Auth
 	if tree == nil && v3 == nil {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (s *starter) seedAuth(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("cluster: restore users and roles: %w", err)
 	}
-	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Auth, id.FlatAuth = nil, nil })
+	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Auth, id.V3Auth = nil, nil })
 }
 
 // untilRejected returns a context that also ends when this member fails, is removed, or must open

@@ -13,7 +13,7 @@ import (
 func (s *starter) newTransport(directory *membership.Directory, latency metrics.Latencies) *peer.Transport {
 	id, h := s.id, s.Peers
 	return peer.New(peer.Config{
-		Cluster: id.ClusterID, Self: id.MemberID, Groups: id.Groups, Founding: directory.Founding, Dialer: s.cfg.Dialer,
+		Cluster: id.ClusterID, Self: id.MemberID, Groups: id.Groups, Founding: directory.BootstrapID, Dialer: s.cfg.Dialer,
 		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce, Dialed: s.failedDials.Record,
 		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement,
 		SnapshotRoom: func() int64 { return s.Groups.Disk.SnapshotRoom() }, NoRoom: s.makeRoom, TooLarge: h.FitSnapshot,

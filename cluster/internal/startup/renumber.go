@@ -43,7 +43,7 @@ func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error 
 // agreeOnFirstNumber returns the cluster's first number, and proposes one if there is none. A member whose
 // clock is of no use lets the other initial members go first.
 func (s *starter) agreeOnFirstNumber(ctx context.Context, groups []*groupset.Group) (uint64, error) {
-	highest := s.Members.State.Auth().Flat.Version
+	highest := s.Members.State.Auth().V3.Version
 	for _, g := range groups {
 		index, _ := g.Store.Position()
 		highest = max(highest, index)

@@ -38,16 +38,16 @@ func (s *Survivor) contradicts(other *Survivor) bool {
 }
 
 func (s *Survivor) describe() string {
-	founding := "not recorded"
+	id := "not recorded"
 	if s.Founding != 0 {
-		founding = peer.Target(s.Founding)
+		id = peer.Target(s.Founding)
 	}
 	var names []string
 	for _, st := range s.open.stores {
 		names = append(names, topKeys(st)...)
 	}
 	slices.Sort(names)
-	text := fmt.Sprintf("%s: member %s, founding %s, index of each group %d, first keys %q", s.Dir, s.Self.Name, founding, s.Indexes, names[:min(len(names), shownKeys)])
+	text := fmt.Sprintf("%s: member %s, founding %s, index of each group %d, first keys %q", s.Dir, s.Self.Name, id, s.Indexes, names[:min(len(names), shownKeys)])
 	if s.Revision > 1 {
 		text += fmt.Sprintf(", %d v3 keys at revision %d", s.FlatKeys, s.Revision)
 	}
