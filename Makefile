@@ -16,7 +16,8 @@ GO_BUILD = CGO_ENABLED=0 $(REUSE_MEMORY) go build $(BUILD_FLAGS) -ldflags '$(LDF
 
 # A third of a first run of the checks is compiling, which is faster without cgo, debug information and inlining,
 # and with one thread for each package. All that is neither shipped nor measured is compiled this way, and so only once.
-QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l -c=1'
+# The standard library keeps its inlining, because the allocator and the collector are most of a test's time.
+QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l -c=1' '-gcflags=std=-dwarf=false -c=1'
 QUICK := CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS)"
 
 # Tests open thousands of databases, and the compiler starts thousands of times. These settings let them reuse
@@ -310,10 +311,9 @@ bin/witan-torture:
 	$(GO_BUILD) -tags torture -o $@ ./cmd/witan
 
 bin/witan-$(RELEASE):
-	mkdir -p $(@D); old=$$(mktemp -d); trap 'rm -rf "$$old"' EXIT; \
-	git archive $(RELEASE) | tar -x -C "$$old"; \
-	make -C "$$old" build VERSION=$(RELEASE) COMMIT=$(RELEASE); \
-	cp "$$old/bin/witan" $@
+	source=$$(scripts/release-source.sh $(RELEASE)); \
+	make -C "$$source" build VERSION=$(RELEASE) COMMIT=$(RELEASE); \
+	cp "$$source/bin/witan" $@
 
 bin/tools/oasdiff:
 	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0

@@ -6,3 +6,6 @@ import "os/exec"
 
 // killGroup does nothing: only Unix has process groups.
 func killGroup(*exec.Cmd) {}
+
+// keepHangupsForChildren does nothing: only Unix has nohup.
+func keepHangupsForChildren() {}

@@ -11,6 +11,13 @@ import (
 	"runtime"
 )
 
+// The compiler's flags of make test, for all packages and then for the standard library. A program that is built
+// with them finds its libraries compiled already.
+const (
+	QuickFlag    = "-gcflags=all=-dwarf=false -l -c=1"
+	QuickStdFlag = "-gcflags=std=-dwarf=false -c=1"
+)
+
 // Process is one run of a command. It is safe for concurrent use.
 type Process struct {
 	Cmd *exec.Cmd // its ProcessState may be read once Done is closed
@@ -37,6 +44,7 @@ func Start(cmd *exec.Cmd, logFile string) (*Process, error) {
 		cmd.Stderr = io.MultiWriter(log, cmd.Stderr)
 	}
 	dieWithParent(cmd)
+	keepHangupsForChildren()
 	p, started := &Process{Cmd: cmd, logFile: logFile, done: make(chan struct{})}, make(chan error)
 	go func() {
 		// Linux sends Pdeathsig when the parent thread exits, not the parent process. So no other

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -33,6 +34,15 @@ func TestPipedOutputOutlastsTheProcess(t *testing.T) {
 	c.AwaitExit(t)
 	if got, err := io.ReadAll(out); err != nil || string(got) != "one\n" || c.Log() != "two\n" {
 		t.Errorf("output %q, %v, log %q", got, err, c.Log())
+	}
+}
+
+func TestChildGetsHangupsUnderNohup(t *testing.T) {
+	KeepInShort(t)
+	signal.Ignore(syscall.SIGHUP)
+	defer signal.Reset(syscall.SIGHUP)
+	if status := ForTest(t, exec.Command("sh", "-c", "kill -HUP $$")).AwaitExit(t); status.Signal() != syscall.SIGHUP {
+		t.Errorf("the child has outlived SIGHUP, and exited with %d", status.ExitStatus())
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -51,9 +52,8 @@ func (r release) build(t *testing.T) string {
 	}
 	source, _ := run(t, "../release-source.sh", r.commit)
 	bin := t.TempDir()
-	// With the flags of make test, its libraries are compiled already.
 	run(t, "env", "CGO_ENABLED=0", "GOGC=200", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false",
-		"-gcflags=all=-dwarf=false -l -c=1", "-ldflags=-w", "-o", bin, "./cmd/...")
+		launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", bin, "./cmd/...")
 	return bin
 }
 

@@ -59,8 +59,7 @@ func build(name string) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(bin, name)
-	// These are the flags of make test, so no other kind of test has to compile it all again.
-	_, err = goCommand("build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l -c=1", "-ldflags=-w", "-o", path, pkg)
+	_, err = goCommand("build", "-buildvcs=false", launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", path, pkg)
 	return path, err
 }
 
