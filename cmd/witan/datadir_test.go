@@ -64,8 +64,13 @@ func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	}
 }
 
+// removeLock begins the loss of a directory. A member knows the loss by its lock file: while that
+// exists, a write to a store whose files are gone is reported as a failure of the store.
+func removeLock(dir string) { _ = os.Remove(filepath.Join(dir, "lock")) }
+
 // removeLive removes the directory of a running member, which may add a file before it notices.
 func removeLive(dir string) error {
+	removeLock(dir)
 	for {
 		if err := os.RemoveAll(dir); !errors.Is(err, syscall.ENOTEMPTY) {
 			return err
@@ -75,6 +80,7 @@ func removeLive(dir string) error {
 
 // emptyLive is like removeLive, and leaves dir itself.
 func emptyLive(dir string) error {
+	removeLock(dir)
 	for {
 		files, err := filepath.Glob(filepath.Join(dir, "*"))
 		for _, path := range files {
