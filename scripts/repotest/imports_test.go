@@ -31,6 +31,8 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "reauth access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch apierror", "it serves keys, and knows no administration"},
+	{"httpapi/internal/uses", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
+		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
 	{"httpapi/internal/services", "access queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch apierror internal/service keyrange v3auth v3kv", "it only reads keys"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
@@ -109,9 +111,10 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/wire", "", "it knows only bytes"},
 
 	{"openapi", "", "it is a document"},
-	{"openapi/client/...", "openapi/client/... internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
+	{"openapi/client/...", "openapi/client/... coord internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service loneauth shell tlserror", "witanctl and members share it, and it knows only public answers"},
+	{"internal/coord", "", "clients and members share it, so it knows keys only as an interface"},
 	{"internal/apierror", "", "it knows no wire format"},
 	{"internal/v3kv", "apierror", "it only declares the boundary between the v3 API and a member"},
 	{"internal/v3auth", "keyrange strictjson", "it is a deterministic table"},

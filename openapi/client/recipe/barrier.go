@@ -6,11 +6,9 @@ import (
 	"path"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 )
-
-// openName is the key that keeps a barrier open.
-const openName = "open"
 
 // Barrier holds processes back until Count of them wait at the same time. Then
 // it stays open: delete Dir when all have passed, or use a [CyclicBarrier].
@@ -28,12 +26,12 @@ type Barrier struct {
 // Wait returns nil when the barrier is open.
 func (b Barrier) Wait(ctx context.Context) error {
 	for {
-		lease, err := join(ctx, b.Client, b.Dir, "", b.TTL, "")
+		own, err := terms(b.Client, b.Dir, b.TTL, "").Join(ctx, "")
 		if err != nil {
 			return err
 		}
-		err = lease.while(ctx, b.awaitOpen)
-		lease.abort(ctx)
+		err = own.While(ctx, b.awaitOpen)
+		own.Abort(ctx)
 		if !errors.Is(err, ErrLost) {
 			return err
 		}
@@ -42,17 +40,15 @@ func (b Barrier) Wait(ctx context.Context) error {
 
 // awaitOpen waits for the key "open". Any waiter that counts enough waiters writes that key.
 func (b Barrier) awaitOpen(ctx context.Context) error {
-	open := path.Join("/", b.Dir, openName)
 	for {
 		l, err := list(ctx, b.Client, b.Dir)
-		if err != nil || l.find(openName) != nil {
+		if err != nil || l.Find(coord.OpenName) != nil {
 			return err
 		}
-		if len(l.leases()) >= b.Count {
-			_, err := retry(ctx, func() (*client.Response, error) { return b.Client.Set(ctx, open, "", nil) })
-			return err
+		if len(l.Leases()) >= b.Count {
+			return storeOf(b.Client).Write(ctx, coord.Op{Kind: coord.Set, Key: path.Join("/", b.Dir, coord.OpenName)})
 		}
-		if err := b.Client.AwaitChange(ctx, b.Dir, l.index); err != nil {
+		if err := b.Client.AwaitChange(ctx, b.Dir, l.Index); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -37,7 +38,7 @@ type cost struct{ Requests, Nodes int }
 func (f fixture) costOf(calls func(fixture)) (c cost) {
 	calls(f.through(func(r *http.Request) (*http.Response, error) {
 		resp, err := http.DefaultTransport.RoundTrip(r)
-		if err != nil || r.URL.Query().Has("wait") || !strings.HasPrefix(r.URL.Path, "/v2/keys") {
+		if err != nil || r.URL.Query().Has("wait") || !strings.HasPrefix(r.URL.Path, "/v2/keys") && r.URL.Path != "/v2/batch" {
 			return resp, err
 		}
 		defer resp.Body.Close()
@@ -162,7 +163,7 @@ func TestIdleWorkerBacksOff(t *testing.T) {
 			return w.Result(), r.Context().Err()
 		})
 		f.wantError(errorOf(f.queue().Pop(ctx)), context.DeadlineExceeded)
-		if least := int(duration / maxYield); wakeUps < least {
+		if least := int(duration / coord.MaxYield); wakeUps < least {
 			t.Errorf("%d wake-ups, want at least %d", wakeUps, least)
 		}
 	})

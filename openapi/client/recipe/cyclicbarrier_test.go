@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -54,7 +55,7 @@ func testAbsentee(f fixture) {
 	a := background(func() error { return f.cyclic(3, "a", "a", "b", "c").Wait(ctx) })
 	f.awaitLeases(1)
 	f.wantIncomplete(f.cyclic(2, "b"), &IncompleteError{Count: 3, Present: []string{"a", "b"}})
-	defer must(join(f.ctx, f.client, f.dir, countMarker+"3", longTTL, "stranger")).Detach()
+	defer must(terms(f.client, f.dir, longTTL, "stranger").Join(f.ctx, coord.CountMarker+"3")).Detach()
 	f.wantIncomplete(f.cyclic(3, "a", "c", "b", "a"), &IncompleteError{Count: 3, Present: []string{"a"}, Missing: []string{"b", "c"}})
 	leave()
 	f.wantError(<-a, context.Canceled)
@@ -62,22 +63,22 @@ func testAbsentee(f fixture) {
 
 // A waiter gives up just when another has counted it. The other must not pass.
 func testWithdrawal(f fixture) {
-	b := f.cyclic(2, "a")
-	quitter := must(join(f.ctx, f.client, f.dir, countMarker+"2", longTTL, "a"))
+	b := f.cyclic(2, "a").rules()
+	quitter := must(b.Join(f.ctx, coord.CountMarker+"2"))
 	var once sync.Once
 	slow := f.through(func(r *http.Request) (*http.Response, error) {
-		if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, passedName) {
-			once.Do(func() { f.wantEqual(must(b.withdraw(f.ctx, quitter)), false) })
+		if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, coord.PassedName) {
+			once.Do(func() { f.wantEqual(must(b.Withdraw(f.ctx, quitter)), false) })
 		}
 		return http.DefaultTransport.RoundTrip(r)
 	})
 	f.wantIncomplete(slow.cyclic(2, "b"), &IncompleteError{Count: 2, Present: []string{"b"}, Left: []string{"a"}})
 
 	// One that was counted has passed, even if its key has expired since.
-	paused := must(join(f.ctx, f.client, f.dir, countMarker+"2", longTTL, "a"))
+	paused := must(b.Join(f.ctx, coord.CountMarker+"2"))
 	f.wantError(f.cyclic(2, "b").Wait(f.ctx), nil)
-	must(f.client.Delete(f.ctx, paused.Key(), nil))
-	f.wantEqual(must(b.withdraw(f.ctx, paused)), true)
+	must(f.client.Delete(f.ctx, paused.Key, nil))
+	f.wantEqual(must(b.Withdraw(f.ctx, paused)), true)
 
 	must(f.client.Set(f.ctx, f.dir+"/passed", "", &client.SetOptions{Dir: true}))
 	f.wantEqual(f.cyclic(1, "").Wait(f.ctx).Error(), f.dir+"/passed is a directory, but the barrier needs that key")

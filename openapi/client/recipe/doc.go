@@ -1,7 +1,10 @@
 // Package recipe builds coordination on the v2 API: [Lock], [Semaphore],
 // [Election], [Queue], [Barrier], [CyclicBarrier], [Registry] and [Topic]. Each
-// keeps its keys in one directory. All but Topic and [Queue.MaxTries] also work
-// with etcd. Calls retry temporary failures until their context ends.
+// keeps its keys in one directory. All but Topic, [Queue.MaxTries] and delays also
+// work with etcd. Calls retry temporary failures until their context ends.
+//
+// Members serve the same over HTTP, by the same rules and keys: the lock with the
+// Dir /locks/NAME is /v2/locks/NAME, and so on.
 //
 // # Paused holders
 //

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -31,28 +32,23 @@ func (e Election) Campaign(ctx context.Context, value string) (*Lease, error) {
 
 // Leader returns the current leader.
 func (e Election) Leader(ctx context.Context) (Leader, error) {
-	l, err := list(ctx, e.Client, e.Dir)
+	l, err := e.read(ctx)
 	return leaderOf(l), err
 }
 
 // Observe yields the current leader and then each change, until an error. It
 // never goes back to an earlier leader, but may skip one that led only briefly.
 func (e Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
-	return follow(ctx, e.Client, e.Dir, leaderOf, func(a, b Leader) bool { return a == b }, e.watched)
+	await := func(ctx context.Context, l coord.Leadership) error {
+		return storeOf(e.Client).AwaitLeader(ctx, e.Dir, l, coord.Forever)
+	}
+	return followReads(ctx, e.read, await, leaderOf, func(a, b Leader) bool { return a == b })
 }
 
-// watched returns the leader's key, since no other candidate matters while it exists, or else Dir.
-func (e Election) watched(l listing) string {
-	if candidates := l.leases(); len(candidates) > 0 {
-		return candidates[0].Key
-	}
-	return e.Dir
+func (e Election) read(ctx context.Context) (coord.Leadership, error) {
+	return storeOf(e.Client).Leadership(ctx, e.Dir, false)
 }
 
-func leaderOf(l listing) Leader {
-	candidates := l.leases()
-	if len(candidates) == 0 {
-		return Leader{}
-	}
-	return Leader{Value: candidates[0].Value, Token: candidates[0].CreatedIndex}
+func leaderOf(l coord.Leadership) Leader {
+	return Leader{Value: l.Leader.Value, Token: l.Leader.Created}
 }

@@ -34,7 +34,7 @@ func (f fixture) failed() (jobs []FailedJob) {
 	return jobs
 }
 
-func (f fixture) counts() int { return len(must(list(f.ctx, f.client, f.queue().triesKey(""))).nodes) }
+func (f fixture) counts() int { return len(must(list(f.ctx, f.client, f.queue().triesKey(""))).Nodes) }
 
 func testSetAside(f fixture) {
 	const value = "not UTF-8: \xff"

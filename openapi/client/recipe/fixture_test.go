@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"path"
 	"testing"
 	"time"
 
@@ -46,6 +47,10 @@ func (f fixture) registry() Registry { return Registry{Client: f.client, Dir: f.
 func (f fixture) barrier() Barrier {
 	return Barrier{Client: f.client, Dir: f.dir, Count: 3, TTL: longTTL}
 }
+
+func (q Queue) jobKey(id string) string   { return path.Join(q.Dir, "jobs", id) }
+func (q Queue) claimKey(id string) string { return path.Join(q.Dir, "claims", id) }
+func (q Queue) triesKey(id string) string { return path.Join(q.Dir, "tries", id) }
 
 // leaseKeys returns all keys with a TTL below the directory.
 func (f fixture) leaseKeys() (keys []string) {

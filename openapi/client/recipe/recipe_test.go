@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -73,8 +74,8 @@ func testRenewal(f fixture) {
 	witantest.Eventually(f, "a lease is renewed", func() bool {
 		lock.TTL += time.Second
 		lease := must(lock.Acquire(f.ctx))
-		defer lease.abort(f.ctx)
-		return sleep(lease.Context(), lock.TTL*3/2)
+		defer lease.held.Abort(f.ctx)
+		return coord.Sleep(lease.Context(), lock.TTL*3/2)
 	})
 }
 
@@ -83,7 +84,7 @@ func testLostPlace(f fixture) {
 	holder := must(f.lock().Acquire(f.ctx))
 	waiter := background(func() *Lease { return must(f.lock().Acquire(f.ctx)) })
 	f.awaitLeases(2)
-	must(f.client.Delete(f.ctx, must(list(f.ctx, f.client, f.dir)).nodes[1].Key, nil))
+	must(f.client.Delete(f.ctx, must(list(f.ctx, f.client, f.dir)).Nodes[1].Key, nil))
 	f.awaitLeases(2)
 	f.wantEqual(len(waiter), 0)
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -41,7 +42,7 @@ func (g *registration) run(ctx context.Context) error {
 		err = g.keep(ctx, r.Node.ModifiedIndex)
 	}
 	if written {
-		entry{client: g.client, key: g.key, ttl: g.ttl}.cleanUp(ctx) // without a value: whichever it has
+		g.entry().CleanUp(ctx)
 	}
 	if ctx.Err() != nil {
 		return nil
@@ -79,7 +80,7 @@ func (g *registration) keep(ctx context.Context, index uint64) error {
 			switch err := g.renew(ctx, interval); {
 			case err == nil:
 			case client.IsTemporary(err), errors.Is(err, context.DeadlineExceeded), errors.Is(err, client.ErrKeyExists):
-				due.Reset(min(interval/8, maxBackoff))
+				due.Reset(min(interval/8, coord.MaxBackoff))
 			default:
 				return err
 			}
@@ -123,9 +124,14 @@ func (g *registration) renew(ctx context.Context, timeout time.Duration) error {
 	}
 	attempt, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := entry{client: g.client, key: g.key, ttl: g.ttl}.refresh(attempt)
-	if isGone(err) {
+	_, err := g.entry().Refresh(attempt)
+	if errors.Is(err, ErrLost) {
 		_, err = g.write(ctx, new(false))
 	}
 	return err
+}
+
+// entry stands for the key, whichever value it has.
+func (g *registration) entry() coord.Entry {
+	return coord.Entry{Store: storeOf(g.client), Key: g.key, TTL: g.ttl}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
@@ -105,7 +106,7 @@ func (r Registry) trySetWeight(ctx context.Context, instance string, weight int)
 		return err
 	}
 	result := fmt.Errorf("%w: %q in %s", ErrNotListed, instance, r.Dir)
-	for _, n := range l.nodes {
+	for _, n := range l.Nodes {
 		in, err := service.Parse(path.Base(n.Key), n.Value)
 		if err != nil || in.Address != instance && in.ID != instance {
 			continue
@@ -118,8 +119,8 @@ func (r Registry) trySetWeight(ctx context.Context, instance string, weight int)
 		if err != nil {
 			return err
 		}
-		opts := &client.SetOptions{PrevIndex: n.ModifiedIndex}
-		if n.Expiration != nil {
+		opts := &client.SetOptions{PrevIndex: n.Modified}
+		if n.Expires {
 			opts.TTL = time.Duration(max(n.TTL, 1)) * time.Second
 		}
 		if _, err := r.Client.Set(ctx, n.Key, value, opts); err != nil {
@@ -157,7 +158,7 @@ func (r Registry) WatchInstances(ctx context.Context, tags ...string) iter.Seq2[
 // registered is a service at one moment. v2's instances come from the keys, because the server's list
 // lacks the values that it does not understand.
 type registered struct {
-	keys   listing
+	keys   coord.Listing
 	served servicelist.List
 	name   string
 }
@@ -180,7 +181,7 @@ func (r Registry) read(ctx context.Context) (l registered, err error) {
 
 func (r Registry) await(ctx context.Context, l registered) error {
 	if !l.served.Served() {
-		return r.Client.AwaitChange(ctx, r.Dir, l.keys.index)
+		return r.Client.AwaitChange(ctx, r.Dir, l.keys.Index)
 	}
 	_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, l.served.Await(ctx, r.Client) })
 	return err
@@ -194,7 +195,7 @@ func (l registered) instances(tags []string) []Instance {
 			instances = append(instances, Instance{in.ID, in.Address, in.Host, in.Port, in.Weight, slices.Clone(in.Tags), maps.Clone(in.Meta), in.API})
 		}
 	}
-	for _, n := range l.keys.nodes {
+	for _, n := range l.keys.Nodes {
 		in := instanceOf(n)
 		if l.served.Unified() {
 			in.API = service.V2
@@ -212,7 +213,7 @@ func (l registered) instances(tags []string) []Instance {
 
 // instanceOf parses a key. Register takes any text as an address, also a program's own JSON, and
 // that program expects it back unchanged.
-func instanceOf(n *client.Node) service.Instance {
+func instanceOf(n coord.Node) service.Instance {
 	id := path.Base(n.Key)
 	in, err := service.Parse(id, n.Value)
 	if err != nil || in.Address != n.Value && id == instanceID(n.Value) {

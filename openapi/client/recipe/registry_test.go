@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -51,12 +52,12 @@ func testAttributes(f fixture) {
 }
 
 func TestAddressesOfEntries(t *testing.T) {
-	var l listing
+	var l coord.Listing
 	for i, value := range []string{"c:1", `{"address":"b:1"}`, "", `{"host":"d"}`, `{"weight":0}`, `{"address":`} {
-		l.nodes = append(l.nodes, &client.Node{Key: fmt.Sprint("/web/a:", i), Value: value})
+		l.Nodes = append(l.Nodes, coord.Node{Key: fmt.Sprint("/web/a:", i), Value: value})
 	}
 	const own = `{"address":"e:1","tags":["x"]}` // passed to Register as the address
-	l.nodes = append(l.nodes, &client.Node{Key: "/web/" + instanceID(own), Value: own})
+	l.Nodes = append(l.Nodes, coord.Node{Key: "/web/" + instanceID(own), Value: own})
 	if got, want := fmt.Sprint(registered{keys: l}.addresses()), `[a:2 b:1 c:1 {"address": `+own+` {"host":"d"}]`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

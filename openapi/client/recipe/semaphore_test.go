@@ -5,28 +5,12 @@ import (
 	"net/http"
 	"strings"
 	"sync/atomic"
-	"testing"
 
-	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 func (f fixture) semaphore(limit int) Semaphore {
 	return Semaphore{Client: f.client, Dir: f.dir, Limit: limit, TTL: longTTL}
-}
-
-func TestCountHolders(t *testing.T) {
-	for limits, want := range map[string]int{
-		"": 0, "1 1": 1, "3 3": 2, "3 3 3 3": 3, "1 3 3": 1, "3 1 3": 1, "3 3 2 3": 2, "2 9 9": 2, "9 2 9": 2, "x 3": 1, "0 3": 1, "-2 3": 1,
-	} {
-		var contenders []*client.Node
-		for limit := range strings.FieldsSeq(limits) {
-			contenders = append(contenders, &client.Node{Key: "/a.limit-9/K" + limitMarker + limit})
-		}
-		if got := countHolders(contenders); got != want {
-			t.Errorf("limits %q: %d holders, want %d", limits, got, want)
-		}
-	}
 }
 
 // One holder stays while the waiters take the other place in turn. Only the first watches the directory.
@@ -41,7 +25,7 @@ func testSemaphore(f fixture) {
 		var watchesDir, watchesOther atomic.Bool
 		observed := f.through(func(r *http.Request) (*http.Response, error) {
 			if query := r.URL.Query(); query.Has("wait") && query.Get("recursive") == "true" {
-				watchesOther.Store(strings.Contains(r.URL.Path, limitMarker))
+				watchesOther.Store(strings.Contains(r.URL.Path, ".limit-"))
 				watchesDir.Store(!watchesOther.Load())
 			}
 			return http.DefaultTransport.RoundTrip(r)

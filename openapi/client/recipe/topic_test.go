@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -43,7 +44,7 @@ func TestTopicShortHistory(t *testing.T) {
 	brief := f.topic()
 	brief.Keep = time.Second
 	expired := must(brief.Publish(f.ctx, "brief"))
-	ops := make([]client.Op, topicPage+1)
+	ops := make([]client.Op, coord.TopicPage+1)
 	for i := range ops {
 		ops[i] = client.Op{Op: client.OpCreateInOrder, Key: f.dir, Value: fmt.Sprint(i)}
 		want = append(want, ops[i].Value)
@@ -53,10 +54,10 @@ func TestTopicShortHistory(t *testing.T) {
 	witantest.Eventually(f, "the message has expired and the history is cleared", func() bool {
 		must(f.client.Set(f.ctx, "/other", "", nil))
 		return isGone(errorOf(f.client.Get(f.ctx, f.dir+"/"+expired, nil))) &&
-			errors.Is(errorOf(f.client.Events(f.ctx, f.dir, away.saved+topicPage, nil)), client.ErrHistoryCleared)
+			errors.Is(errorOf(f.client.Events(f.ctx, f.dir, away.saved.Index+coord.TopicPage, nil)), client.ErrHistoryCleared)
 	})
 	// Unlike a named one, this subscription needs no write for each message.
-	s := &Subscription{feed: feed{topic: f.topic(), since: away.saved, seen: away.saved}}
+	s := &Subscription{feed: f.topic().rules().Feed(coord.Position{Index: away.saved.Index, Since: away.saved.Index})}
 	f.wantEqual(f.readUntil(s, "last"), append(want, "last"))
 	f.wantEqual(f.readUntil(f.subscribe("n"), "0"), want[:4])
 }
@@ -155,11 +156,11 @@ func testTopicResume(f fixture) {
 	f.wantEqual(f.readUntil(s, "c"), []string{"b", "c"})
 
 	// On a quiet topic the position follows the cluster.
-	before := s.saved
+	before := s.saved.Index
 	f.forKeys(client.Op{Op: client.OpSet}, f.dir+"/noise", idleSave/4+1) // four groups
 	ctx, cancel := context.WithCancel(f.ctx)
 	idle := background(func() error { return errorOf(s.Next(ctx)) })
-	witantest.Eventually(f, "the position moves", func() bool { return must(f.client.Get(f.ctx, s.key, nil)).Node.Value != fmt.Sprint(before) })
+	witantest.Eventually(f, "the position moves", func() bool { return must(f.client.Get(f.ctx, s.named.Key(), nil)).Node.Value != fmt.Sprint(before) })
 	cancel()
 	f.wantError(<-idle, context.Canceled)
 	f.wantError(s.Close(f.ctx), nil)
@@ -185,7 +186,7 @@ func testTopicStandby(f fixture) {
 	f.wantError(paused.Ack(f.ctx), ErrLost)
 	f.wantEqual(f.readUntil(s, "b"), []string{"a", "b"})
 	f.wantError(paused.Ack(f.ctx), ErrLost)
-	f.wantEqual(must(f.client.Get(f.ctx, s.key, nil)).Node.Value, fmt.Sprint(s.saved))
+	f.wantEqual(must(f.client.Get(f.ctx, s.named.Key(), nil)).Node.Value, fmt.Sprint(s.saved.Index))
 }
 
 func testTopicMissed(f fixture) {
@@ -211,7 +212,7 @@ func testTopicMissed(f fixture) {
 func testTopicChain(f fixture) {
 	random := rand.New(rand.NewPCG(1, 2))
 	s := f.withoutHistory().subscribe("")
-	s.feed.listing = true
+	s.feed.Listing = true
 	for round := range 25 {
 		var want []string
 		for i := range random.IntN(5) {
@@ -230,7 +231,7 @@ func testTopicChain(f fixture) {
 				if value = "missed"; kind == 5 {
 					var index uint64
 					must(fmt.Sscanf(id, "%d", &index))
-					f.remove("_links/" + messageID(index+4))
+					f.remove("_links/" + coord.ID(index+4))
 				}
 			}
 			want = append(want, value)
@@ -273,7 +274,7 @@ func testTopicLostAnswers(f fixture) {
 		id := unsure(c.applied, c.meanwhile).publish("ours")
 		f.wantEqual(must(f.client.Get(f.ctx, f.dir+"/"+id, nil)).Node.Value, "ours")
 		f.publish("end")
-		s.feed.topic = unsure(c.applied, func() {}).topic() // for an Ack
+		s.named.Topic = unsure(c.applied, func() {}).topic().rules() // for an Ack
 		f.wantEqual(f.readUntil(s, "end"), append(c.want, "end"))
 	}
 

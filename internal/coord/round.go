@@ -1,36 +1,35 @@
-package recipe
+package coord
 
 import (
 	"maps"
-	"path"
 	"slices"
 	"strconv"
 )
 
-// round is the oldest waiters of a CyclicBarrier that have not passed, and no more of them than are needed.
+// round is the oldest waiters of a Barrier that have not passed, and no more of them than are needed.
 type round struct {
 	names     map[string]bool
 	count     int    // the highest Count among them
-	last      uint64 // the CreatedIndex of the youngest
-	staysOpen bool   // one of them waits at a Barrier
+	last      uint64 // the index at which the youngest was created
+	staysOpen bool   // one of them waits at a one-time barrier
 }
 
 func (r round) complete() bool { return len(r.names) >= r.count && r.count > 0 }
 
-func (b CyclicBarrier) nextRound(l listing) round {
+func (b Barrier) nextRound(l Listing) round {
 	r, passed := round{names: make(map[string]bool)}, passedIndex(l)
-	for _, n := range l.leases() {
-		if n.CreatedIndex <= passed || len(b.Expected) > 0 && !slices.Contains(b.Expected, n.Value) {
+	for _, n := range l.Leases() {
+		if n.Created <= passed || len(b.Expected) > 0 && !slices.Contains(b.Expected, n.Value) {
 			continue
 		}
-		name, count := n.Value, numberIn(n.Key, countMarker)
+		name, count := n.Value, numberIn(n.Key, CountMarker)
 		if name == "" {
-			name = path.Base(n.Key)
+			name = n.Name()
 		}
 		if count == 0 {
 			count, r.staysOpen = b.Count, true
 		}
-		r.names[name], r.count, r.last = true, max(r.count, count), n.CreatedIndex
+		r.names[name], r.count, r.last = true, max(r.count, count), n.Created
 		if r.complete() {
 			break
 		}
@@ -38,7 +37,7 @@ func (b CyclicBarrier) nextRound(l listing) round {
 	return r
 }
 
-func (b CyclicBarrier) incomplete(r round, seen map[string]bool) *IncompleteError {
+func (b Barrier) incomplete(r round, seen map[string]bool) *IncompleteError {
 	without := func(names []string, drop map[string]bool) []string {
 		names = slices.DeleteFunc(names, func(name string) bool { return drop[name] })
 		return slices.Compact(slices.Sorted(slices.Values(names)))
@@ -53,15 +52,15 @@ func (b CyclicBarrier) incomplete(r round, seen map[string]bool) *IncompleteErro
 
 // passedIndex returns the value of the key "passed". One that is not below the key's own index was
 // copied from another cluster, and must let nobody through.
-func passedIndex(l listing) uint64 {
-	if n := l.find(passedName); n != nil {
-		if index, err := strconv.ParseUint(n.Value, 10, 64); err == nil && index < n.ModifiedIndex {
+func passedIndex(l Listing) uint64 {
+	if n := l.Find(PassedName); n != nil {
+		if index, err := strconv.ParseUint(n.Value, 10, 64); err == nil && index < n.Modified {
 			return index
 		}
 	}
 	return 0
 }
 
-func hasPassed(l listing, token uint64) bool {
-	return token <= passedIndex(l) || l.find(openName) != nil
+func hasPassed(l Listing, token uint64) bool {
+	return token <= passedIndex(l) || l.Find(OpenName) != nil
 }

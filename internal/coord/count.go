@@ -1,0 +1,172 @@
+package coord
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+)
+
+// countPage is how many keys a count reads at first.
+const countPage = 256
+
+// Counter bounds the work of counting, which reads every key that it counts. Counts are stale reads.
+type Counter struct {
+	Max  int // each count stops here
+	Work int // how many keys were read so far
+}
+
+// each calls visit for the children of dir, until visit has returned true Max times. It
+// reports whether it has stopped early.
+func (c *Counter) each(ctx context.Context, s Store, dir string, visit func(Node) bool) (more bool, _ error) {
+	counted := 0
+	for n, err := range s.Children(ctx, dir, Read{Limit: countPage, KeysOnly: true, Stale: true}) {
+		if err != nil || counted == c.Max {
+			return err == nil, err
+		}
+		if c.Work++; visit(n) {
+			counted++
+		}
+	}
+	return false, nil
+}
+
+// QueueCounts says how many jobs a queue has in each state. A delayed job that is due counts as ready.
+type QueueCounts struct {
+	Ready, Claimed, Delayed, Failed int
+	AtLeast                         bool // a count has stopped at the Counter's Max
+
+	Oldest    Node      // the first job in Dir/jobs that is not claimed; the zero value if there is none
+	OldestDue time.Time // since when the first job in Dir/delayed is due; zero if none is
+}
+
+// Count counts the jobs.
+func (q Queue) Count(ctx context.Context, c *Counter) (counts QueueCounts, _ error) {
+	claims, err := q.Get(ctx, q.dir(claimsDir), Read{KeysOnly: true, Stale: true})
+	if err != nil {
+		return counts, err
+	}
+	claimed := make(map[string]bool, len(claims.Children))
+	for _, n := range claims.Children {
+		claimed[n.Name()] = true
+	}
+	counts.Claimed = len(claimed)
+	c.Work += len(claimed)
+	for dir, visit := range map[string]func(Node) bool{
+		jobsDir:    func(n Node) bool { return !n.Dir && !claimed[n.Name()] && counts.addReady(n) },
+		delayedDir: counts.addDelayed,
+		failedDir:  counts.addFailed,
+	} {
+		more, err := c.each(ctx, q.Store, q.dir(dir), visit)
+		if err != nil {
+			return counts, err
+		}
+		counts.AtLeast = counts.AtLeast || more
+	}
+	return counts, nil
+}
+
+func (c *QueueCounts) addReady(n Node) bool {
+	if c.Ready++; c.Oldest.Key == "" {
+		c.Oldest = n
+	}
+	return true
+}
+
+func (c *QueueCounts) addDelayed(n Node) bool {
+	d, ok := parseDelayed(n)
+	switch {
+	case !ok:
+	case Passed(d.due):
+		c.Ready, c.OldestDue = c.Ready+1, earliest(c.OldestDue, d.due)
+	default:
+		c.Delayed++
+	}
+	return ok
+}
+
+func (c *QueueCounts) addFailed(n Node) bool {
+	if !n.Dir {
+		c.Failed++
+	}
+	return !n.Dir
+}
+
+// Survey is the state of a topic.
+type Survey struct {
+	Messages    int  // that are kept
+	AtLeast     bool // there are more messages, or more subscribers, than the Counter's Max
+	Subscribers []Lag
+}
+
+// Lag says how many kept messages follow the position of a subscriber.
+type Lag struct {
+	Name    string
+	Index   uint64
+	Lag     int
+	AtLeast bool
+}
+
+// Survey counts the messages, and the lag of each subscriber in the order of their names. It leaves out a
+// subscriber whose position is not valid.
+func (t Topic) Survey(ctx context.Context, c *Counter) (s Survey, err error) {
+	for sub, err := range t.Subscribers(ctx) {
+		if err != nil {
+			return s, err
+		}
+		if s.AtLeast = len(s.Subscribers) == c.Max; s.AtLeast {
+			break
+		}
+		c.Work++
+		p, err := sub.Load(ctx)
+		if _, invalid := errors.AsType[*InTheWayError](err); err == nil {
+			s.Subscribers = append(s.Subscribers, Lag{Name: sub.Name, Index: p.Index})
+		} else if !invalid && !errors.Is(err, ErrNoSubscriber) {
+			return s, err
+		}
+	}
+	// From the newest position to the oldest, each stretch of messages is counted once and added up.
+	byIndex := []*Lag{{}} // the first stands for the start of the topic
+	for i := range s.Subscribers {
+		byIndex = append(byIndex, &s.Subscribers[i])
+	}
+	slices.SortStableFunc(byIndex, func(a, b *Lag) int { return cmp.Compare(a.Index, b.Index) })
+	ahead := &Lag{Index: math.MaxUint64}
+	for _, l := range slices.Backward(byIndex) {
+		if l.Lag, l.AtLeast = ahead.Lag, ahead.AtLeast; !l.AtLeast && l.Index < ahead.Index {
+			if err := t.addStretch(ctx, c, l, ahead.Index); err != nil {
+				return s, err
+			}
+		}
+		ahead = l
+	}
+	s.Messages, s.AtLeast = ahead.Lag, s.AtLeast || ahead.AtLeast
+	return s, nil
+}
+
+// addStretch adds the messages after l's position and up to end to its lag.
+func (t Topic) addStretch(ctx context.Context, c *Counter, l *Lag, end uint64) error {
+	for n, err := range t.inOrder(ctx, t.Dir, l.Index, Read{Limit: 16, KeysOnly: true}) {
+		if err != nil || n.Created > end {
+			return err
+		}
+		if l.AtLeast = l.Lag == c.Max; l.AtLeast {
+			break
+		}
+		l.Lag++
+		c.Work++
+	}
+	return nil
+}
+
+// Lag counts the kept messages after the subscriber's position.
+func (s Subscriber) Lag(ctx context.Context, c *Counter) (Lag, error) {
+	p, err := s.Load(ctx)
+	l := Lag{Name: s.Name, Index: p.Index}
+	if err == nil {
+		err = s.Topic.addStretch(ctx, c, &l, math.MaxUint64)
+	}
+	return l, err
+}

@@ -1,0 +1,24 @@
+// Package coord has the rules of locks, elections, barriers, queues and topics: which keys they
+// keep, and in which order those are read and written.
+//
+// The rules run in two places, each with its own [Keys]. Package recipe runs them in a client, over
+// HTTP. A member runs them for the routes below /v2/locks and the like. Both write the same keys, so
+// they exclude each other, and also the clients of earlier releases. All state is in the keys: what
+// [Local] holds only saves work.
+//
+//	keys.go, store.go      the boundary, and reads and waits on it
+//	lease.go, once.go      keys that are renewed; requests that take effect once
+//	line.go, linecache.go  locks, semaphores and elections
+//	barrier.go, round.go   barriers
+//	queue.go and the rest  jobs: pick, claim, finish, delay, move, count
+//	topic.go, feed.go      publishing and reading; subscriber.go stores positions
+package coord
+
+// The directories below which names are kept.
+const (
+	LocksDir     = "/locks"
+	ElectionsDir = "/elections"
+	BarriersDir  = "/barriers"
+	QueuesDir    = "/queues"
+	TopicsDir    = "/topics"
+)

@@ -1,0 +1,184 @@
+package coord
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	// A page of jobs covers the claimed ones and a few more, so the cost of a claim does not depend on
+	// the length of the queue.
+	freeJobsPerPage = 2
+	maxJobsPerPage  = 1000
+
+	// A member that is slower than another would lose every race for the oldest job. After fairRaces
+	// in a row, a request passes over a random number of free jobs, up to maxSkipped.
+	fairRaces  = 3
+	maxSkipped = 256
+
+	// maxSwept is the most leftover counts that one claim removes.
+	maxSwept = 256
+)
+
+// worker is the state of one call of Queue.Claim.
+type worker struct {
+	Queue
+	shared *slot[queueCursor] // nil in a client
+	others contention
+	lost   int // races
+}
+
+// sight is the result of one look at a queue.
+type sight struct {
+	id    string    // of the job to claim, or ""
+	index uint64    // without a job: the next one comes with a change after this index,
+	due   time.Time // or at this time
+}
+
+// awaitJob returns the id of a job that seems free. The caller settles it.
+//
+// Of a member's waiting requests only the first watches the queue, so a new job wakes one of them.
+// When that has found a job, the next takes its place.
+func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) {
+	s, err := w.look(ctx)
+	if s.id == "" && err == nil && w.inMember() && !Passed(until) && w.shared.first.take(ctx, until) {
+		defer w.shared.first.give()
+		s, err = w.look(ctx)
+	}
+	for woken := false; s.id == "" && err == nil; woken = true {
+		if err := ctx.Err(); err != nil {
+			return "", err
+		}
+		if Passed(until) {
+			return w.lookLast(ctx)
+		}
+		if woken { // for nothing, like all other idle clients
+			w.others.yield(ctx, w.Store)
+		}
+		if err = w.Await(ctx, w.Dir, s.index, earliest(until, s.due)); err == nil {
+			s, err = w.look(ctx)
+		}
+	}
+	return s.id, err
+}
+
+// lookLast makes sure that the queue is empty: a member's looks are stale.
+func (w *worker) lookLast(ctx context.Context) (string, error) {
+	if !w.inMember() {
+		return "", ErrEmpty
+	}
+	if _, err := w.Sync(ctx, w.Dir); err != nil {
+		return "", err
+	}
+	s, err := w.look(ctx)
+	if s.id == "" {
+		err = cmp.Or(err, ErrEmpty)
+	}
+	return s.id, err
+}
+
+// look moves the jobs that have become due, and picks the oldest that is free. A client begins
+// anew each time.
+func (w *worker) look(ctx context.Context) (sight, error) {
+	c := &queueCursor{}
+	if w.inMember() {
+		if !w.shared.busy.take(ctx, Forever) {
+			return sight{}, ctx.Err()
+		}
+		defer w.shared.busy.give()
+		c = &w.shared.value
+	}
+	if err := c.update(ctx, w.Queue); err != nil {
+		return sight{}, err
+	}
+	if Passed(c.due) {
+		if err := w.promote(ctx); err != nil {
+			return sight{}, err
+		}
+		if err := c.update(ctx, w.Queue); err != nil {
+			return sight{}, err
+		}
+	}
+	id, err := w.pick(ctx, c)
+	if err != nil {
+		return sight{}, err
+	}
+	if id != "" && w.inMember() {
+		c.begin(id)
+	}
+	return sight{id, c.index, c.nextLook()}, nil
+}
+
+// pick returns the oldest job after the cursor that is neither claimed nor being claimed, or "". It
+// moves the cursor up to that job.
+func (w *worker) pick(ctx context.Context, c *queueCursor) (id string, _ error) {
+	claims, err := w.Get(ctx, w.dir(claimsDir), Read{After: c.after, KeysOnly: true, Stale: true})
+	if err != nil {
+		return "", err
+	}
+	c.index = cmp.Or(c.index, claims.Index)
+	claimed := make(map[string]bool, len(claims.Children))
+	for _, n := range claims.Children {
+		claimed[n.Name()] = true
+	}
+	skip := w.toSkip()
+	page := Read{After: c.after, Limit: min(len(claimed)+skip+freeJobsPerPage, maxJobsPerPage), KeysOnly: true, Stale: true}
+	oldest := "" // the first free job
+	for n, err := range w.Children(ctx, w.dir(jobsDir), page) {
+		if err != nil {
+			return "", err
+		}
+		name := n.Name()
+		if n.Dir || claimed[name] || c.isTaken(name) {
+			if oldest == "" {
+				c.after = name
+			}
+			continue
+		}
+		oldest, id = cmp.Or(oldest, name), name
+		if skip--; skip < 0 {
+			break
+		}
+	}
+	if id != "" && id == oldest {
+		c.after = id
+	}
+	if c.fresh && (w.inMember() || id != "" && w.counts()) {
+		if c.fresh = false; !w.sweep(ctx, oldest, func(id string) bool { return claimed[id] || c.isTaken(id) }) {
+			c.born = time.Time{} // the next look begins anew, and sweeps on
+		}
+	}
+	return id, nil
+}
+
+func (w *worker) toSkip() int {
+	if !w.inMember() || w.lost < fairRaces {
+		return 0
+	}
+	return rand.N(min(4<<min(w.lost-fairRaces, 8), maxSkipped)) //nolint:gosec // jitter
+}
+
+// sweep removes the counts that workers without MaxTries have left: a job without a claim is
+// probably done, if no older job is free. It reports whether it has found them all.
+func (w *worker) sweep(ctx context.Context, oldest string, claimed func(id string) bool) bool {
+	var ids []string
+	for n, err := range w.Children(ctx, w.dir(triesDir), Read{Limit: maxSwept, KeysOnly: true, Stale: true}) {
+		if err != nil || oldest != "" && n.Name() >= oldest || len(ids) == maxSwept {
+			break
+		}
+		if !n.Dir && !claimed(n.Name()) {
+			ids = append(ids, n.Name())
+		}
+	}
+	w.forgetTries(ctx, ids...)
+	return len(ids) < maxSwept
+}
+
+// settle ends the attempt to claim a job.
+func (w *worker) settle(id string, claimed bool) {
+	if w.inMember() {
+		w.shared.value.end(id, claimed)
+	}
+}
