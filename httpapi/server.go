@@ -26,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
+	"github.com/witan-kv/witan/httpapi/internal/uses"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
@@ -242,6 +243,10 @@ func (s *Server) Start(b Backend) {
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
 	registry := services.New(b, services.Config{Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing})
+	coordination := uses.New(keys.Backend(), uses.Config{
+		Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
+		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
+	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
@@ -249,7 +254,8 @@ func (s *Server) Start(b Backend) {
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
-	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
+	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), coordination.Handlers(),
+		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 }
 

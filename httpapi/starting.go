@@ -52,7 +52,7 @@ func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
 		reply.Reject(w, r, e)
 	case rt.Starting == route.NotReady:
 		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: e.Cause})
-	case (rt.Waits == route.Parked || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):
+	case (rt.Waits == route.Parked || rt.Waits == route.OrStreams || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		httpserver.RetryEventStream(w, e.Cause)
 	case rt.V3:

@@ -66,8 +66,8 @@ func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // send tries the candidates in order, and returns the first response and its member.
 //
-// A failed read is retried at the next member. A failed write is retried only if its header was not
-// written, because a server cannot act without that. A declined request is always retried. If no
+// A failed read is retried at the next member, and so is a POST whose idempotency key members read. Another
+// write is retried only if its header was not written, because a server cannot act without that. A declined request is always retried. If no
 // member accepts it, the last rejection is returned, since it gives the reason.
 func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Response, url.URL, error) {
 	if len(candidates) == 0 {
@@ -92,7 +92,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 			if advised := certificateError(err); advised != nil {
 				unreachable.rejection, sent = advised, false
 			}
-			if !sent || route.OnlyReads(req) && !once {
+			if !sent || route.Repeatable(req) && !once {
 				continue
 			}
 			err = &unknownOutcomeError{member: member.String(), err: err}
@@ -141,7 +141,7 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		WroteHeaders: func() { head.Store(true) },
 	}
 	ctx, end := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), trace))
-	e := &exchange{member: member, cancel: end, movable: route.OnlyReads(req)}
+	e := &exchange{member: member, cancel: end, movable: route.Repeatable(req)}
 	f.inflight.add(e)
 	out := req.WithContext(ctx)
 	target := *req.URL

@@ -59,10 +59,13 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 		h.Del("Connection")
 		h.Del("Upgrade")
 	}
-	// Members use no trailers, and the gateway has asked for the body. Members also ignore idempotency
-	// keys, which would make net/http retry a write.
-	for _, name := range []string{"Te", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {
+	// Members use no trailers, and the gateway has asked for the body. An idempotency key makes net/http
+	// retry a write, so it is passed on only where members read it.
+	for _, name := range []string{"Te", "Expect", "X-Idempotency-Key"} {
 		h.Del(name)
+	}
+	if !route.Repeatable(p.In) {
+		h.Del(route.HeaderIdempotencyKey)
 	}
 }
 

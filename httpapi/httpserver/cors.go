@@ -32,9 +32,9 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	h.Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
 	h.Set("Access-Control-Allow-Origin", origin)
 	h.Set("Access-Control-Allow-Headers", "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, "+
-		"grpc-metadata-hasleader, grpc-timeout")
+		"grpc-metadata-hasleader, grpc-timeout, idempotency-key")
 	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term, ETag, Link, X-Witan-After, "+
-		"X-Request-Id, Retry-After, Content-Disposition, "+
+		"X-Request-Id, Retry-After, Content-Disposition, Location, "+
 		"X-Witan-Revision, X-Witan-Create-Revision, X-Witan-Mod-Revision, X-Witan-Version, X-Witan-Lease, X-Witan-TTL")
 }
 

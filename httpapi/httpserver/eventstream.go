@@ -4,6 +4,8 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // The media type of server-sent events, and their request header in canonical form.
@@ -16,9 +18,17 @@ const (
 // milliseconds to wait before it connects again.
 const EventStreamRetry = "retry: 1000\n"
 
-// AcceptsEventStream reports whether r is a watch that asks for server-sent events.
+// AcceptsEventStream reports whether r is a watch that asks for server-sent events. Elections and
+// topics need no wait=true for that, but a client that also takes JSON gets JSON: generated clients
+// list every type that a route has.
 func AcceptsEventStream(r *http.Request) bool {
-	return r.Method == http.MethodGet && Accepts(r, EventStreamType) && BoolParameter(r, "wait")
+	if r.Method != http.MethodGet || !Accepts(r, EventStreamType) {
+		return false
+	}
+	if route.Of(r).Waits == route.OrStreams {
+		return !Accepts(r, "application/json")
+	}
+	return BoolParameter(r, "wait")
 }
 
 // StartEventStream sends the response header for server-sent events.

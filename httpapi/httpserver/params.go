@@ -83,6 +83,8 @@ func IsWatch(r *http.Request) bool {
 		return waits == route.Always
 	case waits == route.WhileSending:
 		return r.ContentLength < 0 || r.Method == http.MethodGet
+	case waits == route.OnRequest || waits == route.OrStreams:
+		return BoolParameter(r, "wait") || AcceptsEventStream(r)
 	case r.Method != http.MethodGet || r.URL.RawQuery == "" || !BoolParameter(r, "wait"):
 		return false
 	default:

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -66,8 +67,8 @@ func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
 	if err != nil && !errors.Is(err, ErrRemoved) {
 		return Place{}, err
 	}
-	// No other key was created between the record and the place, so either index has the same rank.
-	p := Place{Lease: e.lease(ctx, max(n.Created, r.Created), sent), terms: t, granted: strings.HasPrefix(r.note, noteGranted)}
+	// A waiting record was created just before its key, so its index has the same rank if the key is gone.
+	p := Place{Lease: e.lease(ctx, cmp.Or(n.Created, r.Created), sent), terms: t, granted: strings.HasPrefix(r.note, noteGranted)}
 	if err != nil {
 		p.cancel(err)
 	}

@@ -55,7 +55,7 @@ func (r router) find(path string) *Route {
 func Of(r *http.Request) *Route {
 	switch {
 	case r.ProtoMajor != 2:
-		if path := Path(r.URL.Path); path != Keys {
+		if path, _ := routedPath(r); path != Keys {
 			return http1.find(path)
 		}
 		return keys

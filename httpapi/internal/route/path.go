@@ -7,9 +7,13 @@ import (
 
 // Path returns the path by which a request is routed: /v2/keys or /v3/keys for every key, and
 // otherwise the cleaned path with its trailing slash, if any. /v3beta and /v3alpha become /v3.
+// A path with names, such as that of a lock, is not cleaned.
 func Path(decoded string) string {
 	if _, ok := KeyPath(decoded); ok {
 		return Keys
+	}
+	if path, ok := hasNames(decoded); ok {
+		return path
 	}
 	if _, ok := V3Key(decoded); ok {
 		return V3Keys
@@ -32,6 +36,9 @@ func KeyPath(decoded string) (rest string, ok bool) {
 		return rest, true
 	}
 	if _, ok := V3Key(decoded); ok {
+		return "", false
+	}
+	if _, ok := hasNames(decoded); ok {
 		return "", false
 	}
 	var seen []string

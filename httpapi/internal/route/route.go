@@ -15,8 +15,8 @@ import (
 type Route struct {
 	Protocol Protocol
 
-	// Pattern is a pattern of chi, which for HTTP/1 is matched against the result of Path. It is
-	// empty in the route of all other requests of a protocol.
+	// Pattern is a pattern of chi, which for HTTP/1 is matched against the result of Path, or
+	// against the encoded path if that has names. It is empty in the route of all other requests of a protocol.
 	Pattern string
 
 	// V3 marks a route of the v3 API over HTTP/1. It decides the shape of a rejection.
@@ -46,6 +46,9 @@ type Route struct {
 	// StreamsResponses marks a gRPC method that has one request and many responses. One that also
 	// takes many requests has Streams.
 	StreamsResponses bool
+
+	// Once says that the handler of POST reads HeaderIdempotencyKey.
+	Once bool
 
 	// Effect is what a gRPC method may do to the cluster.
 	Effect Effect
@@ -99,6 +102,8 @@ const (
 	Parked             // the same, unless it has quorum=true; a plain one waits in package longpoll
 	Always             // every request
 	WhileSending       // a request that may go on sending: its body has no length, or it is a WebSocket
+	OnRequest          // a request with wait=true, whatever its method; it waits in its handler
+	OrStreams          // the same, and a GET that asks for server-sent events
 )
 
 // Effect says whether a gRPC method changes anything, which a gateway must know.

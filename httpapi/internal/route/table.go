@@ -1,5 +1,7 @@
 package route
 
+import "slices"
+
 // Paths that other packages take apart or name.
 const (
 	Keys    = "/v2/keys" // Path maps every key to it
@@ -14,7 +16,7 @@ const Other = "other"
 
 // Table lists the routes. It must not be modified. A server responds with 404 for a route to which it
 // binds no handler, and a gateway forwards it.
-var Table = numbered(append([]*Route{
+var Table = numbered(slices.Concat([]*Route{
 	// etcd's v2 API.
 	{Pattern: Keys, Methods: "HEAD,GET,PUT,POST,DELETE", Read: ByKey, Write: ByKey, Label: "/v2/keys", Waits: Parked},
 	{Pattern: Members, Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members"},
@@ -30,7 +32,7 @@ var Table = numbered(append([]*Route{
 	{Pattern: "/v2/auth/roles/*", Read: Root, Write: Root, Label: "/v2/auth"},
 	{Pattern: "/v2/config/local/proxy", Methods: "GET", Read: Public, Write: Public, Label: "/v2/config"}, // only on gateways
 
-	// Additions to v2.
+	// Additions to v2. Those of locks, queues and the like are in useRoutes.
 	{Pattern: "/v2/batch", Methods: "POST", Read: ByKey, Write: ByKey, Label: "/v2/batch"},
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
@@ -121,7 +123,7 @@ var Table = numbered(append([]*Route{
 
 	otherHTTP2,
 	NotFound,
-}, v3Routes()...))
+}, useRoutes(), v3Routes()))
 
 // The routes of requests that match no other.
 var (

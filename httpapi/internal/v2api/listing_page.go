@@ -97,12 +97,24 @@ func (l *listing) linkNext(path string, after store.Key) {
 	setNextPage(l.w.Header(), l.r, path, query.String()+"after="+cursor+"&atIndex="+index+"&minIndex="+index, cursor)
 }
 
+// LinkNext sets the headers of a page that another route serves: the same request with another "after".
+func LinkNext(h http.Header, r *http.Request, after string) {
+	var query strings.Builder
+	for rest := r.URL.RawQuery; rest != ""; {
+		var name, value string
+		if name, value, rest, _ = httpserver.NextParameter(rest); name != "after" && name != "" {
+			query.WriteString(escapeParameter(name) + "=" + escapeParameter(value) + "&")
+		}
+	}
+	setNextPage(h, r, route.Path(r.URL.Path), query.String()+"after="+escapeParameter(after), escapeParameter(after))
+}
+
 // setNextPage sets the headers of a page that is not the last. The link has the path, for clients that
 // append it to the host. Behind a proxy it is only a query, which keeps any prefix that the proxy has
 // removed (RFC 3986 §5.2.2).
 func setNextPage(h http.Header, r *http.Request, path, query, after string) {
 	link := "?" + query
-	if !showsProxy(r.Header) {
+	if !ShowsProxy(r.Header) {
 		link = linkSeparators.Replace((&url.URL{Path: path}).EscapedPath()) + link
 	}
 	h.Set("Link", "<"+link+`>; rel="next"`)
@@ -115,9 +127,9 @@ var linkSeparators = strings.NewReplacer(";", "%3B", ",", "%2C")
 // proxyHeaders are set by proxies, and never by a gateway.
 var proxyHeaders = []string{"Forwarded", "X-Forwarded-Host", "X-Forwarded-Prefix", "X-Forwarded-Proto", "X-Real-Ip"}
 
-// showsProxy reports whether a request has passed a proxy other than witan's gateways, which keep the
+// ShowsProxy reports whether a request has passed a proxy other than witan's gateways, which keep the
 // path. Each gateway adds its name to Via, and an address to X-Forwarded-For.
-func showsProxy(h http.Header) bool {
+func ShowsProxy(h http.Header) bool {
 	gateways, addresses := 0, 0
 	for _, list := range h["Via"] {
 		for hop := range strings.SplitSeq(list, ",") {

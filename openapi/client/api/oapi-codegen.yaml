@@ -9,7 +9,7 @@ compatibility:
 output-options:
   name-normalizer: ToCamelCaseWithInitialisms
   # A new operation would be a new method of ClientInterface, so the keys of v3 have the package v3keys.
-  exclude-tags: [documentation, services, flat keys, v3]
+  exclude-tags: [documentation, services, locks, elections, barriers, queues, topics, flat keys, v3]
   # The answer of getDocument would make every user of the client import a YAML parser. The others would be new methods.
   exclude-operation-ids: [getDocument, getCluster, headCluster, getUnified, headUnified, unify, separate]
   overlay:

@@ -1,0 +1,122 @@
+package uses
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/witan-kv/witan/internal/coord"
+)
+
+type subscriber struct {
+	Name     string `json:"name"`
+	Position string `json:"position"`
+}
+
+// lagging is a subscriber with the number of kept messages after its position.
+type lagging struct {
+	subscriber
+	Lag     int  `json:"lag"`
+	AtLeast bool `json:"atLeast,omitempty"`
+}
+
+// topicCounts is a topic in a list.
+type topicCounts struct {
+	Name            string `json:"name"`
+	MessageCount    int    `json:"messageCount"`
+	SubscriberCount int    `json:"subscriberCount"`
+	Lag             int    `json:"lag"` // of the subscriber that is furthest behind
+	AtLeast         bool   `json:"atLeast,omitempty"`
+}
+
+func (c *call) subscriber(name string) coord.Subscriber {
+	return coord.Subscriber{Topic: c.topic(), Name: name}
+}
+
+// moveSubscriber creates a subscriber, or moves its position forward.
+func moveSubscriber(c *call) error {
+	c.checkName("the name of the subscriber", c.id)
+	index := c.index("position")
+	if err := c.begin(); err != nil {
+		return err
+	}
+	if _, err := c.syncTo(index); err != nil {
+		return err
+	}
+	s := c.subscriber(c.id)
+	p, err := s.Load(c.ctx)
+	if errors.Is(err, coord.ErrNoSubscriber) {
+		if _, err = s.Create(c.ctx, index); err == nil {
+			p, err = s.Load(c.ctx)
+		}
+	}
+	if err == nil && index != nil {
+		err = s.Save(c.ctx, &p, *index)
+	}
+	if err != nil {
+		return err
+	}
+	return c.respond(http.StatusOK, subscriber{c.id, coord.ID(p.Index)})
+}
+
+func removeSubscriber(c *call) error {
+	if err := c.begin(); err != nil {
+		return err
+	}
+	if err := c.subscriber(c.id).Remove(c.ctx); err != nil {
+		return err
+	}
+	return c.respond(http.StatusOK, map[string]string{"name": c.id})
+}
+
+func showSubscriber(c *call) error {
+	counter := c.counter()
+	if err := c.beginRead(); err != nil {
+		return err
+	}
+	lag, err := c.subscriber(c.id).Lag(c.ctx, counter)
+	if err != nil {
+		return err
+	}
+	return c.respond(http.StatusOK, laggingOf(lag))
+}
+
+func laggingOf(l coord.Lag) lagging {
+	return lagging{subscriber{l.Name, coord.ID(l.Index)}, l.Lag, l.AtLeast}
+}
+
+// showTopic responds with the counts of a topic, and a page of its subscribers.
+func showTopic(c *call) error {
+	p, counter := c.paging(), c.counter()
+	if err := c.beginRead(); err != nil {
+		return err
+	}
+	survey, err := c.topic().Survey(c.ctx, counter)
+	if err != nil {
+		return err
+	}
+	topic := struct {
+		*topicCounts
+		Subscribers []lagging `json:"subscribers"`
+		After       string    `json:"after,omitempty"`
+	}{topicCounts: countsOf(c.name, survey), Subscribers: []lagging{}}
+	for _, s := range survey.Subscribers {
+		if s.Name <= p.after {
+			continue
+		}
+		if len(topic.Subscribers) == p.limit {
+			topic.After = topic.Subscribers[p.limit-1].Name
+			c.linkNext(topic.After)
+			break
+		}
+		topic.Subscribers = append(topic.Subscribers, laggingOf(s))
+	}
+	return c.respond(http.StatusOK, topic)
+}
+
+func countsOf(name string, s coord.Survey) *topicCounts {
+	counts := &topicCounts{Name: name, MessageCount: s.Messages, SubscriberCount: len(s.Subscribers), AtLeast: s.AtLeast}
+	for _, sub := range s.Subscribers {
+		counts.Lag, counts.AtLeast = max(counts.Lag, sub.Lag), counts.AtLeast || sub.AtLeast
+	}
+	return counts
+}

@@ -1,0 +1,177 @@
+package uses
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/coord"
+)
+
+// publishTimeout bounds the wait for other publishers, since the messages of a topic are written one by one.
+const publishTimeout = 15 * time.Second
+
+func (c *call) topic() coord.Topic { return coord.Topic{Store: c.store, Dir: c.dir} }
+
+func publish(c *call) error {
+	t, value := c.topic(), c.body()
+	t.Keep, _ = c.duration("keep", time.Second)
+	t.Once = c.once()
+	if err := c.begin(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, publishTimeout)
+	defer cancel()
+	id, err := t.Publish(ctx, value)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return apierror.Newf(apierror.Timeout, "the message was not confirmed within %s, and may have been published or not", publishTimeout)
+	}
+	if err != nil {
+		return err
+	}
+	return c.respond(http.StatusCreated, item{ID: id})
+}
+
+// messages is a page of a topic.
+type messages struct {
+	Messages []item `json:"messages"`
+	missed
+	Position string `json:"position"` // the next "after"
+
+	last uint64 // the index of the last message
+}
+
+// missed says what is gone before and among the messages of a page.
+type missed struct {
+	Missed     int  `json:"missed"`
+	Unverified bool `json:"unverified,omitempty"` // more may be gone than the history can tell
+}
+
+func readMessages(c *call) error {
+	after, hasAfter := c.text("after")
+	name, named := c.text("subscriber")
+	limit, until := c.number("limit", defaultPage, maxPage), c.until()
+	var index *uint64
+	if hasAfter && after != "now" {
+		index = c.parseIndex("after", after)
+	}
+	if named {
+		c.checkName(`"subscriber"`, name)
+	}
+	if named && hasAfter {
+		c.fail(`"after" and "subscriber" both say where to begin; give one of them`)
+	}
+	streams := httpserver.AcceptsEventStream(c.r)
+	if streams {
+		if resumed := c.resumeAfter(); resumed != nil {
+			index = resumed
+		}
+	}
+	if err := c.begin(); err != nil {
+		return err
+	}
+	start, err := c.start(name, index, after == "now")
+	if err != nil {
+		return err
+	}
+	feed := c.topic().Feed(start)
+	if streams {
+		c.streamMessages(feed, until)
+		return nil
+	}
+	page, err := c.nextMessages(feed, limit, until, c.valueBudget())
+	if err != nil {
+		return err
+	}
+	return c.respond(http.StatusOK, page)
+}
+
+// start returns where a reader begins: after an index, at a subscriber's position, or else with the
+// next message or the oldest that is kept.
+func (c *call) start(subscriber string, index *uint64, next bool) (p coord.Position, _ error) {
+	now, err := c.syncTo(index)
+	switch {
+	case err != nil:
+	case subscriber != "":
+		if p, err = c.subscriber(subscriber).Load(c.ctx); errors.Is(err, coord.ErrNoSubscriber) {
+			err = notFound("the topic has no such subscriber; create it with a PUT to subscribers/" + subscriber)
+		}
+		if index != nil {
+			p.Index = *index
+		}
+	case index != nil && *index > 0:
+		p = coord.Position{Index: *index, Since: *index}
+	case index == nil && next:
+		p = coord.Position{Index: now, Since: now}
+	default:
+		p.Since = now
+	}
+	return p, err
+}
+
+// syncTo returns the topic's current index, and rejects a position beyond it, which would skip messages to come.
+func (c *call) syncTo(position *uint64) (uint64, error) {
+	now, err := c.store.Sync(c.ctx, c.dir)
+	if err == nil && position != nil && *position > now {
+		err = apierror.Newf(apierror.Invalid, "the position %d is not one of this cluster, which is at %d", *position, now)
+	}
+	return now, err
+}
+
+// nextMessages returns the messages that are there. If there is nothing to tell, it waits until then.
+func (c *call) nextMessages(feed *coord.Feed, limit int, until time.Time, values *valueBudget) (messages, error) {
+	page := messages{Messages: []item{}}
+	var gone coord.Missed
+	for len(page.Messages) < limit && !values.full() {
+		var wait time.Duration
+		if feed.Drained() {
+			if len(page.Messages) > 0 || gone.Count > 0 || coord.Passed(until) {
+				break
+			}
+			wait = time.Until(nextHeartbeat(until))
+		}
+		m, err := feed.Peek(c.ctx, wait, &gone)
+		if errors.Is(err, coord.ErrUnverified) {
+			page.Unverified = true
+			continue
+		}
+		if err = errors.Join(err, values.add(m.Value), c.ctx.Err()); err != nil {
+			return page, err
+		}
+		if m.Key != "" {
+			feed.Take()
+			page.Messages, page.last = append(page.Messages, item{m.Name(), valueOf(m.Value)}), m.Created
+		}
+	}
+	page.Missed, page.Unverified, page.Position = gone.Count, page.Unverified || gone.AtLeast, coord.ID(feed.Position())
+	return page, nil
+}
+
+// streamMessages reads one message at a time, so that a notice stands where the messages are missing.
+func (c *call) streamMessages(feed *coord.Feed, until time.Time) {
+	st := c.startStream(feed.Position())
+	defer st.close()
+	for patience := coord.NoWait; st.err == nil; {
+		page, err := c.nextMessages(feed, 1, patience, c.valueBudget())
+		if err != nil {
+			return
+		}
+		if page.missed != (missed{}) {
+			st.send("missed", 0, page.missed)
+		}
+		if len(page.Messages) > 0 {
+			st.send("", page.last, page.Messages[0])
+		} else if patience != coord.NoWait || page.Missed > 0 {
+			st.heartbeat(feed.Position())
+		}
+		c.memory.Return(c.memory.Held())
+		if feed.Drained() {
+			if patience = nextHeartbeat(until); !st.flush() || coord.Passed(until) {
+				return
+			}
+		}
+	}
+}
