@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -51,6 +52,21 @@ func (f *countFlag) Set(text string) error {
 		return errors.New("give a whole number of at least 1")
 	}
 	*f = countFlag(n)
+	return nil
+}
+
+// delayFlag is a duration or a number of seconds, and not negative.
+type delayFlag struct{ time.Duration }
+
+func (*delayFlag) Type() string { return "duration" }
+
+func (f *delayFlag) Set(text string) (err error) {
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		text += "s"
+	}
+	if f.Duration, err = time.ParseDuration(text); err != nil || f.Duration < 0 {
+		return errors.New("give a duration such as 30s or 2m, or a number of seconds")
+	}
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -30,11 +31,13 @@ func newQueue(c *client.Client, name string) recipe.Queue {
 }
 
 func pushCommand(app *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var delay delayFlag
+	cmd := &cobra.Command{
 		Use:   "push NAME [VALUE]",
 		Short: "Add a job and print its id",
 		Example: `  witanctl queue push mail ops@example.com
-  witanctl queue push mail < message.json`,
+  witanctl queue push mail < message.json
+  witanctl queue push reminders 4711 --delay 10m`,
 		Args:        nameAnd(0, 1),
 		Annotations: map[string]string{cli.TakesValue: ""},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,23 +54,27 @@ func pushCommand(app *cli.App) *cobra.Command {
 			}
 			ctx, cancel := app.Bounded(cmd.Context())
 			defer cancel()
-			id, err := newQueue(c, args[0]).Push(ctx, args[1])
+			id, err := newQueue(c, args[0]).PushAfter(ctx, args[1], delay.Duration)
 			if err != nil {
 				return err
 			}
 			return app.Result(map[string]string{"id": id}, "%s", id)
 		},
 	}
+	cmd.Flags().Var(&delay, "delay", "hand the job out only after this time")
+	return cmd
 }
 
 func popCommand(app *cli.App) *cobra.Command {
 	h := &holder{app: app}
 	var maxTries countFlag
+	var retryDelay delayFlag
 	cmd := &cobra.Command{
 		Use:   "pop NAME [-- COMMAND [ARG...]]",
 		Short: "Wait for a job and claim it",
 		Long: `With a command, run it with the job on standard input. The job is acknowledged
-if the command succeeds, and goes back to the queue otherwise.
+if the command succeeds, and goes back to the queue otherwise: at once, or after
+--retry-delay.
 
 Without one, print a receipt on the first line and then the job. Pass the
 receipt to 'queue ack' within --ttl.
@@ -76,9 +83,12 @@ With --max-tries N, a job that was handed out N times and never acknowledged is
 set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 		Example: `  while witanctl queue pop mail -- ./send.sh; do :; done
   witanctl queue pop mail --ttl 5m --wait 0
-  witanctl queue pop mail --max-tries 3 -- ./send.sh`,
+  witanctl queue pop mail --max-tries 3 --retry-delay 30s -- ./send.sh`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if retryDelay.Duration > 0 && !h.command.Given() {
+				return cli.Usagef("--retry-delay needs a command, whose failure it delays")
+			}
 			c, err := app.RetryingClient(cmd.Context())
 			if err != nil {
 				return err
@@ -90,7 +100,7 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 				return err
 			}
 			if h.command.Given() {
-				return h.work(cmd.Context(), job)
+				return h.work(cmd.Context(), job, retryDelay.Duration)
 			}
 			job.Detach()
 			result := map[string]any{"id": job.ID, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
@@ -105,17 +115,21 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 	}
 	h.bind(cmd, recipe.DefaultTTL)
 	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside after this many tries (default: never)")
+	cmd.Flags().Var(&retryDelay, "retry-delay", "after the command has failed, hand the job out again only after this time")
 	return cmd
 }
 
-func (h *holder) work(ctx context.Context, job *recipe.Job) error {
+func (h *holder) work(ctx context.Context, job *recipe.Job, retryDelay time.Duration) error {
 	env := []string{"WITAN_JOB_ID=" + job.ID}
 	if job.Try > 0 {
 		env = append(env, fmt.Sprint("WITAN_JOB_TRY=", job.Try))
 	}
 	// A command that was told to stop may exit with 0 before its job is done.
 	if err := cmp.Or(h.run(ctx, job.Lease, strings.NewReader(job.Value), env...), ctx.Err()); err != nil {
-		h.release(ctx, failingJob{job, h.app})
+		if ctx.Err() != nil { // the worker was stopped, and the job is not to blame
+			retryDelay = 0
+		}
+		h.release(ctx, failingJob{job, h.app, retryDelay})
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), h.ttl.Duration)
@@ -126,12 +140,13 @@ func (h *holder) work(ctx context.Context, job *recipe.Job) error {
 // failingJob is the lease of a job whose command has failed.
 type failingJob struct {
 	*recipe.Job
-	app *cli.App
+	app   *cli.App
+	delay time.Duration
 }
 
 // Release gives the job back, or sets it aside after its last try.
 func (j failingJob) Release(ctx context.Context) error {
-	setAside, err := j.Fail(ctx)
+	setAside, err := j.FailAfter(ctx, j.delay)
 	if setAside {
 		j.app.Warnf("Job %s is set aside after try %d; 'witanctl queue failed' lists it.", cli.Printable(j.ID), j.Try)
 	}
