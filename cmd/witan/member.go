@@ -110,6 +110,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	m.seam.serve(m.node)
 	s.observer.Register(m.node.Metrics())
 	m.server.Start(m.node)
+	m.server.ObserveQueues(s.cfg.MetricsUser)
 	if m.dns != nil {
 		m.dns.FollowMember(m.server)
 	}

@@ -94,56 +94,55 @@ func (c *QueueCounts) addFailed(n Node) bool {
 	return !n.Dir
 }
 
-// Survey is the state of a topic.
-type Survey struct {
-	Messages    int  // that are kept
-	AtLeast     bool // there are more messages, or more subscribers, than the Counter's Max
-	Subscribers []Lag
-}
-
 // Lag says how many kept messages follow the position of a subscriber.
 type Lag struct {
-	Name    string
-	Index   uint64
-	Lag     int
-	AtLeast bool
+	Name     string
+	Index    uint64
+	Messages int
+	AtLeast  bool // the count has stopped at the Counter's Max
 }
 
-// Survey counts the messages, and the lag of each subscriber in the order of their names. It leaves out a
-// subscriber whose position is not valid.
-func (t Topic) Survey(ctx context.Context, c *Counter) (s Survey, err error) {
+// Lags returns the lag of each subscriber in the order of their names, and whether there are more subscribers
+// than the Counter's Max. It leaves out a subscriber whose position is not valid.
+func (t Topic) Lags(ctx context.Context, c *Counter) (lags []Lag, more bool, _ error) {
 	for sub, err := range t.Subscribers(ctx) {
 		if err != nil {
-			return s, err
+			return nil, false, err
 		}
-		if s.AtLeast = len(s.Subscribers) == c.Max; s.AtLeast {
+		if more = len(lags) == c.Max; more {
 			break
 		}
 		c.Work++
 		p, err := sub.Load(ctx)
 		if _, invalid := errors.AsType[*InTheWayError](err); err == nil {
-			s.Subscribers = append(s.Subscribers, Lag{Name: sub.Name, Index: p.Index})
+			lags = append(lags, Lag{Name: sub.Name, Index: p.Index})
 		} else if !invalid && !errors.Is(err, ErrNoSubscriber) {
-			return s, err
+			return nil, false, err
 		}
 	}
 	// From the newest position to the oldest, each stretch of messages is counted once and added up.
-	byIndex := []*Lag{{}} // the first stands for the start of the topic
-	for i := range s.Subscribers {
-		byIndex = append(byIndex, &s.Subscribers[i])
+	byIndex := make([]*Lag, len(lags))
+	for i := range lags {
+		byIndex[i] = &lags[i]
 	}
-	slices.SortStableFunc(byIndex, func(a, b *Lag) int { return cmp.Compare(a.Index, b.Index) })
+	slices.SortFunc(byIndex, func(a, b *Lag) int { return cmp.Compare(b.Index, a.Index) })
 	ahead := &Lag{Index: math.MaxUint64}
-	for _, l := range slices.Backward(byIndex) {
-		if l.Lag, l.AtLeast = ahead.Lag, ahead.AtLeast; !l.AtLeast && l.Index < ahead.Index {
+	for _, l := range byIndex {
+		if l.Messages, l.AtLeast = ahead.Messages, ahead.AtLeast; !l.AtLeast && l.Index < ahead.Index {
 			if err := t.addStretch(ctx, c, l, ahead.Index); err != nil {
-				return s, err
+				return nil, false, err
 			}
 		}
 		ahead = l
 	}
-	s.Messages, s.AtLeast = ahead.Lag, s.AtLeast || ahead.AtLeast
-	return s, nil
+	return lags, more, nil
+}
+
+// LagAfter counts the kept messages after an index.
+func (t Topic) LagAfter(ctx context.Context, c *Counter, index uint64) (Lag, error) {
+	l := Lag{Index: index}
+	err := t.addStretch(ctx, c, &l, math.MaxUint64)
+	return l, err
 }
 
 // addStretch adds the messages after l's position and up to end to its lag.
@@ -152,21 +151,11 @@ func (t Topic) addStretch(ctx context.Context, c *Counter, l *Lag, end uint64) e
 		if err != nil || n.Created > end {
 			return err
 		}
-		if l.AtLeast = l.Lag == c.Max; l.AtLeast {
+		if l.AtLeast = l.Messages == c.Max; l.AtLeast {
 			break
 		}
-		l.Lag++
+		l.Messages++
 		c.Work++
 	}
 	return nil
-}
-
-// Lag counts the kept messages after the subscriber's position.
-func (s Subscriber) Lag(ctx context.Context, c *Counter) (Lag, error) {
-	p, err := s.Load(ctx)
-	l := Lag{Name: s.Name, Index: p.Index}
-	if err == nil {
-		err = s.Topic.addStretch(ctx, c, &l, math.MaxUint64)
-	}
-	return l, err
 }

@@ -41,6 +41,10 @@ func TestMetrics(t *testing.T) {
 	)
 	awaitMetrics(t, g.URL, `witan_gateway_watchers 0`)
 
+	begin(t, "POST", m.URL+"/v2/queues/mail/jobs", "job")
+	begin(t, "PUT", m.URL+"/v2/topics/news/subscribers/s", "")
+	awaitMetrics(t, monitor, `witan_queue_jobs{queue="mail",state="ready"} 1`, `witan_subscriber_lag_messages{subscriber="s",topic="news"} 0`)
+
 	awaitLog(t, m, "a scheduled backup was made")
 	expectPositive(t, m, "witan_store_size_bytes", "witan_raft_log_size_bytes", "witan_proposal_duration_seconds_count",
 		"witan_apply_duration_seconds_count", "etcd_wal_fsync_durations_seconds_count", "witan_backup_last_success_timestamp_seconds")

@@ -124,7 +124,7 @@ func listQueues(c *call) error {
 func listTopics(c *call) error {
 	counter := c.counter()
 	return listNames(c, "topics", counter, func(name, dir string) (*topicCounts, error) {
-		survey, err := coord.Topic{Store: c.store, Dir: dir}.Survey(c.ctx, counter)
-		return countsOf(name, survey), err
+		counts, _, err := c.countTopic(counter, name, dir)
+		return counts, err
 	})
 }

@@ -7,6 +7,7 @@
 //	keys.go              the Backend as coord.Keys
 //	locks.go and others  the handlers of one use
 //	lists.go             the pages of names, with counts
+//	metrics.go           the depth of queues and the lag of subscribers, for Prometheus
 //	stream.go            server-sent events
 package uses
 

@@ -73,15 +73,20 @@ func showSubscriber(c *call) error {
 	if err := c.beginRead(); err != nil {
 		return err
 	}
-	lag, err := c.subscriber(c.id).Lag(c.ctx, counter)
+	p, err := c.subscriber(c.id).Load(c.ctx)
 	if err != nil {
 		return err
 	}
+	lag, err := c.topic().LagAfter(c.ctx, counter, p.Index)
+	if err != nil {
+		return err
+	}
+	lag.Name = c.id
 	return c.respond(http.StatusOK, laggingOf(lag))
 }
 
 func laggingOf(l coord.Lag) lagging {
-	return lagging{subscriber{l.Name, coord.ID(l.Index)}, l.Lag, l.AtLeast}
+	return lagging{subscriber{l.Name, coord.ID(l.Index)}, l.Messages, l.AtLeast}
 }
 
 // showTopic responds with the counts of a topic, and a page of its subscribers.
@@ -90,7 +95,7 @@ func showTopic(c *call) error {
 	if err := c.beginRead(); err != nil {
 		return err
 	}
-	survey, err := c.topic().Survey(c.ctx, counter)
+	counts, lags, err := c.countTopic(counter, c.name, c.dir)
 	if err != nil {
 		return err
 	}
@@ -98,8 +103,8 @@ func showTopic(c *call) error {
 		*topicCounts
 		Subscribers []lagging `json:"subscribers"`
 		After       string    `json:"after,omitempty"`
-	}{topicCounts: countsOf(c.name, survey), Subscribers: []lagging{}}
-	for _, s := range survey.Subscribers {
+	}{topicCounts: counts, Subscribers: []lagging{}}
+	for _, s := range lags {
 		if s.Name <= p.after {
 			continue
 		}
@@ -113,10 +118,16 @@ func showTopic(c *call) error {
 	return c.respond(http.StatusOK, topic)
 }
 
-func countsOf(name string, s coord.Survey) *topicCounts {
-	counts := &topicCounts{Name: name, MessageCount: s.Messages, SubscriberCount: len(s.Subscribers), AtLeast: s.AtLeast}
-	for _, sub := range s.Subscribers {
-		counts.Lag, counts.AtLeast = max(counts.Lag, sub.Lag), counts.AtLeast || sub.AtLeast
+func (c *call) countTopic(counter *coord.Counter, name, dir string) (*topicCounts, []coord.Lag, error) {
+	t := coord.Topic{Store: c.store, Dir: dir}
+	kept, err := t.LagAfter(c.ctx, counter, 0)
+	if err != nil {
+		return nil, nil, err
 	}
-	return counts
+	lags, more, err := t.Lags(c.ctx, counter)
+	counts := &topicCounts{Name: name, MessageCount: kept.Messages, SubscriberCount: len(lags), AtLeast: kept.AtLeast || more}
+	for _, l := range lags {
+		counts.Lag = max(counts.Lag, l.Messages)
+	}
+	return counts, lags, err
 }
