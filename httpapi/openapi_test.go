@@ -44,7 +44,8 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 
-		"/v2/services/*": {"/v2/services/{name}"},
+		"/v2/services/*":      {"/v2/services/{name}"},
+		"/v2/barriers/{name}": {"/v2/barriers/{barrier}"},
 
 		"/ui/*":            {"/ui/", "/ui/{file}"},
 		"/debug/pprof/*":   {"/debug/pprof/{profile}"},
@@ -57,7 +58,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 	var served []string
 	err := chi.Walk(server.Routes(), func(_, pattern string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		paths := patterns[pattern]
-		if paths == nil && !isUnimplemented(route.Named(pattern)) {
+		if row := route.Named(pattern); paths == nil && !isUnimplemented(row) && !explainsWrongPath(row) {
 			paths = []string{pattern}
 		}
 		for _, path := range paths {
@@ -89,6 +90,11 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 			}
 		}
 	}
+}
+
+// explainsWrongPath reports whether a row, such as /v2/locks/*, has no operation and only gives errors.
+func explainsWrongPath(row *route.Route) bool {
+	return row.Methods == "" && row.Pattern == row.Label+"/*"
 }
 
 func TestDocumentHasEveryParameter(t *testing.T) {

@@ -19,6 +19,10 @@ info:
     **Parameters** of a PUT or POST go into the query or into a form body, which takes precedence. An empty `ttl` means none.
     A write is refused if a value, a TTL or a condition in it would be ignored.
 
+    **Locks, elections, barriers, queues and topics** take their options in the query, where an unknown parameter is status 400. The body is the value.
+    A duration is written as `30s` or `1m30s`. A waiter that disconnects leaves the line. The permissions are those of the keys.
+    A lock, a lead or a claim has a `check`: as an operation of a batch, it makes the batch fail once that is lost.
+
     **Request ids.** Any request may have an `X-Request-Id` header. The response repeats it, and the access log, the audit log and traces
     show it. The server generates one for a request that it logs or traces and that has none.
 
@@ -36,6 +40,7 @@ info:
     | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
     | 201, 202, 203, 209, 210, 211, 212 | 400 | a parameter, a header, a form or a key is invalid; `cause` says which |
     | 209 | 408, 415, 421, 501 | the body took too long; it is compressed; the `Host` is not allowed; the gateway is read-only |
+    | 209 | 410, 422 | an `Idempotency-Key` cannot be used again |
     | 210 | 413 | a value or a batch is too large |
     | 300 | 500, 502, 503, 504, 508 | no quorum, or a member or gateway that cannot serve the request now; retry, or try another member |
     | 300 | 429 | too many requests per second; nothing was done, wait for `Retry-After` |
@@ -54,6 +59,16 @@ tags:
     description: Read, write and watch the keys of the v2 API, which form a tree.
   - name: services
     description: The v2 keys below `/services` as services and their instances. A caller sees the services whose directories it may list. Not in etcd.
+  - name: locks
+    description: Locks and semaphores, on the v2 keys below `/locks`. Not in etcd.
+  - name: elections
+    description: Leader election, on the v2 keys below `/elections`. Not in etcd.
+  - name: barriers
+    description: Barriers, on the v2 keys below `/barriers`. Not in etcd.
+  - name: queues
+    description: Work queues, on the v2 keys below `/queues`. Each job goes to one worker at a time. Not in etcd.
+  - name: topics
+    description: Publish and subscribe, on the v2 keys below `/topics`. Each reader gets every message, in order. Not in etcd.
   - name: flat keys
     description: The keys of the v3 API, with plain values. An unknown or contradictory parameter is status 400.
   - name: members
@@ -539,6 +554,629 @@ paths:
       description: It cannot `wait`.
       parameters: *servicesParameters
       responses: *headResponses
+
+  # The parameters in the following paths are no components, because those would become types of the Go client.
+  /v2/locks/{name}:
+    parameters:
+      - &useName
+        name: name
+        in: path
+        required: true
+        description: The name of a lock, an election, a queue or a topic is text of up to 255 bytes. It has no slash, and does not begin with `_`.
+        schema: { type: string }
+        example: nightly
+    post:
+      tags: [locks]
+      operationId: acquireLock
+      summary: Take a lock
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/locks/nightly?ttl=600&wait=true' -d host-a
+        {"id":"…","ttl":600,"token":…,"key":"/locks/nightly/…","check":{…},"value":"host-a"}
+        $ curl http://127.0.0.1:2379/v2/locks/nightly -d host-b
+        {"holders":[{"id":"…","value":"host-a"}],"message":"the lock is held by somebody else"}
+      description: Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+      parameters:
+        - $ref: '#/components/parameters/holdTTL'
+        - name: limit
+          in: query
+          description: In taking a lock, how many may hold it at the same time, by default 1.
+          schema: { type: integer, minimum: 1, maximum: 1000000000 }
+        - $ref: '#/components/parameters/waitForTurn'
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody: { $ref: '#/components/requestBodies/PlainValue' }
+      responses:
+        '201': { $ref: '#/components/responses/Acquired' }
+        '409':
+          description: Others hold the lock, with `wait` still after `timeout`.
+          headers: &indexHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          content: { application/json: { schema: { $ref: '#/components/schemas/LockConflict' } } }
+        '410': { $ref: '#/components/responses/AlreadyEnded' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [locks]
+      operationId: getLock
+      summary: Show who holds a lock and who waits
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/locks/nightly
+        {"name":"nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…","value":"host-a"}],"waiters":[]}
+      parameters: &lockParameters
+        - name: limit
+          in: query
+          description: In reading a lock, how many holders and how many waiters to show, by default 100.
+          schema: { type: integer, minimum: 1, maximum: 10000 }
+      responses:
+        '200':
+          description: The lock. A lock that nobody uses has no holders.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Lock' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [locks], operationId: headLock, summary: The headers of a lock, parameters: *lockParameters, responses: *headResponses }
+
+  /v2/locks/{name}/{id}:
+    parameters: &holderPath
+      - *useName
+      - name: id
+        in: path
+        required: true
+        description: Below a lock or an election, the `id` of the holder or the leader.
+        schema: { type: string }
+        example: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+    put:
+      tags: [locks]
+      operationId: renewLock
+      summary: Renew a lock
+      description: After 404, stop the work that the lock guards.
+      parameters: &renewParameters
+        - name: ttl
+          in: query
+          description: In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+          schema: { type: string }
+      responses: &renewResponses
+        '200':
+          description: The TTL has begun again.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
+        '404': { $ref: '#/components/responses/Lost' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [locks]
+      operationId: releaseLock
+      summary: Release a lock
+      description: With the `id` of another holder, this breaks its lock.
+      responses: &releaseResponses
+        '200':
+          description: The next waiter has its turn.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
+        '404': { $ref: '#/components/responses/Lost' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/locks:
+    get:
+      tags: [locks]
+      operationId: listLocks
+      summary: List the locks that are held
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/locks
+        {"locks":[{"name":"nightly","holderCount":1,"waiterCount":0}]}
+      parameters: &namesParameters
+        - $ref: '#/components/parameters/nameFilter'
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/pageAfter'
+      responses:
+        '200':
+          description: A page of locks.
+          headers: &pageHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Link: { $ref: '#/components/headers/Link' }
+            X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
+          content: { application/json: { schema: { $ref: '#/components/schemas/LockPage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [locks], operationId: headLocks, summary: The headers of the list of locks, parameters: *namesParameters, responses: *headResponses }
+
+  /v2/elections/{name}:
+    parameters: [*useName]
+    post:
+      tags: [elections]
+      operationId: campaign
+      summary: Become the leader
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/elections/scheduler?ttl=600&wait=true' -d 10.0.0.5:8080
+        {"id":"…","ttl":600,"token":…,"key":"/elections/scheduler/…","check":{…},"value":"10.0.0.5:8080"}
+      description: Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+      parameters:
+        - $ref: '#/components/parameters/holdTTL'
+        - $ref: '#/components/parameters/waitForTurn'
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody: { $ref: '#/components/requestBodies/PlainValue' }
+      responses:
+        '201': { $ref: '#/components/responses/Acquired' }
+        '409':
+          description: Another candidate leads, with `wait` still after `timeout`.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/ElectionConflict' } } }
+        '410': { $ref: '#/components/responses/AlreadyEnded' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [elections]
+      operationId: getElection
+      summary: Show the leader, or wait for the next
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/elections/scheduler
+        {"name":"scheduler","leader":{"id":"…","value":"10.0.0.5:8080"},"candidates":1}
+      description: |
+        With `wait` the response comes when the leader's token is no longer `token`, or after `timeout`. A request that accepts
+        `text/event-stream` and not JSON gets server-sent events: the election as it is now, and again for each new leader.
+      parameters: &electionParameters
+        - $ref: '#/components/parameters/waitForTurn'
+        - name: token
+          in: query
+          description: With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
+          schema: { type: integer, format: int64, minimum: 0 }
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/resumeIndex'
+        - $ref: '#/components/parameters/resumeID'
+      responses:
+        '200':
+          description: The election.
+          headers: &streamHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Retry-After: { description: The server cannot serve the stream now and sends no event., schema: { type: integer } }
+          content:
+            application/json: { schema: { $ref: '#/components/schemas/Election' } }
+            text/event-stream:
+              schema: { type: string }
+              example: "id: 00000000000000000012\ndata: {\"name\":\"scheduler\",\"leader\":null,\"candidates\":0}\n\n"
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [elections], operationId: headElection, summary: The headers of an election, parameters: *electionParameters, responses: *headResponses }
+
+  /v2/elections/{name}/{id}:
+    parameters: *holderPath
+    put:
+      tags: [elections]
+      operationId: renewLeadership
+      summary: Stay the leader
+      description: After 404, stop acting as the leader.
+      parameters: *renewParameters
+      responses: *renewResponses
+    delete:
+      tags: [elections]
+      operationId: resign
+      summary: Resign
+      responses: *releaseResponses
+
+  /v2/elections:
+    get:
+      tags: [elections]
+      operationId: listElections
+      summary: List the elections that have a leader
+      parameters: *namesParameters
+      responses:
+        '200':
+          description: A page of elections.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/ElectionPage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [elections], operationId: headElections, summary: The headers of the list of elections, parameters: *namesParameters, responses: *headResponses }
+
+  /v2/barriers/{barrier}:
+    parameters: # not "name": some clients have one set of arguments, and would send it as the waiter's name too
+      - { name: barrier, in: path, required: true, description: 'The name of the barrier, with the rules of `name`.', schema: { type: string }, example: start }
+    post:
+      tags: [barriers]
+      operationId: awaitBarrier
+      summary: Wait for the others
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/barriers/start?count=2&name=a&expect=a&expect=b&timeout=0' -XPOST
+        {"count":2,"left":[],"message":"1 of 2 are at the barrier","missing":["b"],"present":["a"]}
+      description: The barrier opens when `count` requests wait at the same time. It lets those through, and closes again.
+      parameters:
+        - name: count
+          in: query
+          required: true
+          description: At a barrier, how many must wait at the same time.
+          schema: { type: integer, minimum: 1, maximum: 1000 }
+          example: 3
+        - name: name
+          in: query
+          description: In the query of a barrier, the name of the waiter. Waiters with the same name count as one.
+          schema: { type: string }
+        - name: expect
+          in: query
+          description: At a barrier, only the waiters with these names count.
+          schema: { type: array, items: { type: string } }
+        - name: ttl
+          in: query
+          description: At a barrier, how long a waiter still counts after its member has died, by default 15 seconds.
+          schema: { type: string }
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: All have arrived.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/BarrierPassed' } } }
+        '409':
+          description: Too few have arrived within `timeout`. The caller no longer counts.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/BarrierConflict' } } }
+        '410': { $ref: '#/components/responses/AlreadyEnded' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/jobs:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: addJob
+      summary: Add a job
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/queues/mail/jobs -d 'welcome ada'
+        {"id":"…"}
+        $ curl 'http://127.0.0.1:2379/v2/queues/mail/jobs?delay=24h' -d 'remind ada'
+        {"id":"…"}
+      parameters:
+        - name: delay
+          in: query
+          description: The job is due only after this time, as a duration or in seconds.
+          schema: { type: string }
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody: { $ref: '#/components/requestBodies/PlainValue' }
+      responses:
+        '201':
+          description: The job is in the queue.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/claims:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: claimJob
+      summary: Claim the oldest job that is due
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/queues/mail/claims?ttl=600&wait=true' -XPOST
+        {"id":"…","ttl":600,"token":…,"key":"/queues/mail/claims/…","check":{…},"job":"…","try":1,"value":"welcome ada"}
+      description: No other worker gets the job while the claim lasts. If the claim expires, the job is handed out again.
+      parameters:
+        - $ref: '#/components/parameters/holdTTL'
+        - name: maxTries
+          in: query
+          description: A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
+          schema: { type: integer, minimum: 1, maximum: 1000000000 }
+        - $ref: '#/components/parameters/waitForTurn'
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '201':
+          description: The claim, with the job's value.
+          headers: &heldHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Location: { description: The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request., schema: { type: string } }
+          content: { application/json: { schema: { $ref: '#/components/schemas/Claim' } } }
+        '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
+        '410': { $ref: '#/components/responses/AlreadyEnded' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/claims/{id}:
+    parameters:
+      - *useName
+      - name: id
+        in: path
+        required: true
+        description: Below `claims`, the `id` of the claim, and not that of its job.
+        schema: { type: string }
+        example: 00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1
+    put:
+      tags: [queues]
+      operationId: renewClaim
+      summary: Renew a claim
+      parameters: *renewParameters
+      responses:
+        '200':
+          description: The claim, without the job's value.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Claim' } } }
+        '404': { $ref: '#/components/responses/Lost' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [queues]
+      operationId: finishJob
+      summary: Finish a job, or give it back
+      description: Without `retry` the job is done, and leaves the queue. After 404 this request has not changed the job.
+      parameters:
+        - name: retry
+          in: query
+          description: The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it is set aside as failed.
+          schema: { type: string }
+      responses:
+        '200':
+          description: The claim has ended.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
+        '404': { $ref: '#/components/responses/Lost' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}:
+    parameters: [*useName]
+    get:
+      tags: [queues]
+      operationId: getQueue
+      summary: Count the jobs of a queue
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/queues/mail
+        {"name":"mail","ready":0,"claimed":1,"delayed":1,"failed":0}
+      parameters: &countParameters
+        - $ref: '#/components/parameters/maxCount'
+      responses:
+        '200':
+          description: The counts. A queue that was never used is empty.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Queue' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [queues], operationId: headQueue, summary: The headers of a queue, parameters: *countParameters, responses: *headResponses }
+
+  /v2/queues/{name}/failed:
+    parameters: [*useName]
+    get:
+      tags: [queues]
+      operationId: listFailedJobs
+      summary: List the failed jobs
+      parameters: &failedParameters
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/pageAfter'
+      responses:
+        '200':
+          description: A page of jobs, oldest first.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobPage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [queues], operationId: headFailedJobs, summary: The headers of the list of failed jobs, parameters: *failedParameters, responses: *headResponses }
+
+  /v2/queues/{name}/failed/{id}/retry:
+    parameters: &failedPath
+      - *useName
+      - name: id
+        in: path
+        required: true
+        description: Below `failed`, the `id` of the job.
+        schema: { type: string }
+        example: '00000000000000000012'
+    post:
+      tags: [queues]
+      operationId: retryFailedJob
+      summary: Return a failed job to the queue
+      parameters:
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: The job is ready, in its old place and with all its tries.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
+        '404': { $ref: '#/components/responses/Error' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/failed/{id}:
+    parameters: *failedPath
+    delete:
+      tags: [queues]
+      operationId: dropFailedJob
+      summary: Drop a failed job
+      responses:
+        '200':
+          description: The job is gone.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues:
+    get:
+      tags: [queues]
+      operationId: listQueues
+      summary: List the queues
+      parameters: &countedNamesParameters
+        - $ref: '#/components/parameters/nameFilter'
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/pageAfter'
+        - $ref: '#/components/parameters/maxCount'
+      responses:
+        '200':
+          description: A page of queues.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/QueuePage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [queues], operationId: headQueues, summary: The headers of the list of queues, parameters: *countedNamesParameters, responses: *headResponses }
+
+  /v2/topics/{name}/messages:
+    parameters: [*useName]
+    post:
+      tags: [topics]
+      operationId: publishMessage
+      summary: Publish a message
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/topics/deploys/messages -H 'Idempotency-Key: deploy-42' -d 'web 1.4'
+        {"id":"…"}
+      parameters:
+        - name: keep
+          in: query
+          description: How long the message is kept, as a duration or in seconds. The default is `24h`.
+          schema: { type: string }
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody: { $ref: '#/components/requestBodies/PlainValue' }
+      responses:
+        '201':
+          description: The message is in the topic.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [topics]
+      operationId: readMessages
+      summary: Read messages, or wait for them
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/topics/deploys/messages
+        {"messages":[{"id":"…","value":"web 1.4"}],"missed":0,"position":"…"}
+      description: |
+        Reading moves no position. Pass the `position` of the response as the next `after`, or save it in a subscriber.
+        A request that accepts `text/event-stream` and not JSON gets server-sent events: each message, and an event `missed` where messages are gone.
+      parameters: &messagesParameters
+        - name: after
+          in: query
+          description: In reading messages, a `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+          schema: { type: string }
+        - name: subscriber
+          in: query
+          description: In reading messages, begin after this subscriber's position. The status is 404 if it does not exist.
+          schema: { type: string }
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/waitForTurn'
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/resumeIndex'
+        - $ref: '#/components/parameters/resumeID'
+      responses:
+        '200':
+          description: The messages in order. After `timeout` there are none.
+          headers: *streamHeaders
+          content:
+            application/json: { schema: { $ref: '#/components/schemas/MessagePage' } }
+            text/event-stream:
+              schema: { type: string }
+              example: "id: 00000000000000000012\ndata: {\"id\":\"00000000000000000012\",\"value\":\"web 1.4\"}\n\n"
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [topics], operationId: headMessages, summary: The headers of a page of messages, parameters: *messagesParameters, responses: *headResponses }
+
+  /v2/topics/{name}/subscribers/{subscriber}:
+    parameters:
+      - *useName
+      - name: subscriber
+        in: path
+        required: true
+        description: In a path, the name of the subscriber, with the rules of `name`.
+        schema: { type: string }
+        example: audit
+    put:
+      tags: [topics]
+      operationId: setSubscriber
+      summary: Create a subscriber, or move its position forward
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/topics/deploys/subscribers/audit?position=0' -XPUT
+        {"name":"audit","position":"00000000000000000000"}
+      description: A position never moves back.
+      parameters:
+        - name: position
+          in: query
+          description: The `id` of the last message that the subscriber has handled, or the `position` of a page. Without it a new subscriber begins with the next message, and with 0 at the oldest.
+          schema: { type: string }
+      responses:
+        '200':
+          description: The subscriber.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Subscriber' } } }
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [topics]
+      operationId: getSubscriber
+      summary: Show a subscriber's position and lag
+      parameters: *countParameters
+      responses:
+        '200':
+          description: The subscriber.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Subscriber' } } }
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [topics], operationId: headSubscriber, summary: The headers of a subscriber, parameters: *countParameters, responses: *headResponses }
+    delete:
+      tags: [topics]
+      operationId: deleteSubscriber
+      summary: Delete a subscriber
+      responses:
+        '200':
+          description: The subscriber is gone.
+          headers: *indexHeaders
+          content:
+            application/json:
+              schema: { type: object, required: [name], properties: { name: { type: string } } }
+              example: { name: audit }
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/topics/{name}:
+    parameters: [*useName]
+    get:
+      tags: [topics]
+      operationId: getTopic
+      summary: Show a topic and its subscribers
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/topics/deploys
+        {"name":"deploys","messageCount":1,"subscriberCount":1,"lag":1,"subscribers":[{"name":"audit","position":"00000000000000000000","lag":1}]}
+      parameters: &topicParameters
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/pageAfter'
+        - $ref: '#/components/parameters/maxCount'
+      responses:
+        '200':
+          description: The counts, and a page of subscribers.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Topic' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [topics], operationId: headTopic, summary: The headers of a topic, parameters: *topicParameters, responses: *headResponses }
+
+  /v2/topics:
+    get:
+      tags: [topics]
+      operationId: listTopics
+      summary: List the topics
+      parameters: *countedNamesParameters
+      responses:
+        '200':
+          description: A page of topics.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/TopicPage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [topics], operationId: headTopics, summary: The headers of the list of topics, parameters: *countedNamesParameters, responses: *headResponses }
 
   /v2/batch:
     post:
@@ -2511,6 +3149,57 @@ components:
       description: |
         The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
+    holdTTL:
+      name: ttl
+      in: query
+      description: How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+      schema: { type: string }
+      example: '60'
+    waitForTurn:
+      name: wait
+      in: query
+      description: At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+      schema: { type: boolean }
+    waitTimeout:
+      name: timeout
+      in: query
+      description: At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+      schema: { type: string }
+    idempotencyKey:
+      name: Idempotency-Key
+      in: header
+      description: Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+      schema: { type: string }
+    nameFilter:
+      name: q
+      in: query
+      description: In a list of locks, elections, queues or topics, only the names that contain this text.
+      schema: { type: string }
+    pageLimit:
+      name: limit
+      in: query
+      description: A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+      schema: { type: integer, minimum: 1, maximum: 1000 }
+    pageAfter:
+      name: after
+      in: query
+      description: For a page of names, jobs or subscribers, the `after` of the page before.
+      schema: { type: string }
+    maxCount:
+      name: maxCount
+      in: query
+      description: Stop each count of jobs or messages at this number, and set `atLeast`.
+      schema: { type: integer, minimum: 1, maximum: 10000000, default: 10000 }
+    resumeIndex:
+      name: waitIndex
+      in: query
+      description: Elections and topics take it only with server-sent events, where a topic resumes at this index.
+      schema: { type: integer, format: int64, minimum: 0 }
+    resumeID:
+      name: Last-Event-ID
+      in: header
+      description: A topic's stream resumes after this id. An election's stream always begins with the current leader.
+      schema: { type: string }
     flatPrefix:
       name: prefix
       in: query
@@ -2603,6 +3292,11 @@ components:
               encoding: { type: string, enum: [base64] }
           example: { value: job1 }
         '*/*': *rawValue
+    PlainValue:
+      description: The value, whatever its media type.
+      content:
+        text/plain: { schema: { type: string }, example: Hello world }
+        application/octet-stream: { schema: { type: string, format: binary } }
     PeerURLs:
       required: true
       description: The member's peer URLs, `http://HOST:PORT`, at most 16.
@@ -2744,6 +3438,25 @@ components:
               cause: { type: string }
               index: { type: integer, format: int64 }
           example: { message: 'No such member: 5282b16e923af92f' }
+    Acquired:
+      description: The caller holds the lock, or leads.
+      headers: *heldHeaders
+      content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
+    Lost:
+      description: Nothing is held under this id. It has expired or was ended, and no request brings it back.
+      headers: *indexHeaders
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Error' }
+          example: { errorCode: 100, message: Key not found, cause: 'nothing is held under this id: it has expired or was ended', index: 12 }
+    AlreadyEnded:
+      description: The request with this `Idempotency-Key` has succeeded before, and what it took has ended since. Use a new key.
+      headers: *indexHeaders
+      content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
+    KeyReused:
+      description: This `Idempotency-Key` was used with another body or other parameters. Only `wait` and `timeout` may differ.
+      headers: *indexHeaders
+      content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     FlatPut:
       description: The key as it is now, without its value. The status is 201 if it is new.
       headers:
@@ -2959,6 +3672,208 @@ components:
       properties:
         targets: { type: array, items: { type: string } }
         labels: { type: object, additionalProperties: { type: string }, description: Their names begin with `__meta_witan_`. }
+    Contender:
+      type: object
+      description: A holder of a lock, a waiter for it, or a leader.
+      required: [id, ttl, token, key, check]
+      properties:
+        id: { type: string }
+        ttl: &secondsLeft { type: integer, format: int64, description: The seconds left. }
+        token: &fencingToken { type: integer, format: int64, description: For fencing. Whoever comes later has a higher token. }
+        key: { type: string }
+        check: { $ref: '#/components/schemas/BatchOp' }
+        limit: { type: integer, description: 'How many may hold the lock, if more than one.' }
+        value: { type: string }
+        valueBase64: &valueBase64 { type: string, format: byte, description: In place of a `value` that is not UTF-8. }
+      example: &holder
+        id: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+        ttl: 60
+        token: 12
+        key: /locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+        check: { op: check, key: /locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s, prevExist: true }
+        value: host-a
+    Receipt:
+      type: object
+      required: [id]
+      properties:
+        id: { type: string }
+      example: { id: '00000000000000000012' }
+    Lock:
+      type: object
+      required: [name, holderCount, waiterCount, holders, waiters]
+      properties:
+        name: { type: string }
+        holderCount: { type: integer }
+        waiterCount: { type: integer }
+        holders: &contenders { type: array, items: { $ref: '#/components/schemas/Contender' } }
+        waiters: *contenders
+      example: { name: nightly, holderCount: 1, waiterCount: 0, holders: [*holder], waiters: [] }
+    LockConflict:
+      type: object
+      required: [message, holders]
+      properties:
+        message: { type: string }
+        holders: *contenders
+      example: { message: the lock is held by somebody else, holders: [*holder] }
+    LockPage:
+      type: object
+      required: [locks]
+      properties:
+        locks:
+          type: array
+          items:
+            type: object
+            required: [name, holderCount, waiterCount]
+            properties: { name: { type: string }, holderCount: { type: integer }, waiterCount: { type: integer } }
+        after: &nextPage { type: string, description: 'Where the next page begins, also after a short or empty page. Absent on the last.' }
+      example: { locks: [{ name: nightly, holderCount: 1, waiterCount: 2 }] }
+    Election:
+      type: object
+      required: [name, leader, candidates]
+      properties:
+        name: { type: string }
+        leader: &leaderOrNull { type: object, nullable: true, allOf: [{ $ref: '#/components/schemas/Contender' }], description: Null if nobody leads. }
+        candidates: { type: integer, description: The leader and those who wait. }
+      example: &election
+        name: scheduler
+        leader: &leader
+          id: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+          ttl: 60
+          token: 12
+          key: /elections/scheduler/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+          check: { op: check, key: /elections/scheduler/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s, prevExist: true }
+          value: '10.0.0.5:8080'
+        candidates: 3
+    ElectionConflict:
+      type: object
+      required: [message, leader]
+      properties:
+        message: { type: string }
+        leader: *leaderOrNull
+      example: { message: somebody else leads, leader: *leader }
+    ElectionPage:
+      type: object
+      required: [elections]
+      properties:
+        elections: { type: array, items: { $ref: '#/components/schemas/Election' } }
+        after: *nextPage
+      example: { elections: [*election] }
+    BarrierPassed:
+      type: object
+      required: [count, passed]
+      properties:
+        count: { type: integer }
+        passed: { type: boolean }
+      example: { count: 3, passed: true }
+    BarrierConflict:
+      type: object
+      required: [message, count, present, left, missing]
+      properties:
+        message: { type: string }
+        count: { type: integer }
+        present: { type: array, items: { type: string }, description: 'Who was waiting at the end, with the caller.' }
+        left: { type: array, items: { type: string }, description: 'Who was seen waiting, but gave up or died.' }
+        missing: { type: array, items: { type: string }, description: Who is in `expect` and was never seen. }
+      example: { message: 2 of 3 are at the barrier, count: 3, present: [a, b], left: [], missing: [c] }
+    Item:
+      type: object
+      description: A job or a message.
+      required: [id]
+      properties:
+        id: { type: string }
+        value: { type: string }
+        valueBase64: *valueBase64
+    Claim:
+      type: object
+      required: [id, ttl, token, key, check, job, try]
+      properties:
+        id: { type: string }
+        ttl: *secondsLeft
+        token: *fencingToken
+        key: { type: string }
+        check: { $ref: '#/components/schemas/BatchOp' }
+        job: { type: string, description: The id of the job. }
+        try: { type: integer, description: 1 for the job's first claim. }
+        value: { type: string }
+        valueBase64: *valueBase64
+      example:
+        id: 00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1
+        ttl: 60
+        token: 14
+        key: /queues/mail/claims/00000000000000000012
+        check: { op: check, key: /queues/mail/claims/00000000000000000012, prevValue: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1 }
+        job: '00000000000000000012'
+        try: 1
+        value: welcome ada
+    JobState:
+      type: object
+      required: [job, state]
+      properties:
+        job: { type: string }
+        state: { type: string, enum: [done, ready, delayed, failed, dropped] }
+      example: { job: '00000000000000000012', state: ready }
+    JobPage:
+      type: object
+      required: [jobs]
+      properties:
+        jobs: { type: array, items: { $ref: '#/components/schemas/Item' } }
+        after: *nextPage
+      example: { jobs: [{ id: '00000000000000000012', value: welcome ada }] }
+    Queue:
+      type: object
+      required: [name, ready, claimed, delayed, failed]
+      properties:
+        name: { type: string }
+        ready: { type: integer }
+        claimed: { type: integer }
+        delayed: { type: integer }
+        failed: { type: integer }
+        atLeast: &atLeast { type: boolean, description: A count has stopped at `maxCount`. }
+      example: &queue { name: mail, ready: 40, claimed: 2, delayed: 1, failed: 0 }
+    QueuePage:
+      type: object
+      required: [queues]
+      properties:
+        queues: { type: array, items: { $ref: '#/components/schemas/Queue' } }
+        after: *nextPage
+      example: { queues: [*queue] }
+    MessagePage:
+      type: object
+      required: [messages, missed, position]
+      properties:
+        messages: { type: array, items: { $ref: '#/components/schemas/Item' } }
+        missed: { type: integer, description: How many messages before and among these have expired or were deleted. }
+        unverified: { type: boolean, description: More messages may be gone than `missed` says. }
+        position: { type: string, description: The `after` of the next request. }
+      example: { messages: [{ id: '00000000000000000012', value: web 1.4 }], missed: 0, position: '00000000000000000013' }
+    Subscriber:
+      type: object
+      required: [name, position]
+      properties:
+        name: { type: string }
+        position: { type: string }
+        lag: { type: integer, description: The number of kept messages after the position. Absent in the response to a PUT. }
+        atLeast: *atLeast
+      example: &subscriber { name: audit, position: '00000000000000000012', lag: 3 }
+    Topic:
+      type: object
+      required: [name, messageCount, subscriberCount, lag]
+      properties:
+        name: { type: string }
+        messageCount: { type: integer }
+        subscriberCount: { type: integer }
+        lag: { type: integer, description: That of the subscriber that is furthest behind. }
+        atLeast: *atLeast
+        subscribers: { type: array, items: { $ref: '#/components/schemas/Subscriber' }, description: Absent in a list of topics. }
+        after: *nextPage
+      example: { name: deploys, messageCount: 20, subscriberCount: 1, lag: 3, subscribers: [*subscriber] }
+    TopicPage:
+      type: object
+      required: [topics]
+      properties:
+        topics: { type: array, items: { $ref: '#/components/schemas/Topic' } }
+        after: *nextPage
+      example: { topics: [{ name: deploys, messageCount: 20, subscriberCount: 1, lag: 3 }] }
     SearchPage:
       type: object
       required: [action, index, nodes]

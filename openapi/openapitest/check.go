@@ -23,6 +23,9 @@ import (
 
 const formType = "application/x-www-form-urlencoded"
 
+// useTags are the tags of the routes that run a rule on the keys.
+var useTags = []string{"services", "locks", "elections", "barriers", "queues", "topics"}
+
 // Request is a request as it was sent.
 type Request struct {
 	Method string
@@ -97,8 +100,8 @@ func rejectedByNetHTTP(resp Response) bool {
 }
 
 // checkHead requires that the operation names the status and the headers of
-// the response. "default" only covers what any route can return, and below /v3
-// the statuses of gRPC's codes.
+// the response. "default" only covers what any route can return, below /v3
+// the statuses of gRPC's codes, and for useTags those of a gateway.
 func checkHead(r *http.Request, op *openapi3.Operation, resp Response) error {
 	if r.Method == http.MethodHead {
 		return nil // described by its GET
@@ -108,6 +111,9 @@ func checkHead(r *http.Request, op *openapi3.Operation, resp Response) error {
 		anyRoute := []int{400, 401, 403, 408, 413, 415, 421, 429, 500, 503}
 		if strings.HasPrefix(r.URL.Path, "/v3/") {
 			anyRoute = append(anyRoute, 404, 409, 499, 501, 502, 504, 507)
+		}
+		if slices.ContainsFunc(op.Tags, func(tag string) bool { return slices.Contains(useTags, tag) }) {
+			anyRoute = append(anyRoute, 501, 502, 504, 508)
 		}
 		if op.Responses.Default() != nil && slices.Contains(anyRoute, resp.Status) {
 			return nil
@@ -170,7 +176,7 @@ func (req Request) normalized() (r *http.Request, ok bool) {
 	}
 	return &http.Request{
 		Method: req.Method, Host: "witan", Header: header,
-		URL:  &url.URL{Path: cleanPath(u.Path), RawQuery: encodeForm(query)},
+		URL:  routedURL(u, encodeForm(query)),
 		Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body)),
 	}, true
 }

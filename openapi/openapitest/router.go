@@ -2,7 +2,9 @@ package openapitest
 
 import (
 	"net/http"
+	"net/url"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -53,6 +55,17 @@ func forbidUnknownFields(ref *openapi3.SchemaRef) {
 	for _, property := range s.Properties {
 		forbidUnknownFields(property)
 	}
+}
+
+// hasNames matches the paths that the server routes as they were sent, because they have names that clients choose.
+var hasNames = regexp.MustCompile(`^/v2/(locks|elections|barriers|queues|topics)/`)
+
+// routedURL returns the path of u as the server routes it, with another query.
+func routedURL(u *url.URL, query string) *url.URL {
+	if hasNames.MatchString(u.Path) {
+		return &url.URL{Path: u.Path, RawPath: u.RawPath, RawQuery: query}
+	}
+	return &url.URL{Path: cleanPath(u.Path), RawQuery: query}
 }
 
 // cleanPath cleans a path as the server does: ".." never leads out of a key.

@@ -77,7 +77,7 @@ func operationsByTag(doc *openapi3.T, source string) map[string][]operation {
 	byTag := make(map[string][]operation)
 	for _, path := range paths {
 		item := doc.Paths.Value(path)
-		for _, method := range []string{"PUT", "POST", "GET", "DELETE"} {
+		for _, method := range []string{"PUT", "POST", "PATCH", "GET", "DELETE"} {
 			if op := item.GetOperation(method); op != nil {
 				tag := strings.Join(op.Tags, ",")
 				byTag[tag] = append(byTag[tag], operation{Operation: op, title: method + " " + path, pathParameters: item.Parameters})

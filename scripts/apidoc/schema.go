@@ -23,7 +23,7 @@ func typeOf(ref *openapi3.SchemaRef) string {
 	for _, value := range s.Enum {
 		choices = append(choices, code(fmt.Sprint(value)))
 	}
-	for _, other := range slices.Concat(s.OneOf, s.AnyOf) {
+	for _, other := range slices.Concat(s.OneOf, s.AnyOf, s.AllOf) { // allOf only wraps one reference
 		choices = append(choices, typeOf(other))
 	}
 	switch {
