@@ -573,7 +573,7 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/locks/nightly?ttl=600&wait=true' -d host-a
         {"id":"…","ttl":600,"token":…,"key":"/locks/nightly/…","check":{…},"value":"host-a"}
         $ curl http://127.0.0.1:2379/v2/locks/nightly -d host-b
-        {"holders":[{"id":"…","value":"host-a"}],"message":"the lock is held by somebody else"}
+        {"holders":[{"id":"…",…,"value":"host-a"}],"message":"the lock is held by somebody else"}
       description: Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
@@ -603,7 +603,7 @@ paths:
       summary: Show who holds a lock and who waits
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/locks/nightly
-        {"name":"nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…","value":"host-a"}],"waiters":[]}
+        {"name":"nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…",…,"value":"host-a"}],"waiters":[]}
       parameters: &lockParameters
         - name: limit
           in: query
@@ -716,7 +716,7 @@ paths:
       summary: Show the leader, or wait for the next
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/elections/scheduler
-        {"name":"scheduler","leader":{"id":"…","value":"10.0.0.5:8080"},"candidates":1}
+        {"name":"scheduler","leader":{"id":"…",…,"value":"10.0.0.5:8080"},"candidates":1}
       description: |
         With `wait` the response comes when the leader's token is no longer `token`, or after `timeout`. A request that accepts
         `text/event-stream` and not JSON gets server-sent events: the election as it is now, and again for each new leader.
