@@ -13,12 +13,28 @@ import (
 // example is a command in a document, with its expected output.
 type example struct{ command, want string }
 
-// TestReadme runs the examples of README.md, in order, against a new member.
+// TestReadme types the examples of README.md into one shell, beside a new member.
 // In what they should print, "…" stands for anything on the line.
-func TestReadme(t *testing.T) { runCurlPage(t, "../../README.md", 2) }
+func TestReadme(t *testing.T) {
+	t.Parallel()
+	witantest.Program(t, "curl")
+	witantest.Program(t, "jq")
+	all := examples(t, "../../README.md")
+	if len(all) < 8 {
+		t.Fatalf("found only %d examples", len(all))
+	}
+	p := startProcess(t, t.TempDir())
+	typeIntoShell(t, all, strings.NewReplacer("http://127.0.0.1:2379", p.url).Replace, nil)
+}
 
-// TestAPIPage does the same for the examples of the OpenAPI document.
+// TestAPIPage runs the examples of the OpenAPI document, in order, against a new member.
 func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
+
+// TestCoordinationPage does the same for the page about locks and queues.
+func TestCoordinationPage(t *testing.T) { runCurlPage(t, "../../docs/coordination.md", 2) }
+
+// TestPubSubPage does the same for the page about topics.
+func TestPubSubPage(t *testing.T) { runCurlPage(t, "../../docs/pubsub.md", 2) }
 
 // TestV3Page does the same for the page about the v3 API.
 func TestV3Page(t *testing.T) { runCurlPage(t, "../../docs/v3.md", 15) }

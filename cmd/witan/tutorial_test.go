@@ -30,13 +30,20 @@ func TestTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	ports := newTutorialPorts(t)
-	steps := tutorialSteps(t)
-	script := "curl() { command curl --silent --show-error \"$@\"; }\n"
+	// The last command on the page stops the members. That the shell can wait for them proves that it does.
+	typeIntoShell(t, tutorialSteps(t), ports.replace, append(ports.environment(), "PATH="+dir+":"+os.Getenv("PATH")))
+}
+
+// typeIntoShell runs commands in one shell and an empty directory, waits for their background jobs,
+// and compares what each prints. replace turns the addresses of the page into those of the test.
+func typeIntoShell(t *testing.T, steps []example, replace func(string) string, env []string) {
+	t.Helper()
+	dir := t.TempDir()
+	script := "cd \"$TMPDIR\" || exit\ncurl() { command curl --silent --show-error \"$@\"; }\n"
 	for i, step := range steps {
-		script += fmt.Sprintf("{ %s\n} >\"$TMPDIR/%d\" 2>&1\n", ports.replace(step.command), i)
+		script += fmt.Sprintf("{ %s\n} >\"$TMPDIR/%d\" 2>&1\n", replace(step.command), i)
 	}
-	// The last command on the page stops the members. Waiting for them proves that it does.
-	runShell(t, script+"wait\n", append(ports.environment(), "TMPDIR="+dir, "PATH="+dir+":"+os.Getenv("PATH")))
+	runShell(t, script+"wait\n", append(env, "TMPDIR="+dir))
 
 	jobNotice := regexp.MustCompile(`(?m)^.*\bKilled\b.*\n`)
 	for i, step := range steps {
@@ -45,7 +52,7 @@ func TestTutorial(t *testing.T) {
 			t.Fatalf("%s was not reached: %v", step.command, err)
 		}
 		got := strings.TrimRight(jobNotice.ReplaceAllString(string(out), ""), "\n")
-		if want := ports.replace(step.want); !matches(want, got) {
+		if want := replace(step.want); !matches(want, got) {
 			t.Errorf("%s\n got %s\nwant %s", step.command, got, want)
 		}
 	}

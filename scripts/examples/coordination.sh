@@ -2,25 +2,41 @@
 # Notification and coordination: five agents roll out a change, two at a time, and
 # only when all are ready. docs/guides/coordination.md is its guide.
 source "$(dirname "$0")/lib.sh"
-need curl curl
+need curl curl jq jq
 
 # restart stands for the restart of a service.
-cat >restart <<'END'
-#!/bin/sh
+program restart <<'END'
 echo "$1 down" >>restarts.log
 sleep 1
 echo "$1 up with $2" >>restarts.log
 END
 
-cat >deploy <<'END'
-#!/bin/sh
+program deploy <<'END'
+agent=$1 version=$ETCD_WATCH_VALUE
+set -eo pipefail
+curl -fsS -X POST "$url/v2/barriers/ready-$version?count=6&name=$agent&ttl=60"
+lock=$(curl -fsS -X POST "$url/v2/locks/restart?limit=2&ttl=60&wait=true" | jq -r .id)
+./restart $agent $version
+curl -fsS -X DELETE $url/v2/locks/restart/$lock
+curl -fsS -X POST "$url/v2/barriers/done-$version?count=6&name=$agent&ttl=60"
+END
+
+program deploy-witanctl <<'END'
 agent=$1 version=$ETCD_WATCH_VALUE
 set -e
-witanctl barrier ready-$version 6 --name $agent --expect $EVERYONE --ttl 1m
+witanctl barrier ready-$version 6 --name $agent --ttl 1m
 witanctl lock restart --limit 2 --ttl 1m -- ./restart $agent $version
-witanctl barrier done-$version 6 --name $agent --expect $EVERYONE --ttl 1m
+witanctl barrier done-$version 6 --name $agent --ttl 1m
 END
-chmod +x restart deploy
+
+# operate VERSION is the operator's part of a rollout.
+operate() {
+  local version=$1
+  run 'curl -sS --fail-with-body -X POST "$url/v2/barriers/ready-$version?count=6&name=operator&timeout=90s"'
+  expect '"passed":true'
+  run 'curl -sS --fail-with-body -X POST "$url/v2/barriers/done-$version?count=6&name=operator&timeout=90s"'
+  expect '"passed":true'
+}
 
 # rolled_out VERSION checks that each agent has restarted once, and no more than two together.
 rolled_out() {
@@ -32,46 +48,41 @@ rolled_out() {
   : >restarts.log
 }
 
-step "Start witan, and five agents that run ./deploy for each change of /app/version"
+step "Start witan, and five agents that deploy each change of /app/version: four with curl, one with witanctl"
 start_witan 1
-run 'cat deploy'
-export EVERYONE=agent1,agent2,agent3,agent4,agent5,operator
-show "export EVERYONE=$EVERYONE"
-run 'curl -fsS $url/v2/keys/app/version -XPUT -d value=v1'
-index=$(sed -E 's/.*"modifiedIndex":([0-9]+).*/\1/' <<<"$out")
-for agent in agent1 agent2 agent3 agent4 agent5; do
+run 'tail -n +2 deploy deploy-witanctl'
+run 'curl -fsS $url/v2/keys/app/version -X PUT -d value=v1'
+index=$(jq .node.modifiedIndex <<<"$out")
+for agent in agent1 agent2 agent3 agent4; do
   start $agent 'witanctl exec-watch /app/version --after-index $index --parallel 1 -- ./deploy $agent'
 done
+start agent5 'witanctl exec-watch /app/version --after-index $index --parallel 1 -- ./deploy-witanctl agent5'
 
 step "One write notifies all five; a long poll with curl sees it too"
 next=$((index + 1))
 start poll 'curl -fsS "$url/v2/keys/app/version?wait=true&waitIndex=$next"'
-run 'witanctl set /app/version v2'
+run 'curl -fsS $url/v2/keys/app/version -X PUT -d value=v2'
 finish poll || fail "the long poll has failed"
 run 'cat poll.log'
 expect '"value":"v2"'
 
 step "When all are ready they restart, two at a time"
-version=v2
-run 'witanctl barrier ready-$version 6 --name operator --expect $EVERYONE --wait 90s'
-run 'witanctl barrier done-$version 6 --name operator --expect $EVERYONE --wait 90s'
+operate v2
 rolled_out v2
 
-step "agent4 hangs. The next change halts before anything restarts, and names it"
+step "agent4 hangs. The next change halts before anything restarts, and the operator sees who is there"
 pause agent4
 version=v3
 run 'witanctl set /app/version v3'
 await "four agents at the barrier" '[ $(witanctl ls /barriers/ready-v3 | wc -l) = 4 ]'
-run_fails 'witanctl barrier ready-$version 6 --name operator --expect $EVERYONE --wait 3s'
+run_fails 'curl -sS --fail-with-body -X POST "$url/v2/barriers/ready-$version?count=6&name=operator&timeout=1s"'
+expect '"present":\["agent1","agent2","agent3","agent5","operator"\]'
+say "Given the names that are expected, it says who is missing:"
+run_fails 'witanctl barrier ready-$version 6 --name operator --expect agent1,agent2,agent3,agent4,agent5,operator --wait 2s'
 expect 'here: agent1, agent2, agent3, agent5, operator; missing: agent4$'
 assert "no agent has restarted" '[ ! -s restarts.log ]'
-say "Who waits is in plain keys:"
-run 'curl -fsS $url/v2/keys/barriers/ready-$version | grep -o "agent[0-9]"'
-expect agent5
-expect_not agent4
 
 step "agent4 runs again and gets the change that it has missed; the rollout goes on"
 resume agent4
-run 'witanctl barrier ready-$version 6 --name operator --expect $EVERYONE --wait 90s'
-run 'witanctl barrier done-$version 6 --name operator --expect $EVERYONE --wait 90s'
+operate v3
 rolled_out v3

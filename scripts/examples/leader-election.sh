@@ -4,7 +4,7 @@
 # shellcheck disable=SC2016 # commands are expanded when they run
 # shellcheck source=lib.sh
 source "$(dirname "$0")/lib.sh"
-need patroni patroni '/usr/lib/postgresql/*/bin/initdb' postgresql curl curl setpriv util-linux
+need patroni patroni '/usr/lib/postgresql/*/bin/initdb' postgresql curl curl jq jq setpriv util-linux
 programs=$(dirname "$(compgen -G '/usr/lib/postgresql/*/bin/initdb' | sort -V | tail -n 1)")
 PATH=$programs:$PATH
 pg_port=$(free_port 15432) api_port=$(free_port 18008)
@@ -60,6 +60,25 @@ heartbeat() {
   done
 }
 
+# scheduler stands for a program that must run on one machine only. It ends when the file NAME.quit exists.
+program scheduler <<'END'
+trap 'echo "$HOST is stopped" >>scheduler.log; exit' TERM
+echo "$HOST runs" >>scheduler.log
+until [ -e "$HOST.quit" ]; do sleep 0.2; done
+END
+
+program candidate <<'END'
+set -o pipefail
+id=$(curl -fsS "$url/v2/elections/scheduler?ttl=15&wait=true" -d $HOST | jq -r .id) || exit
+./scheduler &
+while kill -0 $! && curl -fsS -m 5 -X PUT $url/v2/elections/scheduler/$id; do sleep 2; done
+kill $!; wait
+curl -fsS -X DELETE $url/v2/elections/scheduler/$id
+END
+
+# candidates COUNT waits until the election has so many.
+candidates() { await "$1 candidates" "curl -fsS $url/v2/elections/scheduler | grep '\"candidates\":$1'"; }
+
 # A killed PostgreSQL leaves a segment of System V shared memory, which its pid file names.
 remove_segments() {
   local file
@@ -106,15 +125,30 @@ crash pg1
 crash postgres
 run_fails 'psql "$db" -c "insert into orders values (2) on conflict do nothing"'
 
-step "While its lease runs out: a program that knows nothing of witan is elected by witanctl."
-start first 'witanctl elect scheduler host-a --ttl 10s -- sleep 600'
-await "host-a to lead" 'witanctl elect scheduler | grep host-a'
-start second 'witanctl elect scheduler host-b --ttl 10s -- sleep 600'
-await "host-b to stand" 'curl -sS $url/v2/keys/elections/scheduler | grep host-b'
-run 'curl -sS $url/v2/keys/elections/scheduler'
-stop first
-await "host-b to lead" 'witanctl elect scheduler | grep host-b'
+step "While its lease runs out: any other program is elected with curl, or with witanctl."
+run 'tail -n +2 candidate'
+HOST=host-a start host-a ./candidate
+await_log scheduler 'host-a runs'
+HOST=host-b start host-b ./candidate
+candidates 2
+HOST=host-c start host-c 'witanctl elect scheduler host-c -- ./scheduler'
+candidates 3
+run 'curl -fsS $url/v2/elections/scheduler'
+expect '"value":"host-a"'
+token=$(jq .leader.token <<<"$out")
+say "The scheduler of host-a exits, so host-a resigns. That ends a long poll."
+touch host-a.quit
+run 'curl -fsS "$url/v2/elections/scheduler?wait=true&token=$token"'
+expect '"value":"host-b"'
+id=$(jq -r .leader.id <<<"$out")
+finish host-a || fail "host-a could not resign"
+await_log scheduler 'host-b runs'
+say "host-b loses its place. Its next renewal fails, and it stops its scheduler."
+run 'curl -fsS -X DELETE $url/v2/elections/scheduler/$id'
+await_log scheduler 'host-b is stopped'
+await_log scheduler 'host-c runs'
 run 'witanctl elect scheduler'
+expect '^host-c$'
 
 step "The heartbeat of pg1 expires, then its lease, and Patroni promotes pg2."
 await_log monitor 'expire.*pg1'
@@ -124,7 +158,7 @@ retry 'witanctl v3 get /service/shop/leader --print-value-only'
 expect '^pg2$'
 
 step "Kill each member of witan in turn. One of them is its leader, and one is the one that Patroni talks to."
-stop second
+stop host-c
 leader_key='witanctl v3 get /service/shop/leader --write-out fields | grep -E "CreateRevision|Lease"'
 await "the leader key" "$leader_key"
 before=$out

@@ -6,7 +6,7 @@
 # It may use these variables:
 #   tmp   its directory, which is also HOME; NAME.log has the output of the process NAME
 #   net   127.A.B, its own loopback addresses: members have .1 to .3, it has the rest
-#   url   the client URL of the first member; url1, url2 and url3 are those of each
+#   url   the client URL of the first member, exported; url1, url2 and url3 are those of each
 #   out   what the last command of run, run_fails or retry printed
 #   pid   the process id of each name that was given to start
 #
@@ -137,7 +137,7 @@ start_witan() {
     _urls+=("http://$net.$_n:$_client_port")
     printf -v "url$_n" %s "${_urls[-1]}"
   done
-  url=${_urls[0]}
+  export url=${_urls[0]}
   WITANCTL_ENDPOINTS=$(IFS=, && echo "${_urls[*]}")
   for ((_n = 1; _n <= $1; _n++)); do start_member $_n; done
   for ((_n = 1; _n <= $1; _n++)); do await_log "witan$_n" 'ready to serve client requests'; done
@@ -152,6 +152,9 @@ start_member() {
     --listen-peer-urls "$_peer" --initial-advertise-peer-urls "$_peer" "${_flags[@]//'{ip}'/$net.$1}")
   spawn "witan$1" "${_argv[*]@Q}"
 }
+
+# program NAME makes the bash script ./NAME from standard input.
+program() { { echo '#!/usr/bin/env bash' && cat; } >"$tmp/$1" && chmod +x "$tmp/$1"; }
 
 # site NAME makes the directory NAME, from which `busybox httpd -f -p ADDRESS -h NAME` answers with NAME.
 site() { mkdir -p "$tmp/$1" && echo "$1" >"$tmp/$1/index.html"; }

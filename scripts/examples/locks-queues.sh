@@ -1,108 +1,112 @@
 #!/usr/bin/env bash
-# Locks and queues: three workers share jobs, of which one loses its worker and one always
-# fails; then a lock holder is paused. docs/guides/locks-queues.md is its guide.
+# Locks and queues: two workers share jobs, of which one loses its worker and one always
+# fails; then a lock's holder writes too late. docs/guides/locks-queues.md is its guide.
 source "$(dirname "$0")/lib.sh"
-need curl curl
+need curl curl jq jq
 
 # The job "slow" takes until the file "hurry" exists, and "poison" always fails.
-cat >work <<'END'
-#!/bin/sh
+program work <<'END'
 job=$(cat)
-echo "$1 takes $job, try $WITAN_JOB_TRY" >>jobs.log
+echo "$WORKER takes $job" >>jobs.log
 case $job in
   slow) until [ -e hurry ]; do sleep 0.2; done ;;
   poison) [ -e fixed ] || exit 1 ;;
 esac
-echo "$1 has done $job" >>jobs.log
+echo "$WORKER has done $job" >>jobs.log
 END
 
-cat >worker <<'END'
-#!/bin/sh
-while true; do witanctl queue pop mail --ttl 10 --max-tries 3 -- ./work $1 || sleep 1; done
+program worker <<'END'
+while true; do
+  claim=$(curl -fsS -X POST "$url/v2/queues/mail/claims?ttl=10&maxTries=3&wait=true") || { sleep 1; continue; }
+  id=$(jq -r .id <<<"$claim")
+  if jq -j .value <<<"$claim" | ./work
+  then curl -fsS -X DELETE "$url/v2/queues/mail/claims/$id"
+  else curl -fsS -X DELETE "$url/v2/queues/mail/claims/$id?retry=1s"
+  fi
+done
 END
 
-# bill VALUE writes only if the key of its holder still exists.
-cat >bill <<'END'
-#!/bin/sh
-witanctl batch <<JSON
-{"ops": [{"op": "check", "key": "$WITAN_LEASE_KEY", "prevExist": true},
-         {"op": "set", "key": "/billing/total", "value": "$1"}]}
-JSON
+# report fails if another report is running.
+program report <<'END'
+mkdir running && sleep 0.5 && rmdir running && echo reported
 END
 
-# slow-holder stands for a program that has checked its lock, and is paused before it writes.
-# A command of "witanctl lock" would be stopped first, so it runs beside the lock.
-cat >slow-holder <<'END'
-#!/bin/sh
-witanctl lock /billing/lock --ttl 10 -o json | {
-  read -r lease && echo "$lease"
-  export WITAN_LEASE_KEY=$(echo "$lease" | cut -d '"' -f 4)
-  until [ -e computed ]; do sleep 0.2; done
-  ./bill stale
-}
+program nightly <<'END'
+set -o pipefail
+lock=$(curl -fsS -X POST "$url/v2/locks/nightly?ttl=60&wait=true" | jq -r .id) || exit
+./report
+curl -fsS -X DELETE $url/v2/locks/nightly/$lock
 END
-chmod +x work worker bill slow-holder
 
-step "Start witan and three workers"
+program bill <<'END'
+jq --arg total "$1" '{ops: [.check, {op: "set", key: "/billing/total", value: $total}]}' |
+  curl -sS --fail-with-body $url/v2/batch --json @-
+END
+
+step "Start witan. Three reports start at once, two under curl and one under witanctl, and take turns"
 start_witan 1
-run 'tail -n 1 worker'
-for name in worker1 worker2 worker3; do start $name './worker $name'; done
+run 'tail -n +2 nightly'
+start report1 ./nightly
+start report2 ./nightly
+start report3 'witanctl lock nightly -- ./report'
+for name in report1 report2 report3; do finish $name || fail "$name has failed"; done
+run 'grep reported report?.log'
+assert "each has run alone" '[ "$(cat report?.log | grep -cx reported)" = 3 ]'
+run 'curl -fsS $url/v2/locks/nightly'
+expect '"holders":\[\],"waiters":\[\]'
 
-step "Each job goes to one worker"
-run 'witanctl queue push mail one'
+step "curl adds a job, and witanctl does it"
+run 'curl -fsS $url/v2/queues/mail/jobs -d one'
+expect '^\{"id":"[0-9]{20}"\}$'
+WORKER=witanctl run 'witanctl queue pop mail --ttl 10 --max-tries 3 -- ./work'
+assert "the job is done" 'grep "witanctl has done one" jobs.log'
+
+step "Two workers use curl. Each job goes to one of them, and a delayed job waits for its time"
+run 'tail -n +2 worker'
+for name in worker1 worker2; do WORKER=$name start $name ./worker; done
+run 'curl -fsS "$url/v2/queues/mail/jobs?delay=1h" -d reminder'
 run 'witanctl queue push mail two'
-run 'curl -fsS $url/v2/keys/queues/mail/jobs -XPOST -d value=three'
-for job in one two three; do await_log jobs "has done $job"; done
+run 'curl -fsS $url/v2/queues/mail/jobs -d three'
+for job in two three; do await_log jobs "has done $job"; done
 run 'grep done jobs.log'
 
 step "A worker is killed in the middle of a job; within the TTL of 10 s the job comes back"
-run 'witanctl queue push mail slow'
+run 'curl -fsS $url/v2/queues/mail/jobs -d slow'
 await_log jobs 'takes slow'
 victim=${out%% *}
 crash "$victim"
 touch hurry
 await_log jobs 'has done slow'
 run 'grep slow jobs.log'
-expect 'takes slow, try [23]'
 expect_not "$victim has done"
 
 step "A job that always fails is set aside after three tries, and the next one is done"
-run 'witanctl queue push mail poison'
-run 'witanctl queue push mail four'
-await "the job to be set aside" 'witanctl queue failed mail | grep poison'
+run 'curl -fsS $url/v2/queues/mail/jobs -d poison'
+job=$(jq -r .id <<<"$out")
+run 'curl -fsS $url/v2/queues/mail/jobs -d four'
+await "the job to be set aside" 'curl -fsS $url/v2/queues/mail/failed | grep poison'
 await_log jobs 'has done four'
 run 'grep -e poison -e four jobs.log'
-expect 'takes poison, try 3'
-expect_not 'try 4|has done poison'
-run 'witanctl queue failed mail'
-run 'curl -fsS $url/v2/keys/queues/mail/failed'
-expect '"value":"poison"'
+assert "it was tried three times" '[ "$(grep -c poison jobs.log)" = 3 ]'
+run 'curl -fsS $url/v2/queues/mail/failed'
+expect "\"id\":\"$job\",\"value\":\"poison\""
 say "Once its cause is fixed, it is put back:"
 touch fixed
-run 'witanctl queue retry mail --all'
+run 'curl -fsS -X POST $url/v2/queues/mail/failed/$job/retry'
 await_log jobs 'has done poison'
 say "  $out"
-await "an empty queue" 'jobs=$(witanctl ls /queues/mail/jobs) && [ -z "$jobs" ]'
+await "only the delayed job to be left" 'curl -fsS $url/v2/queues/mail | grep "\"ready\":0,\"claimed\":0"'
+run 'curl -fsS $url/v2/queues/mail'
+expect '"delayed":1,"failed":0'
 
-step "A holder of a lock is paused for longer than its TTL, and another takes over"
-run 'tail -n 4 bill'
-start holder ./slow-holder
-await_log holder '"token"'
-say "  $out"
-key=$(cut -d '"' -f 4 <<<"$out")
-pause holder
-run 'witanctl lock /billing/lock --ttl 1m --wait 90s -- ./bill fresh'
+step "A holder of a lock stalls for longer than its TTL. Another takes over, and writes"
+run 'tail -n +2 bill'
+retry 'curl -fsS -X POST "$url/v2/locks/billing?ttl=3" -o first.json'
+run 'curl -fsS -X POST "$url/v2/locks/billing?ttl=60&wait=true" -o second.json'
+run './bill fresh <second.json'
 
 step "The first holder wakes up and writes; witan refuses"
-touch computed
-resume holder
-! finish holder || fail "the late write has succeeded"
-run 'tail -n +2 holder.log'
-expect "Key not found \($key\)"
-say "The same write with curl:"
-sed -n "s,\$WITAN_LEASE_KEY,$key,; s,\$1,stale,; /\"op\"/p" bill >late.json
-run 'cat late.json'
-run_fails 'curl -sS --fail-with-body $url/v2/batch --json @late.json'
-expect '"errorCode":100.*"op":0'
+run_fails './bill stale <first.json'
+expect "\"errorCode\":100.*$(jq -r .key first.json).*\"op\":0"
 run 'witanctl get /billing/total'
 expect '^fresh$'

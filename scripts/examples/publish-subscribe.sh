@@ -3,50 +3,72 @@
 # shellcheck disable=SC2016 # commands are expanded when they run
 # shellcheck source=lib.sh
 source "$(dirname "$0")/lib.sh"
-need curl curl
+need curl curl jq jq
+
+program bill <<'END'
+cat >>billed
+END
+
+program billing <<'END'
+set -eo pipefail
+topic=$url/v2/topics/orders
+curl -fsS -X PUT $topic/subscribers/billing
+while true; do
+  page=$(curl -fsS "$topic/messages?subscriber=billing&wait=true")
+  jq -r '.messages[].value' <<<"$page" | ./bill
+  curl -fsS -X PUT "$topic/subscribers/billing?position=$(jq -r .position <<<"$page")"
+done
+END
 
 step "Start a cluster of three."
 start_witan 3
 
-step "Two named subscribers listen to the topic orders: one prints, one runs a command for each message."
+step "Two named subscribers listen to the topic orders: one with curl, and one with witanctl."
+run 'tail -n +2 billing'
+start billing ./billing
 start shipping 'witanctl subscribe orders --name shipping'
-start billing 'witanctl subscribe orders --name billing --ttl 5s -- tee -a billed'
+await_log billing '"position"'
 await_log shipping Subscribed
-await_log billing Subscribed
-say "A third is curl, with server-sent events."
-start events 'curl -sSN -H "Accept: text/event-stream" "$url/v2/keys/topics/orders?wait=true&recursive=true"'
+say "A third has no name, and gets server-sent events."
+start events 'curl -sSN -H "Accept: text/event-stream" "$url/v2/topics/orders/messages?after=now"'
 await_log events '^id:'
 
-step "Publish with witanctl and with curl."
-run 'echo "order 1" | witanctl publish orders --keep 1h'
-run 'curl -sS -X POST $url/v2/keys/topics/orders -d "value=order 2%0A" -d ttl=3600'
-await "billing to get order 2" 'grep "order 2" billed'
+step "Publish with curl and with witanctl."
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 1"'
+expect '^\{"id":"[0-9]{20}"\}$'
+run 'witanctl publish orders "order 2" --keep 1h'
+await "billing to finish order 2" 'curl -fsS $url/v2/topics/orders/subscribers/billing | grep "\"lag\":0"'
 
-step "Kill billing, and publish while it is dead."
+step "Kill billing, and publish while it is dead. A request that is repeated with its key publishes once."
 crash billing
-run 'echo "order 3" | witanctl publish orders'
-run 'echo "order 4" | witanctl publish orders'
-await_log shipping 'order 4'
-run 'cat billed'
-expect_not 'order 3'
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3" --retry 3'
+first=$out
+run 'curl -fsS $url2/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3"'
+expect "$(jq -r .id <<<"$first")"
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 4"'
+run 'curl -fsS $url/v2/topics/orders/subscribers/billing'
+expect '"lag":2\}'
 
-step "Start it again. It waits until the dead process's name is free, and resumes where that was."
-start billing 'witanctl subscribe orders --name billing --ttl 5s -- tee -a billed'
+step "Start it again. It resumes at its position."
+start billing ./billing
 await "billing to get order 4" 'grep "order 4" billed'
-await_log events 'order 4'
+for name in shipping events; do await_log $name 'order 4'; done
 run 'cat billed'
-# The message during which a subscriber is killed may come twice.
-assert "billing has all four orders, in order" 'diff <(uniq billed) <(printf "order %d\n" 1 2 3 4)'
-assert "so has shipping" 'diff <(grep ^order shipping.log | uniq) <(uniq billed)'
-run 'grep -m 1 -B 2 "order 1" events.log'
-assert "so has curl" 'diff <(grep -o "order [0-9]" events.log) <(uniq billed)'
+all='order 1 order 2 order 3 order 4'
+assert "billing has all four orders, once and in order" '[ "$(xargs <billed)" = "$all" ]'
+assert "so has shipping" '[ "$(grep ^order shipping.log | uniq | xargs)" = "$all" ]'
+run 'grep -B 1 "order 1" events.log'
+assert "so has the stream" '[ "$(grep -o "order [0-9]" events.log | xargs)" = "$all" ]'
 
 step "A subscriber that is away for longer than a message is kept is told."
+await "both to finish order 4" 'curl -fsS $url/v2/topics/orders | jq -e ".lag == 0"'
+crash billing
 stop shipping
-run 'witanctl publish orders "flash sale" --keep 1s'
-id=$out
-await "the message to expire" "curl -sS $url/v2/keys/topics/orders/$id?quorum=true | grep 'Key not found'"
-run 'witanctl publish orders "order 5"'
+run 'curl -fsS "$url/v2/topics/orders/messages?keep=1s" -d "flash sale"'
+await "the message to expire" 'curl -fsS $url/v2/topics/orders | jq -e ".messageCount == 4"'
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 5"'
+run 'curl -fsS "$url/v2/topics/orders/messages?subscriber=billing"'
+expect '^\{"messages":\[\{"id":"[0-9]+","value":"order 5"\}\],"missed":1,'
 run 'witanctl subscribe orders --name shipping --count 1'
 expect 'missed 1 message'
 expect '^order 5$'
