@@ -264,6 +264,10 @@ bench-v3: build bin/bench bin/etcd-3.7 ## compare the v3 API with etcd 3.7, in a
 bench-dns: build bin/bench ## measure DNS with 1,000 services, in under a minute
 	bin/bench --dns $(ARGS)
 
+.PHONY: bench-uses
+bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, in about five minutes
+	bin/bench --uses $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)

@@ -84,6 +84,11 @@ func (c *client) call(r request) ([]byte, error) {
 	if _, err := c.conn.Write(r.bytes); err != nil {
 		return nil, err
 	}
+	return c.receive(r)
+}
+
+// receive is the second half of call: it reads the response to r.
+func (c *client) receive(r request) ([]byte, error) {
 	status, body, err := c.responses.nextWithBody()
 	if err == nil && status/100 != 2 {
 		err = fmt.Errorf("%w: %s", rejection(r, status), body)

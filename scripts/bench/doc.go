@@ -14,10 +14,11 @@
 //	make bench-v3                               the v3 API over gRPC, beside etcd 3.7
 //	make bench-v3 ARGS=--auth                   what its auth costs
 //	make bench-dns                              DNS queries, and the time until a change shows
+//	make bench-uses                             locks and queues over HTTP
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
-// and pages.go writes tables into the manual.
+// uses.go those of --uses, and pages.go writes tables into the manual.
 package main

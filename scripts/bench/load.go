@@ -14,6 +14,8 @@ type target struct {
 	*cluster
 	keys int // how many keys fill has created
 	jobs int // how many jobs went through the queue
+
+	crowd *crowd // the requests that wait for a lock or a queue; may be nil
 }
 
 // fill returns a preparation that sends s once for each key that does not exist yet.
@@ -57,7 +59,7 @@ func (t *target) sendAll(ctx context.Context, n int, s requestTemplate, valueSiz
 }
 
 // load returns the measurement of a closed loop: each connection repeats the cycle, and sends a
-// request when the last one has its response. The random keys depend on the round, but not on the server.
+// request when the last one has its response.
 func load(cycle ...requestTemplate) measurement {
 	return func(ctx context.Context, t *target, u turn) (sample, error) {
 		cs, err := dialAll(ctx, t.addrs(), u.connections)
@@ -65,9 +67,14 @@ func load(cycle ...requestTemplate) measurement {
 			return sample{}, err
 		}
 		defer cs.close()
-		cs.prepare(cycle, u.valueSize, func(i int) picker { return anyOf(uint64(max(1, u.keys)), uint64(u.round)<<32|uint64(i)) })
+		cs.prepare(cycle, u.valueSize, u.randomKeys)
 		return t.measure(ctx, u, cs.run)
 	}
+}
+
+// randomKeys returns the picker of connection i. Its keys depend on the round, but not on the server.
+func (u turn) randomKeys(i int) picker {
+	return anyOf(uint64(max(1, u.keys)), uint64(u.round)<<32|uint64(i))
 }
 
 // measure calls run to warm up, then again for one round. The cost is the CPU time of all members

@@ -22,7 +22,7 @@ type options struct {
 	groups, rounds   int
 	warmUp, duration time.Duration
 	sizing, v3, auth bool
-	dns              bool
+	dns, uses        bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -34,22 +34,23 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	o := options{sizes: []int{100_000, 1_000_000, 10_000_000}}
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, "+etcd37+")")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3 and --uses, "+etcd37+")")
 	fs.StringVar(&o.witan, "binary", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
 	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(namesOf(workloads()), ", ")+
 		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+
 		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+
-		"; with --dns, of "+strings.Join(namesOf(dnsWorkloads()), ", ")+" (default all)", words(&o.workloads))
+		"; with --dns, of "+strings.Join(namesOf(dnsWorkloads()), ", ")+
+		"; with --uses, of "+strings.Join(namesOf(usesWorkloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
 	fs.IntVar(&o.replace.members, "members", 0, "members of a cluster"+own)
 	fs.IntVar(&o.replace.connections, "connections", 0, "connections that send requests"+own)
 	fs.IntVar(&o.replace.callers, "callers", 0, "gRPC calls in flight, on all connections together"+own)
-	fs.IntVar(&o.replace.watchers, "watchers", 0, "connections that watch"+own)
+	fs.IntVar(&o.replace.watchers, "watchers", 0, "connections that watch, or wait for a lock or a job"+own)
 	fs.IntVar(&o.replace.keys, "keys", 0, "keys that are stored"+own)
 	fs.IntVar(&o.replace.valueSize, "value-size", 0, "`bytes` of a value"+own)
-	fs.IntVar(&o.replace.jobs, "jobs", 0, "jobs that go through a queue before it is listed"+own)
+	fs.IntVar(&o.replace.jobs, "jobs", 0, "jobs that go through a queue before it is listed, or that it has before a claim"+own)
 	fs.DurationVar(&o.replace.updates, "updates", 0, "how long keys are updated before they are listed"+own)
 	fs.IntVar(&o.replace.volume, "volume", 0, "`bytes` to store while disk writes are counted"+own)
 	fs.IntVar(&o.groups, "groups", 1, "witan's key groups")
@@ -59,6 +60,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
+	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes and etcd 3.7's Lock")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -75,12 +77,14 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
-	if o.v3 = o.v3 || o.auth; o.v3 {
+	if o.v3 = o.v3 || o.auth; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
 	switch {
 	case o.servers != nil:
+	case o.uses:
+		o.servers = o.usesServers()
 	case o.sizing || o.dns:
 		o.servers = []string{witanName}
 	case o.against != "":
@@ -122,6 +126,8 @@ func (o options) validate() error {
 	check(!o.sizing || !o.v3 && slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && len(o.workloads) == len(workloads()),
 		"--sizing has its own servers, workloads and parameters")
 	check(!o.dns || !o.v3 && !o.sizing && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--dns measures one member of witan")
+	check(!o.uses || !o.v3 && !o.sizing && !o.dns && o.against == "" && slices.Equal(o.servers, o.usesServers()) && o.replace.members == 0,
+		"--uses has its own servers and members")
 	between("--groups", o.groups, 1, 64)
 	between("--rounds", o.rounds, 1, 1000)
 	check(o.replace.jobs >= 0 && o.replace.volume >= 0 && o.replace.updates >= 0 && o.warmUp >= 0,
@@ -135,6 +141,8 @@ func (o options) all() []workload {
 	switch {
 	case o.dns:
 		return dnsWorkloads()
+	case o.uses:
+		return usesWorkloads()
 	case o.auth:
 		return authWorkloads()
 	case o.v3:
@@ -164,6 +172,8 @@ func (o options) section() string {
 		return "sizing"
 	case o.dns:
 		return "dns"
+	case o.uses:
+		return "uses"
 	case o.auth:
 		return "auth"
 	case o.v3:

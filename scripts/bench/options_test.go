@@ -25,6 +25,11 @@ func TestFlags(t *testing.T) {
 		{"--sizing --sizes 10,20", ""},
 		{"--sizing --sizes 0", "--sizes: 0 is not between"},
 		{"--sizing --keys 10", "--sizing has its own"},
+		{"--uses --workloads lock,claim-delayed --jobs 10", ""},
+		{"--uses --workloads put", `there is no "put"`},
+		{"--uses --servers etcd", "--uses has its own"},
+		{"--uses --members 3", "--uses has its own"},
+		{"--uses --v3", "--uses has its own"},
 		{"get", `unexpected argument "get"`},
 	}
 	for _, tt := range tests {

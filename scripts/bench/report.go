@@ -34,6 +34,8 @@ func (r report) tables() []*table {
 		return r.sizingTables()
 	case r.options.dns:
 		return r.dnsTables()
+	case r.options.uses:
+		return r.usesTables()
 	case r.options.auth:
 		return []*table{r.authTable()}
 	}

@@ -125,7 +125,7 @@ func TestPagesHaveTheirMarks(t *testing.T) {
 	if _, _, err := splitPage("../../"+readmeFile, headlineSection); err != nil {
 		t.Error(err)
 	}
-	for _, o := range []options{{}, {sizing: true}} {
+	for _, o := range []options{{}, {sizing: true}, {uses: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
 		}

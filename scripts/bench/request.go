@@ -36,8 +36,7 @@ type request struct {
 // requestOn returns the request for conn, with values of valueSize bytes. It is for key 0.
 func (s requestTemplate) requestOn(conn net.Conn, valueSize int) request {
 	var r request
-	_, port, _ := strings.Cut(conn.LocalAddr().String(), ":")
-	head := s.method + " /v2/keys" + strings.Replace(s.path, "{c}", port, 1)
+	head := s.method + " /v2/keys" + strings.Replace(s.path, "{c}", portOf(conn), 1)
 	place := func(mark, digits string) int {
 		at := strings.Index(head, mark)
 		head = strings.Replace(head, mark, digits, 1)
@@ -50,6 +49,12 @@ func (s requestTemplate) requestOn(conn net.Conn, valueSize int) request {
 	body := strings.Replace(s.form, "{v}", randomValue(valueSize), 1)
 	r.bytes = encode(conn, head, "application/x-www-form-urlencoded", body)
 	return r
+}
+
+// portOf returns the local port of conn, which tells it from the other connections.
+func portOf(conn net.Conn) string {
+	_, port, _ := strings.Cut(conn.LocalAddr().String(), ":")
+	return port
 }
 
 // randomValue returns n random characters that need no escaping. A compressor gains little on them.

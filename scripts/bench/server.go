@@ -17,9 +17,11 @@ const (
 	etcdName  = "etcd"
 	witanName = "witan"
 	otherName = "other" // another witan
+
+	baselineName = "baseline" // the same witan, with the load that a row of --uses is compared with
 )
 
-// etcd37 is where make puts the etcd that --v3 compares with.
+// etcd37 is where make puts the etcd that --v3 and --uses compare with.
 const etcd37 = "bin/etcd-3.7"
 
 // product is one of the servers under comparison.
@@ -34,11 +36,11 @@ type product struct {
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name, v3: o.v3, dns: o.dns}
+		p := product{name: name, v3: o.v3 || o.uses && name == etcdName, dns: o.dns}
 		var err error
 		switch name {
 		case etcdName:
-			if p.binary, err = exec.LookPath(o.etcd); err != nil && o.v3 {
+			if p.binary, err = exec.LookPath(o.etcd); err != nil && p.v3 {
 				err = fmt.Errorf("%w (make %s makes it; --etcd names another)", err, etcd37)
 			}
 		case witanName:

@@ -74,6 +74,7 @@ func (s *session) runSeries(ctx context.Context, series []workload) (err error) 
 	defer func() {
 		for _, t := range targets {
 			err = errors.Join(err, t.remove())
+			t.dismiss()
 		}
 	}()
 	for _, w := range series {
@@ -81,7 +82,7 @@ func (s *session) runSeries(ctx context.Context, series []workload) (err error) 
 			return err
 		}
 	}
-	for _, p := range s.products {
+	for _, p := range s.productsFor(series[0]) {
 		c, err := newCluster(p, series[0].members, s.groups, s.dir)
 		if err != nil {
 			return err
@@ -107,7 +108,7 @@ func (s *session) runSeries(ctx context.Context, series []workload) (err error) 
 func (s *session) runWorkload(ctx context.Context, w workload, targets []*target) error {
 	fmt.Fprintf(s.progress, "%6v  %s\n", time.Since(s.started).Round(time.Second), w.name)
 	for _, t := range targets {
-		if w.prepare != nil {
+		if w := w.on(t.product.name); w.prepare != nil {
 			if err := w.prepare(ctx, t, w.parameters); err != nil {
 				return fmt.Errorf("%s: %w", t.product.name, err)
 			}
@@ -136,6 +137,7 @@ func (s *session) runWorkload(ctx context.Context, w workload, targets []*target
 
 // measure records the sample of one target in one round.
 func (s *session) measure(ctx context.Context, w workload, t *target, round int) error {
+	w = w.on(t.product.name)
 	u := turn{parameters: w.parameters, round: round, warmUp: s.warmUp, duration: s.duration}
 	if s.profiles != "" && t.product.name == witanName {
 		u.profile = filepath.Join(s.profiles, fmt.Sprint(w.name, ".", round))

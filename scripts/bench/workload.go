@@ -21,6 +21,8 @@ type workload struct {
 	measure measurement
 	once    bool                 // there is only one round
 	unit    func(float64) string // formats the cost; nil for µs
+
+	baseline *baseline // with --uses; may be nil
 }
 
 type (
@@ -137,6 +139,7 @@ func replaced[T int | time.Duration](value, flag T) T {
 func (w workload) title() string {
 	title := strings.NewReplacer(
 		"{connections}", counted(w.connections, "connection"), "{watchers}", counted(w.watchers, "watcher"),
+		"{contenders}", counted(w.connections, "contender"), "{waiters}", counted(w.watchers, "waiter"),
 		"{callers}", counted(w.callers, "caller"), "{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
 		"{updates}", fmt.Sprint(w.updates.Seconds(), " s"), "{volume}", exactBytes(w.volume),
 	).Replace(w.label)

@@ -152,7 +152,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/report", "check history procs", "it only presents results"},
 	{"scripts/torture/internal/...", "history secure", "it does not know how a run is organised"},
 	{"scripts/internal/procs", "links secure freeport launch", "bench, conformance and torture share it"},
-	{"scripts/bench", "procs freeport store/backup", "it sees the server from outside, and fills large stores from a backup"},
+	{"scripts/bench", "procs freeport store/backup internal/coord", "it sees the server from outside, and fills large stores and queues from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
 

@@ -1,0 +1,25 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// TestE2EUsesWorkloadsRun runs a row of each kind. All rows would take too long, because most start their own servers.
+func TestE2EUsesWorkloadsRun(t *testing.T) {
+	binaries := " --binary " + witantest.Binary(t, "witan") + " --etcd " + witantest.Program(t, testEtcd37)
+	for _, names := range []string{"claim-delayed", "lock,job", "lock-answers,lock-handover", "queue-memory", "contended"} {
+		t.Run(names, func(t *testing.T) {
+			t.Parallel()
+			out := runHere(t, "--uses --workloads "+names+binaries+" --keys 10 --jobs 20 --watchers 20 --connections 3 --rounds 1 --duration 10ms --warm-up 0s")
+			_, tables, _ := strings.Cut(out, "\nmeasurement")
+			if rows := strings.Count(tables, "\n") - 1; rows != 1+strings.Count(names, ",") {
+				t.Errorf("%d rows:\n%s", rows, out)
+			}
+		})
+	}
+}
