@@ -34,7 +34,7 @@ func Parse(id, value string) (Instance, error) {
 		return Instance{}, ErrTooLong
 	}
 	in := Instance{ID: id, Weight: DefaultWeight}
-	if value = strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")); !strings.HasPrefix(value, "{") {
+	if value = trimValue(value); !strings.HasPrefix(value, "{") {
 		if strings.Contains(value, "\n{") { // as a comment above it makes; it would pass for an address
 			return Instance{}, errors.New("the value has other text before its JSON")
 		}
@@ -42,9 +42,17 @@ func Parse(id, value string) (Instance, error) {
 	} else if err := in.decode(value); err != nil {
 		return Instance{}, err
 	}
+	in.complete()
+	return in, nil
+}
+
+func trimValue(value string) string { return strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")) }
+
+// complete sets the fields that a value has left out, and those that follow from the address.
+func (in *Instance) complete() {
 	if in.Address == "" {
-		unescaped, _ := url.PathUnescape(id) // "" if id is not escaped, as in fe80::1%eth0
-		in.Address = cmp.Or(unescaped, id)
+		unescaped, _ := url.PathUnescape(in.ID) // "" if the ID is not escaped, as in fe80::1%eth0
+		in.Address = cmp.Or(unescaped, in.ID)
 	}
 	in.Host, in.Port = SplitAddress(in.Address)
 	if in.Tags == nil {
@@ -53,7 +61,6 @@ func Parse(id, value string) (Instance, error) {
 	if in.Meta == nil {
 		in.Meta = map[string]string{}
 	}
-	return in, nil
 }
 
 // decode sets the fields that a JSON object has. It rejects unknown ones: if a misspelled
@@ -109,19 +116,27 @@ func (in Instance) Value() (string, error) {
 	if err := in.check(); err != nil {
 		return "", err
 	}
-	value := in.Address
 	if in.Weight != DefaultWeight || len(in.Tags) > 0 || len(in.Meta) > 0 {
-		object, err := json.Marshal(struct {
-			Address string            `json:"address,omitempty"`
-			Weight  int               `json:"weight"`
-			Tags    []string          `json:"tags,omitempty"`
-			Meta    map[string]string `json:"meta,omitempty"`
-		}{in.Address, in.Weight, in.Tags, in.Meta})
-		if err != nil {
-			return "", err
-		}
-		value = string(object)
+		return in.object()
 	}
+	return withinLimit(in.Address)
+}
+
+// object returns the value as JSON.
+func (in Instance) object() (string, error) {
+	object, err := json.Marshal(struct {
+		Address string            `json:"address,omitempty"`
+		Weight  int               `json:"weight"`
+		Tags    []string          `json:"tags,omitempty"`
+		Meta    map[string]string `json:"meta,omitempty"`
+	}{in.Address, in.Weight, in.Tags, in.Meta})
+	if err != nil {
+		return "", err
+	}
+	return withinLimit(string(object))
+}
+
+func withinLimit(value string) (string, error) {
 	if len(value) > MaxValueBytes {
 		return "", ErrTooLong
 	}

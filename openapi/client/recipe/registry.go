@@ -89,18 +89,19 @@ func instanceID(address string) string { return strings.TrimLeft(url.PathEscape(
 // SetWeight changes the weight of the instances that have an address or ID, or returns
 // [ErrNotListed]. They stay listed meanwhile, and keep their other attributes and their TTL.
 func (r Registry) SetWeight(ctx context.Context, instance string, weight int) error {
-	if _, err := (service.Instance{Weight: weight}).Value(); err != nil {
+	patch, err := service.WeightPatch(weight)
+	if err != nil {
 		return err
 	}
 	for {
-		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, r.trySetWeight(ctx, instance, weight) })
+		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, r.tryPatch(ctx, instance, patch) })
 		if !isGone(err) { // else a renewal or another change came between the read and the write
 			return err
 		}
 	}
 }
 
-func (r Registry) trySetWeight(ctx context.Context, instance string, weight int) error {
+func (r Registry) tryPatch(ctx context.Context, instance string, patch service.Change) error {
 	l, err := list(ctx, r.Client, r.Dir)
 	if err != nil {
 		return err
@@ -111,13 +112,12 @@ func (r Registry) trySetWeight(ctx context.Context, instance string, weight int)
 		if err != nil || in.Address != instance && in.ID != instance {
 			continue
 		}
-		if result = nil; in.Weight == weight {
-			continue
-		}
-		in.Weight = weight
-		value, err := in.Value()
+		value, err := patch.Apply(in.ID, n.Value)
 		if err != nil {
 			return err
+		}
+		if result = nil; value == n.Value {
+			continue
 		}
 		opts := &client.SetOptions{PrevIndex: n.Modified}
 		if n.Expires {
