@@ -23,7 +23,7 @@ type router struct {
 }
 
 // methods are those that chains tell apart. The last stands for all others.
-var methods = [...]string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete, http.MethodHead, http.MethodOptions, ""}
+var methods = [...]string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete, http.MethodPatch, http.MethodHead, http.MethodOptions, ""}
 
 // newRouter calls chain for each route and method, with the route's handler or nil. It panics if a
 // handler has no route.
@@ -99,7 +99,8 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if !rt.Allows(method) {
 		h = httpserver.Allow(strings.Split(rt.Methods, ",")...)(h)
 	}
-	if !rt.Streams && rt.Protocol == route.HTTP1 && (method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete) {
+	changes := method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete || method == http.MethodPatch && rt.Allows(method)
+	if !rt.Streams && rt.Protocol == route.HTTP1 && changes {
 		h = httpserver.RefuseUnsupported(h)
 	}
 	h = guard.Audit(auditClass(rt, need), guard.Authorize(need, s.limitRate(h)))

@@ -242,7 +242,10 @@ func (s *Server) Start(b Backend) {
 		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
-	registry := services.New(b, services.Config{Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing})
+	registry := services.New(b, services.Config{
+		Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing,
+		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
+	})
 	coordination := uses.New(keys.Backend(), uses.Config{
 		Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,

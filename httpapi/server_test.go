@@ -173,7 +173,7 @@ func TestAccessLog(t *testing.T) {
 
 func TestCORS(t *testing.T) {
 	const (
-		methods = "POST, GET, OPTIONS, PUT, DELETE"
+		methods = "POST, GET, OPTIONS, PUT, DELETE, PATCH"
 		headers = "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, " +
 			"grpc-metadata-hasleader, grpc-timeout"
 	)
@@ -320,21 +320,23 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/stats/groups": "TestGroupStats",
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
 
-		"/ui":               "TestConsole",
-		"/ui/*":             "TestConsole",
-		"/openapi.yaml":     "TestDocumentIsServed",
-		"/openapi.json":     "TestDocumentIsServed",
-		"/v2/members/*":     "cluster.txt, by a member's id",
-		"/v2/cluster":       "TestClusterReport",
-		"/v2/services":      "TestServices",
-		"/v2/services/*":    "TestServices",
-		"/v2/auth/unified":  "TestAccessMatrix",
-		"/v2/backup":        "TestBackup",
-		"/v2/history/*":     "TestPermissionsOnKeys",
-		"/metrics":          "TestAccessTable",
-		"/config/local/log": "TestAccessTable",
-		"/v2/auth/users/*":  "auth.txt",
-		"/v2/auth/roles/*":  "auth.txt",
+		"/ui":            "TestConsole",
+		"/ui/*":          "TestConsole",
+		"/openapi.yaml":  "TestDocumentIsServed",
+		"/openapi.json":  "TestDocumentIsServed",
+		"/v2/members/*":  "cluster.txt, by a member's id",
+		"/v2/cluster":    "TestClusterReport",
+		"/v2/services":   "TestServices",
+		"/v2/services/*": "TestServices",
+
+		"/v2/services/{name}/{id}": "TestServiceWrites",
+		"/v2/auth/unified":         "TestAccessMatrix",
+		"/v2/backup":               "TestBackup",
+		"/v2/history/*":            "TestPermissionsOnKeys",
+		"/metrics":                 "TestAccessTable",
+		"/config/local/log":        "TestAccessTable",
+		"/v2/auth/users/*":         "auth.txt",
+		"/v2/auth/roles/*":         "auth.txt",
 	}
 	var asked strings.Builder
 	for _, file := range scripts(t) {

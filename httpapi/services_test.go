@@ -76,7 +76,8 @@ func TestServices(t *testing.T) {
 		"?format=prometheus": `[{"targets":["[::1]:80"],"labels":{"__meta_witan_address":"[::1]:80","__meta_witan_id":"a",` +
 			`"__meta_witan_meta_git_ref_name":"v1","__meta_witan_service":"web","__meta_witan_tags":",x,y,","__meta_witan_weight":"0"}},{"targets":["b"],`,
 
-		"/_hidden": "not the name of a service", "/web/a": "not the name of a service",
+		"/_hidden": "not the name of a service", "/web/a/b": "have no slash", "/../keys/services": "have no slash",
+		"//web//": `"name":"web"`, "/./web": `"name":"web"`, "/db/../web": `"name":"web"`, "/web%2F": `"name":"web"`, "/web/..": `"services":[{`, "/": `"services":[{`,
 		"?tag=": `"errorCode":209`, "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
 		"?maxStale=soon": `\"maxStale\": use a duration`,
 		"?" + strings.Repeat("tag=a&", service.MaxTags+1): "at most 32",

@@ -29,7 +29,7 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	default:
 		return
 	}
-	h.Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
+	h.Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE, PATCH")
 	h.Set("Access-Control-Allow-Origin", origin)
 	h.Set("Access-Control-Allow-Headers", "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, "+
 		"grpc-metadata-hasleader, grpc-timeout, idempotency-key")

@@ -15,7 +15,7 @@ import (
 // that no handler implements. It must run after a Receiver.
 func RefuseUnsupported(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPut || r.Method == http.MethodPost || r.Method == http.MethodDelete {
+		if r.Method == http.MethodPut || r.Method == http.MethodPost || r.Method == http.MethodDelete || r.Method == http.MethodPatch {
 			if e := unsupported(r); e != nil {
 				if e.Kind == apierror.UnknownEncoding {
 					w.Header().Set("Accept-Encoding", "identity") // RFC 9110 §12.5.3

@@ -22,12 +22,13 @@ const (
 	put
 	post
 	del
+	patch
 	head
 	otherMethod
 )
 
 func (m Method) String() string {
-	return [...]string{"QGET", "WATCH", "GET", "PUT", "POST", "DELETE", "HEAD", "other"}[m]
+	return [...]string{"QGET", "WATCH", "GET", "PUT", "POST", "DELETE", "PATCH", "HEAD", "other"}[m]
 }
 
 func methodOf(name string) Method {
@@ -40,6 +41,8 @@ func methodOf(name string) Method {
 		return post
 	case http.MethodDelete:
 		return del
+	case http.MethodPatch:
+		return patch
 	case http.MethodHead:
 		return head
 	}

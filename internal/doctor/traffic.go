@@ -57,7 +57,7 @@ func effectOf(labels map[string]string) effect {
 		return 0
 	case !slices.Contains(keyRoutes, route):
 		return keyCalls[route+labels["grpc_method"]]
-	case method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete:
+	case method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete || method == http.MethodPatch:
 		return writes
 	}
 	return reads

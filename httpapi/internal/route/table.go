@@ -9,6 +9,7 @@ const (
 	Members = "/v2/members"
 
 	Services = "/v2/services"
+	Instance = Services + "/{name}/{id}"
 )
 
 // Other is the label of routes without one, and of unknown paths.
@@ -38,7 +39,8 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
-	{Pattern: Services + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
+	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},                           // a service, or a mistaken path of an instance
+	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler}, // an unclean path of a list may match too
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup"},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller

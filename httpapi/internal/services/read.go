@@ -2,7 +2,6 @@ package services
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -77,7 +76,7 @@ func open(ctx context.Context, src Source, q Query) (r reading, err error) {
 		return r, err
 	}
 	r.v2, err = src.Get(ctx, cluster.Read{Key: q.key(), Recursive: q.Name == "", Quorum: q.Quorum})
-	if e, ok := errors.AsType[*store.Error](err); ok && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir) {
+	if hasCode(err, store.CodeKeyNotFound, store.CodeNotDir) {
 		r.v2, err = cluster.Answer{Index: r.v2.Index}, nil
 	}
 	return r, err
@@ -156,7 +155,7 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 	case level == 1:
 		return c.addService(key, n.Key.Name())
 	case n.Dir:
-		return c.skip(key, "it is a directory, and an instance must be a value")
+		return c.skip(key, errDirectory.Error())
 	case e.Large > service.MaxValueBytes:
 		return c.skip(key, service.ErrTooLong.Error())
 	case e.Large > 0:
@@ -170,14 +169,25 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 }
 
 func (c *collector) addNode(n *store.Node, value string) error {
-	in, err := service.Parse(n.Key.Name(), value)
+	in, err := parseNode(n, value)
 	if err != nil {
 		return c.skip(n.Key.String(), err.Error())
 	}
-	if n.HasTTL {
-		in.TTL = max(n.TTL, 1) // 0 would mean that it never expires
-	}
 	return c.addInstance(n.Key.String(), value, in)
+}
+
+func parseNode(n *store.Node, value string) (service.Instance, error) {
+	in, err := service.Parse(n.Key.Name(), value)
+	in.TTL = ttlOf(n)
+	return in, err
+}
+
+// ttlOf returns the seconds that a key has left. They are 0 only if it never expires.
+func ttlOf(n *store.Node) int64 {
+	if !n.HasTTL {
+		return 0
+	}
+	return max(n.TTL, 1)
 }
 
 func (c *collector) addService(key, name string) error {

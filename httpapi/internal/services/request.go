@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"net/http"
+	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/internal/service"
 )
 
-// request is the validated path and parameters of a GET.
+// request is the validated path and parameters of the GET of a list.
 type request struct {
 	Query
 	prometheus bool
@@ -27,13 +28,21 @@ type request struct {
 	timeout   time.Duration // 0 means none
 }
 
+// listedName returns the service in the path of a list, or "" for all. Unlike the path of an instance, that
+// of a list may be unclean, as in /v2/services//web/. The result has a slash if it is the path of no list.
+func listedName(r *http.Request) string {
+	clean := path.Clean("/" + r.URL.Path)
+	if clean == route.Services {
+		return ""
+	}
+	return strings.TrimPrefix(clean, route.Services+"/")
+}
+
 // parseRequest reads r. As on the other routes of v2, unknown parameters are ignored, and the first
 // value of a parameter counts, except for tag. The error is a *reply.V2Error.
 func parseRequest(r *http.Request) (request, error) {
 	var req request
-	if route.Of(r).Pattern != route.Services {
-		req.Name = strings.TrimSuffix(route.Rest(r), "/")
-	}
+	req.Name = listedName(r)
 	if req.Name != "" {
 		if err := service.CheckName(req.Name); err != nil {
 			return req, reply.NewV2Error(apierror.V2InvalidField, err.Error())

@@ -1,5 +1,6 @@
 // Package services reads the keys below /services of both APIs as services and instances, and serves them at
-// /v2/services (docs/services.md). [Read] and [Await] also serve other views of them.
+// /v2/services (docs/services.md), where an instance is also registered, changed and removed. [Read] and [Await]
+// also serve other views of them.
 package services
 
 import (
@@ -10,13 +11,16 @@ import (
 	"net/http"
 	"runtime"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/service"
 )
@@ -31,6 +35,11 @@ type Config struct {
 	Memory    *budget.Budget  // for listings
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
 	Closing   context.Context // ends long polls
+
+	// For the route of one instance.
+	Keys          v2api.Backend // checks the caller's permissions
+	MaxValueBytes int
+	Now           func() time.Time // the wall clock from which the "expiration" of keys is computed
 }
 
 // Server has the handlers of /v2/services. It is safe for concurrent use.
@@ -54,17 +63,27 @@ func New(src Source, c Config) *Server {
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
-	return route.Handlers{route.Services: s.handle, route.Services + "/*": s.handle}
+	return route.Handlers{route.Services: s.handle, route.Services + "/*": s.handle, route.Instance: s.handle}
 }
 
 func (s *Server) handle(w http.ResponseWriter, r *http.Request) {
+	if !isRead(r) && route.Of(r).Pattern != route.Instance && !strings.Contains(route.Rest(r), "/") {
+		httpserver.Allow(http.MethodGet)(nil).ServeHTTP(w, r) // 405: a whole service is only read
+		return
+	}
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
-	if err := s.serve(w, r); err != nil {
+	serve := s.serveInstance
+	if isRead(r) && !strings.Contains(listedName(r), "/") {
+		serve = s.serveList
+	}
+	if err := serve(w, r); err != nil {
 		s.config.Failures.V2(r, err).Write(w)
 	}
 }
 
-func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
+func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
+
+func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 	req, err := parseRequest(r)
 	if err != nil {
 		return err
