@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -58,7 +57,7 @@ func TestGuidesQuoteTheirExamples(t *testing.T) {
 			if !strings.Contains(guide, start) || !strings.Contains(readme, start) {
 				t.Errorf("the guide and README.md must both show %q", start)
 			}
-			quoted := slices.DeleteFunc(commands(guide), func(line string) bool { return line == start })
+			quoted := commands(guide)
 			if len(quoted) == 0 {
 				t.Error("the guide has no commands")
 			}
@@ -69,5 +68,20 @@ func TestGuidesQuoteTheirExamples(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A guide shows curl on the routes before witanctl, and never rebuilds a route from its keys.
+func TestGuidesBeginWithCurl(t *testing.T) {
+	const uses = `(locks|elections|barriers|queues|topics|services)/`
+	route, rawKey := regexp.MustCompile(`curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
+	for _, name := range names(t) {
+		guide := read(t, "../../docs/guides/"+name+".md")
+		if first := shellBlock.FindString(guide); !route.MatchString(first) || strings.Contains(first, "witanctl") {
+			t.Errorf("%s must begin with curl on the routes, but begins with:\n%s", name, first)
+		}
+		if key := rawKey.FindString(guide); key != "" {
+			t.Errorf("%s uses %s, for which there is a route", name, key)
+		}
 	}
 }

@@ -3,7 +3,7 @@
 # nginx a template, while back ends join, change their weight, drain and leave.
 # shellcheck disable=SC2034 # the commands use these variables
 source "$(dirname "$0")/lib.sh"
-need haproxy haproxy nginx nginx dig bind9-dnsutils curl curl busybox busybox
+need haproxy haproxy nginx nginx dig bind9-dnsutils curl curl jq jq busybox busybox
 
 port=$(free_port 8080) dns=$(free_port 8600)
 web1=$net.11:$port web2=$net.12:$port web3=$net.13:$port
@@ -34,11 +34,11 @@ expect_shares() {
 # status ADDRESS prints the status of one request.
 status() { curl -s --max-time 60 -o /dev/null -w '%{http_code}\n' "http://$1/"; }
 
-step "Start witan with DNS, and register two web servers"
+step "Start witan with DNS, and register two web servers: one with curl, one with witanctl"
 start_witan 1 --listen-dns "{ip}:$dns" --dns-max-stale 5s
 backend web1 "$web1"
 backend web2 "$web2"
-start register1 'witanctl register web $web1 --ttl 2m'
+run 'curl -fsS -X PUT "$url/v2/services/web/web1?ttl=600" -d $web1'
 start register2 'witanctl register web $web2 --ttl 2m'
 await "both in DNS" '[ "$(dig @$net.1 -p $dns +short web.service.witan SRV | grep -c addr.witan)" = 2 ]'
 run 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV'
@@ -100,20 +100,23 @@ spawn haproxy-load "load $haproxy"
 spawn nginx-load "load $nginx"
 expect_shares 'web1=30 web2=30'
 
-step "A third server joins; curl can register it too"
+step "A third server joins"
 backend web3 "$web3"
-run 'curl -fsS $url/v2/keys/services/web/$web3 -XPUT -d value=$web3 -d ttl=600'
+run 'curl -fsS -X PUT "$url/v2/services/web/web3?ttl=600" -d $web3'
 expect_shares 'web1=20 web2=20 web3=20'
 
 step "It is a larger machine, and gets three times the weight"
-run 'witanctl weight web $web3 3'
+run 'curl -fsS -X PATCH $url/v2/services/web/web3 -d '\''{"weight":3}'\'''
 expect_shares 'web1=12 web2=12 web3=36'
 
 step "The first is drained, and stops once it gets no more requests"
-run 'witanctl weight web $web1 0'
+run 'curl -fsS -X PATCH $url/v2/services/web/web1 -d '\''{"weight":0}'\'''
+say "A renewal keeps the drain."
+run 'curl -fsS -X PUT "$url/v2/services/web/web1?ttl=600" -d $web1'
+assert "web1 has the weight 0" 'curl -fsS $url/v2/services/web/web1 | jq -e ".weight == 0"'
 expect_shares 'web2=15 web3=45'
 retry 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV | grep "^2 0 "'
-stop register1
+run 'curl -fsS -X DELETE $url/v2/services/web/web1'
 stop web1
 before=$(wc -l <haproxy-load.log) nginx_before=$(wc -l <nginx-load.log)
 await "more requests" '(($(wc -l <haproxy-load.log) > before + 100 && $(wc -l <nginx-load.log) > nginx_before + 100))'
@@ -127,8 +130,9 @@ for balancer in haproxy nginx; do
 done
 
 step "The pool becomes empty: both answer 503, and send nothing to the servers that have left"
+run 'witanctl weight web $web2 0'
 stop register2
-run 'curl -fsS $url/v2/keys/services/web/$web3 -XDELETE'
+run 'curl -fsS -X DELETE $url/v2/services/web/web3'
 for address in "$haproxy" "$nginx"; do
   await "503 from $address" '[ "$(status $address)" = 503 ]'
   run 'curl -sSI http://$address/ | grep HTTP'

@@ -15,6 +15,10 @@ scraped() {
     jq -r '.data.activeTargets[] | .labels.instance + (if .health == "up" then "" else "?" end)' | sort | xargs
 }
 
+program announce <<'END'
+while true; do curl -fsS -m 5 -X PUT "$url/v2/services/web/web3?ttl=15" -d $web3; sleep 3; done
+END
+
 step "Start witan with DNS, and Prometheus. Its configuration names witan, and no instance."
 say "witan gets --listen-dns $dns:$dns_port --dns-max-stale 5s"
 start_witan 1 --listen-dns "$dns:$dns_port" --dns-max-stale 5s
@@ -42,9 +46,13 @@ done
 start web1 'witanctl register web $web1 --ttl 60 --check http://$web1/ -- busybox httpd -f -p $web1 -h web1'
 start web2 'witanctl register web $web2 --ttl 5 --tag canary --meta version=2 -- busybox httpd -f -p $web2 -h web2'
 backend web3 "$web3"
-retry 'curl -fsS $url/v2/keys/services/web/web3 -XPUT -d value=$web3 -d ttl=600'
-run 'curl -fsS $url/v2/keys/services/web/web3 -XPUT -d refresh=true -d ttl=600 -o /dev/null'
+run 'tail -n +2 announce'
+web3=$web3 start announce ./announce
 await "three instances in DNS" '[ "$(addresses)" = "$net.11 $net.12 $net.13" ]'
+
+say "If the entry is lost, the next PUT brings it back."
+run 'curl -fsS -X DELETE $url/v2/services/web/web3'
+await "web3 to be back" 'curl -fsS $url/v2/services/web/web3 && [ "$(addresses)" = "$net.11 $net.12 $net.13" ]'
 
 step "Find them: with witanctl, with curl, by DNS, and in Prometheus."
 # Each command is repeated until it shows web2, whose short TTL can run out on a busy machine.
@@ -56,6 +64,8 @@ find_web2() {
 }
 find_web2 'witanctl discover web --long'
 expect 'canary.*version=2'
+find_web2 'curl -fsS $url/v2/services/web | jq -r ".instances[].address"'
+expect "^$web3$"
 find_web2 'curl -fsS "$url/v2/services/web?tag=canary"'
 expect_not "$web1"
 find_web2 'dig @$dns -p $dns_port +short web.service.witan'
@@ -84,7 +94,8 @@ assert "web2 has left DNS and the targets, and nobody edited a file" 'cmp promet
 
 step "The others leave in good order. The service is empty, and so are the targets."
 stop web1
-run 'curl -fsS $url/v2/keys/services/web/web3 -XDELETE -o /dev/null'
+crash announce
+run 'curl -fsS -X DELETE $url/v2/services/web/web3'
 await "an empty service" '[ -z "$(witanctl discover web)$(addresses)" ]'
 run 'curl -fsS "$url/v2/services/web?format=prometheus"'
 expect '^\[\]$'
