@@ -80,6 +80,11 @@ func (b Barrier) Wait(ctx context.Context, until time.Time) error {
 			err = own.While(ctx, func(ctx context.Context) error { return b.awaitRound(ctx, own.Lease, until, seen) })
 		}
 		own.Abort(ctx)
+		if ctx.Err() != nil && b.Once.given() { // or a repeat would count itself into any later round
+			cleanup, cancel := own.cleanupContext(ctx)
+			_, _ = b.Withdraw(cleanup, own)
+			cancel()
+		}
 		if _, late := errors.AsType[*IncompleteError](err); !late && !errors.Is(err, ErrLost) {
 			return err
 		}

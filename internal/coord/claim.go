@@ -186,7 +186,7 @@ func (q Queue) resumeJob(ctx context.Context, r *record) (*Job, error) {
 		return nil, ErrOtherRequest
 	}
 	sent := time.Now()
-	n, err := claim.Refresh(ctx)
+	n, err := claim.prolong(ctx)
 	if errors.Is(err, ErrRemoved) {
 		return nil, ErrEnded
 	}

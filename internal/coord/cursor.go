@@ -21,6 +21,12 @@ type queueCursor struct {
 	born  time.Time
 	fresh bool // no job was picked since it went back to the start
 
+	// The last time that the cluster did not answer the first waiter. The slot's turn first guards it.
+	outage struct {
+		at  time.Time
+		err error
+	}
+
 	// These change without the slot's turn, which a look may hold for as long as a write takes.
 	mu       sync.Mutex
 	attempts map[string]bool // the jobs being claimed; true if one may be free again whatever the result

@@ -46,6 +46,16 @@ func (e Entry) Refresh(ctx context.Context) (Node, error) {
 	return nodes[0], nil
 }
 
+// prolong is Refresh for a repeated request, which has read its record. It keeps a longer TTL that the holder
+// has set since, and relies on.
+func (e Entry) prolong(ctx context.Context) (Node, error) {
+	page, err := e.Get(ctx, e.Key, Read{Limit: 1, Stale: true})
+	if err != nil || page.Node.TTL > Seconds(e.TTL) && page.Node.Value == e.Value {
+		return page.Node, err
+	}
+	return e.Refresh(ctx)
+}
+
 func (e Entry) refresh() Op {
 	return Op{Kind: Update, Key: e.Key, TTL: e.TTL, Refresh: true, PrevValue: &e.Value}
 }

@@ -63,7 +63,7 @@ func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
 	_, name, _ := strings.Cut(r.note, " ")
 	e.Key = child(t.Dir, nameOf(name))
 	sent := time.Now()
-	n, err := e.Refresh(ctx)
+	n, err := e.prolong(ctx)
 	if err != nil && !errors.Is(err, ErrRemoved) {
 		return Place{}, err
 	}

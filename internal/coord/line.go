@@ -181,5 +181,5 @@ func (s Store) Leadership(ctx context.Context, dir string, stale bool) (Leadersh
 // AwaitLeader returns nil when the election in dir may have another leader than in l, or at until.
 // No other candidate matters while the leader's key exists.
 func (s Store) AwaitLeader(ctx context.Context, dir string, l Leadership, until time.Time) error {
-	return s.Await(ctx, cmp.Or(l.Leader.Key, dir), l.Index, until)
+	return s.awaitIn(ctx, dir, cmp.Or(l.Leader.Key, dir), l.Index, until)
 }

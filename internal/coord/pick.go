@@ -40,13 +40,33 @@ type sight struct {
 // awaitJob returns the id of a job that seems free. The caller settles it.
 //
 // Of a member's waiting requests only the first watches the queue, so a new job wakes one of them.
-// When that has found a job, the next takes its place.
+// When that has found a job, the next takes its place. When it finds no quorum, those behind it fail too:
+// each would need as long again to find out.
 func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) {
 	s, err := w.look(ctx)
-	if s.id == "" && err == nil && w.inMember() && !Passed(until) && w.shared.first.take(ctx, until) {
-		defer w.shared.first.give()
-		s, err = w.look(ctx)
+	if s.id != "" || err != nil {
+		return s.id, err
 	}
+	arrived := time.Now()
+	if !w.inMember() || Passed(until) || !w.shared.first.take(ctx, until) {
+		return w.watch(ctx, s, until)
+	}
+	defer w.shared.first.give()
+	outage := &w.shared.value.outage
+	if outage.at.After(arrived) {
+		return "", outage.err
+	}
+	if s, err = w.look(ctx); err == nil {
+		s.id, err = w.watch(ctx, s, until)
+	}
+	if w.cause(err).Unknown {
+		outage.at, outage.err = time.Now(), err
+	}
+	return s.id, err
+}
+
+// watch looks at the queue whenever it may have changed since s, until it has a free job.
+func (w *worker) watch(ctx context.Context, s sight, until time.Time) (_ string, err error) {
 	for woken := false; s.id == "" && err == nil; woken = true {
 		if err := ctx.Err(); err != nil {
 			return "", err
@@ -57,7 +77,7 @@ func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) 
 		if woken { // for nothing, like all other idle clients
 			w.others.yield(ctx, w.Store)
 		}
-		if err = w.Await(ctx, w.Dir, s.index, earliest(until, s.due)); err == nil {
+		if err = w.awaitIn(ctx, w.Dir, w.Dir, s.index, earliest(until, s.due)); err == nil {
 			s, err = w.look(ctx)
 		}
 	}

@@ -137,16 +137,16 @@ func (s Store) await(ctx context.Context, key string, index uint64, until time.T
 	return ctx.Err()
 }
 
-// Await is await for a waiter that renews no lease. In a member it may return early, and fails
-// without a quorum. A client's watch checks its member by itself.
-func (s Store) Await(ctx context.Context, key string, index uint64, until time.Time) error {
+// awaitIn is await for a waiter that renews no lease; key is dir or a key in it. In a member it may return
+// early, and fails without a quorum. A client's watch checks its member by itself.
+func (s Store) awaitIn(ctx context.Context, dir, key string, index uint64, until time.Time) error {
 	if !s.inMember() {
 		return s.await(ctx, key, index, until)
 	}
 	probe := time.Now().Add(probeInterval)
 	err := s.await(ctx, key, index, earliest(until, probe))
 	if err == nil && Passed(probe) {
-		_, err = s.Sync(ctx, key)
+		_, err = s.Sync(ctx, dir)
 	}
 	return err
 }
