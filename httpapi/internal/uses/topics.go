@@ -168,7 +168,7 @@ func (c *call) streamMessages(feed *coord.Feed, until time.Time) {
 			st.heartbeat(feed.Position())
 		}
 		c.memory.Return(c.memory.Held())
-		if feed.Drained() {
+		if patience = coord.NoWait; feed.Drained() { // it never waits with events that are not flushed
 			if patience = nextHeartbeat(until); !st.flush() || coord.Passed(until) {
 				return
 			}
