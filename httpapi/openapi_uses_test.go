@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,11 +23,11 @@ func TestDocumentHasTheOptionsOfEachUse(t *testing.T) {
 	m := newMember(t)
 	m.fail(errors.New("nothing is to be done"))
 	address := apitest.Serve(t, m, httpapi.Config{})
-	tags := []string{"locks", "elections", "barriers", "queues", "topics"}
+	uses := regexp.MustCompile(`^/v2/(locks|elections|barriers|queues|topics|services/.+/)`)
 	asked := 0
 	for path, item := range loadDocument(t).Paths.Map() {
 		for method, op := range item.Operations() {
-			if method == http.MethodHead || !slices.Contains(tags, op.Tags[0]) {
+			if method == http.MethodHead || !uses.MatchString(path) {
 				continue // HEAD has the parameters of GET, and no body that could name them
 			}
 			asked++
@@ -60,7 +61,7 @@ func TestDocumentHasTheOptionsOfEachUse(t *testing.T) {
 		}
 	}
 	if asked == 0 {
-		t.Errorf("no operation has one of the tags %q", tags)
+		t.Errorf("no path matches %s", uses)
 	}
 }
 

@@ -34,7 +34,7 @@ info:
     | 101 | 412 | a condition is not met; `cause` says which |
     | 102 | 403 | the key is a directory, and a value is needed |
     | 104 | 400 | the key or an ancestor is a value, and a directory is needed |
-    | 105 | 412 | the key exists |
+    | 105 | 409, 412 | the key exists |
     | 107 | 400 | the root cannot be changed |
     | 108 | 403 | the directory is not empty |
     | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
@@ -514,7 +514,8 @@ paths:
 
   /v2/services/{name}:
     parameters:
-      - name: name
+      - &serviceName
+        name: name
         in: path
         required: true
         description: The name of the service.
@@ -556,6 +557,89 @@ paths:
       responses: *headResponses
 
   # The parameters in the following paths are no components, because those would become types of the Go client.
+  /v2/services/{name}/{id}:
+    parameters:
+      - *serviceName
+      - { name: id, in: path, required: true, description: 'Below a service, the ID that the instance has chosen.', schema: { type: string }, example: a }
+    put:
+      tags: [services]
+      operationId: registerInstance
+      summary: Register an instance, or renew it
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/services/web/b?ttl=600' -XPUT -d 10.0.0.6:8080
+        {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":1,…,"key":"/services/web/b"}
+      description: |
+        Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
+        body has, and never the weight, so a drained instance stays drained.
+      parameters:
+        - name: ttl
+          in: query
+          description: How long an instance stays without a renewal, as a duration or in seconds. The default is 15 seconds.
+          schema: { type: string }
+          example: '60'
+      requestBody:
+        description: The address, or an object with the address and attributes. The media type does not matter.
+        content:
+          application/json: { schema: { $ref: '#/components/schemas/InstanceFields' } }
+          text/plain: { schema: { type: string }, example: '10.0.0.5:8080' }
+      responses:
+        '200': &instanceResponse
+          description: The instance.
+          headers: &indexHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          content: &instanceContent
+            application/json:
+              schema: { $ref: '#/components/schemas/Instance' }
+              example: { id: a, address: '10.0.0.5:8080', host: 10.0.0.5, port: 8080, weight: 3, tags: [canary], meta: { zone: eu }, ttl: 60, key: /services/web/a }
+        '201':
+          description: The instance is new.
+          headers: &heldHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Location: { description: The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request., schema: { type: string } }
+          content: *instanceContent
+        '409': { $ref: '#/components/responses/InstanceInV3' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    patch:
+      tags: [services]
+      operationId: updateInstance
+      summary: Drain an instance, or change its attributes
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/services/web/b -XPATCH -d '{"weight":0}'
+        {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":0,…}
+      description: The instance keeps its TTL.
+      requestBody:
+        required: true
+        description: A JSON merge patch. `null` resets a field, or removes a name from `meta`. The media type does not matter.
+        content:
+          application/json: { schema: { $ref: '#/components/schemas/InstanceFields' }, example: { weight: 0 } }
+      responses: &instanceWriteResponses
+        '200': *instanceResponse
+        '404': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/InstanceInV3' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [services]
+      operationId: getInstance
+      summary: Show one instance
+      responses:
+        '200': *instanceResponse
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [services], operationId: headInstance, summary: The headers of one instance, responses: *headResponses }
+    delete:
+      tags: [services]
+      operationId: deregisterInstance
+      summary: Remove an instance
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/services/web/b -XDELETE
+        {"id":"b",…}
+      responses: *instanceWriteResponses
+
   /v2/locks/{name}:
     parameters:
       - &useName
@@ -589,9 +673,7 @@ paths:
         '201': { $ref: '#/components/responses/Acquired' }
         '409':
           description: Others hold the lock, with `wait` still after `timeout`.
-          headers: &indexHeaders
-            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
-            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/LockConflict' } } }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
         '422': { $ref: '#/components/responses/KeyReused' }
@@ -870,10 +952,7 @@ paths:
       responses:
         '201':
           description: The claim, with the job's value.
-          headers: &heldHeaders
-            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
-            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-            Location: { description: The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request., schema: { type: string } }
+          headers: *heldHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Claim' } } }
         '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
@@ -3438,6 +3517,10 @@ components:
               cause: { type: string }
               index: { type: integer, format: int64 }
           example: { message: 'No such member: 5282b16e923af92f' }
+    InstanceInV3:
+      description: The instance is a key of v3, and this route changes only keys of v2.
+      headers: *indexHeaders
+      content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     Acquired:
       description: The caller holds the lock, or leads.
       headers: *heldHeaders
@@ -3654,6 +3737,15 @@ components:
         tags: { type: array, items: { type: string } }
         meta: { type: object, additionalProperties: { type: string } }
         ttl: { type: integer, format: int64, description: The seconds left. Absent if the key does not expire. }
+        key: { type: string, description: Absent in a list. }
+    InstanceFields:
+      type: object
+      properties:
+        address: { type: string, nullable: true, description: By default the ID. }
+        weight: { type: integer, nullable: true, minimum: 0, maximum: 255, description: 'The share of the traffic, by default 1. 0 drains the instance.' }
+        tags: { type: array, nullable: true, items: { type: string } }
+        meta: { type: object, nullable: true, additionalProperties: { type: string, nullable: true } }
+      example: { address: '10.0.0.5:8080', weight: 3, tags: [canary], meta: { zone: eu } }
     SkippedKey:
       type: object
       description: A key below `/services` that is not understood.

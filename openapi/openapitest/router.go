@@ -58,7 +58,7 @@ func forbidUnknownFields(ref *openapi3.SchemaRef) {
 }
 
 // hasNames matches the paths that the server routes as they were sent, because they have names that clients choose.
-var hasNames = regexp.MustCompile(`^/v2/(locks|elections|barriers|queues|topics)/`)
+var hasNames = regexp.MustCompile(`^/v2/((locks|elections|barriers|queues|topics)/|services/[^/]+/[^/]+$)`)
 
 // routedURL returns the path of u as the server routes it, with another query.
 func routedURL(u *url.URL, query string) *url.URL {
