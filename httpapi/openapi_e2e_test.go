@@ -3,6 +3,7 @@
 package httpapi_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -17,12 +20,13 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// TestE2EPerlClient needs the Debian package libopenapi-client-perl.
-func TestE2EPerlClient(t *testing.T) {
-	witantest.Program(t, "mojo") // installed with that package
+// TestE2EClients runs programs that know nothing of witan but its document or its manual, against one member.
+func TestE2EClients(t *testing.T) {
 	m := witantest.Start(t)
-	out, err := exec.CommandContext(t.Context(), "perl", "testdata/openapi_client.pl", m.URL).CombinedOutput()
-	const want = `setKey 201 set a&b
+	t.Run("oapi-codegen", func(t *testing.T) { testStockGenerator(t, m.URL) })
+	t.Run("perl", func(t *testing.T) {
+		witantest.Program(t, "mojo") // installed with the Debian package libopenapi-client-perl
+		expectOutput(t, `setKey 201 set a&b
 setKey 200 compareAndSwap 5432
 getKey 200 get 5432
 getKey 200 5432
@@ -30,9 +34,59 @@ setKey 200 set a=b
 createInOrder 201 create first
 batch 200 batch -
 deleteKey 200 delete -
-`
-	if err != nil || string(out) != want {
-		t.Errorf("%v; got\n%swant\n%s", err, out, want)
+`, "perl", "testdata/openapi_client.pl", m.URL)
+	})
+	t.Run("python", func(t *testing.T) { // -I and -S leave only the standard library
+		expectOutput(t, `service_discovery: ok
+load_balancing: ok
+publish_subscribe: ok
+coordination: ok
+locks: ok
+queues: ok
+leader_election: ok
+`, witantest.Program(t, "python3"), "-I", "-S", "../scripts/examples/uses.py", m.URL)
+	})
+}
+
+// testStockGenerator compiles what oapi-codegen makes of the whole document with its default settings, and runs
+// the six uses with it. Our own clients do not show that, because their configurations leave out parts.
+func testStockGenerator(t *testing.T, url string) {
+	dir := t.TempDir()
+	client, program := filepath.Join(dir, "client.go"), filepath.Join(dir, "main.go")
+	source, err := os.ReadFile("testdata/generated_client.go")
+	if err = errors.Join(err, os.WriteFile(program, source, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("CGO_ENABLED", "0")
+	output(t, "go", "run", "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2",
+		"-generate", "types,client", "-package", "main", "-o", client, "../openapi/openapi.yaml")
+	expectOutput(t, `discovery: 10.0.0.5 5432 0
+balancing: 3 10.0.0.5:80 0 0
+topic: web 1.4 0
+barrier: [b] true true
+lock: host-a 200 404
+queue: welcome ada done 204
+election: host-a <nil> 404
+`, "go", "run", client, program, url)
+}
+
+// output runs a program that must succeed, and returns its standard output.
+func output(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return string(out)
+}
+
+func expectOutput(t *testing.T, want, program string, args ...string) {
+	t.Helper()
+	if got := output(t, program, args...); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
 
