@@ -175,7 +175,7 @@ func TestCORS(t *testing.T) {
 	const (
 		methods = "POST, GET, OPTIONS, PUT, DELETE, PATCH"
 		headers = "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, " +
-			"grpc-metadata-hasleader, grpc-timeout"
+			"grpc-metadata-hasleader, grpc-timeout, idempotency-key"
 	)
 	tests := []struct {
 		allowed      []string
