@@ -32,7 +32,7 @@ func TestRegistration(t *testing.T) {
 	for body, want := range map[string]string{
 		"value=a:1": "form", "a:1&ttl=60": "form", `"a:1"`: "quotes", `'{}'`: "quotes", `["a:1"]`: "no object", "null": "no object",
 		"a:1\nb:1": "control", `{"address":"a\u0000"}`: "control", "\xff": "UTF-8", "{\"address\":\"\xff\"}": "UTF-8",
-		`{"weight":256}`: "256", `{"adress":"a"}`: "unknown field", "{": "not valid JSON", strings.Repeat("a", MaxValueBytes+1): "longer",
+		`{"weight":256}`: "256", `{"addr":"a"}`: "unknown field", "{": "not valid JSON", strings.Repeat("a", MaxValueBytes+1): "longer",
 	} {
 		if _, _, err := ParseRegistration("id", body); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.40q: %v, want %s", body, err, want)
