@@ -77,13 +77,19 @@ func TestServices(t *testing.T) {
 			`"__meta_witan_meta_git_ref_name":"v1","__meta_witan_service":"web","__meta_witan_tags":",x,y,","__meta_witan_weight":"0"}},{"targets":["b"],`,
 
 		"/_hidden": "not the name of a service", "/web/a/b": "have no slash", "/../keys/services": "have no slash",
-		"//web//": `"name":"web"`, "/./web": `"name":"web"`, "/db/../web": `"name":"web"`, "/web%2F": `"name":"web"`, "/web/..": `"services":[{`, "/": `"services":[{`,
 		"?tag=": `"errorCode":209`, "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
 		"?maxStale=soon": `\"maxStale\": use a duration`,
 		"?" + strings.Repeat("tag=a&", service.MaxTags+1): "at most 32",
 	} {
 		if _, body := apitest.Request(t, address, "GET", "/v2/services"+target, ""); !strings.Contains(body, want) {
 			t.Errorf("%s: %s, want %s", target, body, want)
+		}
+	}
+	// The path of a list may be unclean, even if it then looks like that of an instance.
+	for unclean, clean := range map[string]string{"//web//": "/web", "/./web": "/web", "/db/../web": "/web", "/web%2F": "/web", "/web/..": "", "/": ""} {
+		_, want := apitest.Request(t, address, "GET", "/v2/services"+clean, "")
+		if _, got := apitest.SendJSON(t, "GET", "http://"+address+"/v2/services"+unclean, ""); got != want {
+			t.Errorf("%s: %s, want %s", unclean, got, want)
 		}
 	}
 }
