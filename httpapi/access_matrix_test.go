@@ -46,6 +46,12 @@ func TestAccessMatrix(t *testing.T) {
 	x.PutLeasedKey(t.Context())
 	x.GrantV3("/app", "/apq")
 	x.GrantV3("/services/app/", "/services/app0")
+	grant := auth.Permissions{Write: []string{"/services/app/*"}}
+	for _, dir := range useDirs {
+		x.GrantV3(dir, strings.TrimSuffix(dir, "/")+"0")
+		grant.Read, grant.Write = append(grant.Read, dir+"*"), append(grant.Write, dir+"*")
+	}
+	apitest.ChangeAuth(t, x, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: grant})
 	x.addTwin()
 	x.expectAllRows()
 	x.connect("")
@@ -186,7 +192,10 @@ func (x *matrix) checkV2() {
 	// directory, and a write to that gets 403 too.
 	for _, pattern := range slices.Sorted(maps.Keys(accessRows)) {
 		row := accessRows[pattern]
-		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
+		for _, method := range []string{"GET", "PUT", "POST", "PATCH", "DELETE"} {
+			if x.skips(pattern, method) {
+				continue
+			}
 			need := row.write
 			if method == http.MethodGet {
 				need = row.read
@@ -195,13 +204,25 @@ func (x *matrix) checkV2() {
 				method = http.MethodHead // which spares making it
 			}
 			c := classOfRank[need]
-			if _, differ := x.state.served[classServices]; differ && strings.HasPrefix(pattern, route.Services) {
+			if _, differ := x.state.served[classServices]; differ && method == http.MethodGet && strings.HasPrefix(pattern, route.Services) {
 				c = classServices
 			}
 			if target := cmp.Or(row.target, pattern); route.Named(pattern).Allows(method) {
-				x.check(c, method+" "+target, x.overHTTP(method, target, row.body))
+				x.check(c, method+" "+target, x.overHTTP(method, target, row.bodyOf(method)))
 			}
 		}
+	}
+}
+
+// skips leaves out what TestAccessTable covers well enough.
+func (x *matrix) skips(pattern, method string) bool {
+	switch isUse := slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(pattern+"/", "/v2"+dir) }); {
+	case isUse: // their keys are checked like all others, so the states in which one API guards or locks the other will do
+		return strings.HasSuffix(pattern, "*") || method == http.MethodPatch || x.state.v2 == x.state.v3 || x.state.unprotected != ""
+	case pattern == route.Services+"/*":
+		return method != http.MethodGet
+	default:
+		return method == http.MethodPatch && pattern != route.Instance
 	}
 }
 

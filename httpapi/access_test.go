@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/store"
 )
 
 // direct serves a request without a connection. Beside real header lines,
@@ -88,6 +89,30 @@ type accessRow struct {
 	target, body string
 }
 
+func (r accessRow) bodyOf(method string) string {
+	if method == http.MethodPut || method == http.MethodPost || method == http.MethodPatch {
+		return r.body
+	}
+	return ""
+}
+
+// heldID has the form of the id of a lock, which tells its TTL.
+const heldID = "ABCDEFGHIJKLMNOPQRSTUVWXYZ-15s"
+
+// useDirs has the keys of locks, queues and the like.
+var useDirs = []string{"/locks/", "/elections/", "/barriers/", "/queues/", "/topics/"}
+
+// prepareUse gives a request to target something to change. Otherwise it would only read.
+func prepareUse(m *member, target string) {
+	if strings.HasPrefix(target, "/v2/queues/app/") || strings.HasPrefix(target, "/v2/topics/app/") {
+		for _, dir := range []string{"/queues/app", "/topics/app"} {
+			m.apply(store.Command{Op: store.OpDelete, Key: store.ParseKey(dir), Dir: true, Recursive: true})
+		}
+		set(m, "/queues/app/jobs/1", "")
+		set(m, "/queues/app/failed/2", "")
+	}
+}
+
 var accessRows = map[string]accessRow{
 	"/v2/keys":      {rankReader, rankWriter, "/v2/keys/app/a", ""},
 	"/v2/batch":     {rankWriter, rankWriter, "", `{"ops":[{"op":"set","key":"/app/a","value":"1"}]}`},
@@ -97,6 +122,37 @@ var accessRows = map[string]accessRow{
 
 	"/v2/services":   {read: rankReader, write: rankRoot},
 	"/v2/services/*": {rankReader, rankRoot, "/v2/services/app", ""},
+
+	"/v2/services/{name}/{id}": {rankReader, rankWriter, "/v2/services/app/a", `{"address":"a:1"}`},
+
+	"/v2/locks":                 {read: rankReader, write: rankRoot},
+	"/v2/locks/{name}":          {rankReader, rankWriter, "/v2/locks/app?limit=1000", ""},
+	"/v2/locks/{name}/{id}":     {rankReader, rankWriter, "/v2/locks/app/" + heldID, ""},
+	"/v2/elections":             {read: rankReader, write: rankRoot},
+	"/v2/elections/{name}":      {rankReader, rankWriter, "/v2/elections/app", ""},
+	"/v2/elections/{name}/{id}": {rankReader, rankWriter, "/v2/elections/app/" + heldID, ""},
+	"/v2/barriers/{name}":       {rankReader, rankWriter, "/v2/barriers/app?count=1", ""},
+
+	"/v2/queues":                          {read: rankReader, write: rankRoot},
+	"/v2/queues/{name}":                   {rankReader, rankRoot, "/v2/queues/app", ""},
+	"/v2/queues/{name}/jobs":              {rankReader, rankWriter, "/v2/queues/app/jobs", ""},
+	"/v2/queues/{name}/claims":            {rankReader, rankWriter, "/v2/queues/app/claims", ""},
+	"/v2/queues/{name}/claims/{id}":       {rankReader, rankWriter, "/v2/queues/app/claims/1." + heldID, ""},
+	"/v2/queues/{name}/failed":            {rankReader, rankRoot, "/v2/queues/app/failed", ""},
+	"/v2/queues/{name}/failed/{id}":       {rankReader, rankWriter, "/v2/queues/app/failed/2", ""},
+	"/v2/queues/{name}/failed/{id}/retry": {rankReader, rankWriter, "/v2/queues/app/failed/2/retry", ""},
+
+	"/v2/topics":                                 {read: rankReader, write: rankRoot},
+	"/v2/topics/{name}":                          {rankReader, rankRoot, "/v2/topics/app", ""},
+	"/v2/topics/{name}/messages":                 {rankReader, rankWriter, "/v2/topics/app/messages", ""},
+	"/v2/topics/{name}/subscribers/{subscriber}": {rankReader, rankWriter, "/v2/topics/app/subscribers/s", ""},
+
+	// These only explain a wrong path.
+	"/v2/locks/*":     {rankGuest, rankGuest, "/v2/locks/", ""},
+	"/v2/elections/*": {rankGuest, rankGuest, "/v2/elections/", ""},
+	"/v2/barriers/*":  {rankGuest, rankGuest, "/v2/barriers/", ""},
+	"/v2/queues/*":    {rankGuest, rankGuest, "/v2/queues/", ""},
+	"/v2/topics/*":    {rankGuest, rankGuest, "/v2/topics/", ""},
 
 	"/v2/auth/whoami":   {read: rankGuest, write: rankRoot},
 	"/v2/auth/enable":   {write: rankRoot},
@@ -123,7 +179,7 @@ func TestAccessTable(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	apitest.AddUser(t, m, "idle", "", "")
-	apitest.AddUser(t, m, "reader", "/app/* /services/app/*", "")
+	apitest.AddUser(t, m, "reader", "/app/* /services/app/* "+strings.Join(useDirs, "* ")+"*", "")
 	apitest.AddUser(t, m, "writer", "/*", "/*") // all keys, which is not root
 	apitest.EnableAuth(t, m)
 	users := m.users.Load()
@@ -146,7 +202,8 @@ func TestAccessTable(t *testing.T) {
 		for _, method := range []string{"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "TRACE", "OPTIONS"} {
 			checkAccess(t, row, method, func(headers ...string) int {
 				defer m.users.Store(users) // root may have disabled auth
-				return direct(server.Handler(), method, row.target, row.body, headers...).Code
+				prepareUse(m, row.target)
+				return direct(server.Handler(), method, row.target, row.bodyOf(method), headers...).Code
 			})
 		}
 	}

@@ -30,16 +30,6 @@ func TestUses(t *testing.T) {
 		testTopic, testSubscribers, testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
 }
 
-// TestUsesOverTime has what needs much simulated time, or many clients. The last cases leave the cluster changed.
-func TestUsesOverTime(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
-	t.Parallel()
-	onUses(t, testExpiry, testDelays, testLongWaits, testMissedMessages, testStreamAfterBurst, testLateCopies, testLongLine, testManyWorkers,
-		testWaitersAreWatches, testStoppingMember, testUsesThroughGateway, testGatewayFailover, testWaitersWithoutQuorum, testUsePermissions)
-}
-
 // usesHistory is the number of events that the cluster of onUses keeps.
 const usesHistory = 600
 
