@@ -13,6 +13,7 @@ func testTries(t *testing.T, endpoint string) {
 	for name, test := range map[string]func(fixture){
 		"set aside": testSetAside, "dying workers": testDyingWorkers, "other workers": testOtherWorkers,
 		"large job": testLargeJob, "same id": testSameID, "lost answers": testTriesLostAnswers,
+		"delays": testDelays, "large delayed job": testLargeDelayedJob,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
