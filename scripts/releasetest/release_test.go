@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -42,6 +43,9 @@ func releases(t *testing.T, promise string) (found []release) {
 	return found
 }
 
+// building has a mutex for each commit: the first test compiles it, and the others find it done.
+var building sync.Map
+
 // build compiles the programs of the release from git's history, and returns their directory.
 func (r release) build(t *testing.T) string {
 	t.Helper()
@@ -50,8 +54,11 @@ func (r release) build(t *testing.T) string {
 			return filepath.Join(dir, r.commit)
 		}
 	}
+	mu, _ := building.LoadOrStore(r.commit, new(sync.Mutex))
+	mu.(*sync.Mutex).Lock()
+	defer mu.(*sync.Mutex).Unlock()
 	source, _ := run(t, "../release-source.sh", r.commit)
-	bin := t.TempDir()
+	bin := strings.TrimSpace(source) + "/bin/"
 	run(t, "env", "CGO_ENABLED=0", "GOGC=200", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false",
 		launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", bin, "./cmd/...")
 	return bin
