@@ -204,7 +204,9 @@ func (x *matrix) checkV2() {
 				method = http.MethodHead // which spares making it
 			}
 			c := classOfRank[need]
-			if _, differ := x.state.served[classServices]; differ && method == http.MethodGet && strings.HasPrefix(pattern, route.Services) {
+			if _, differ := x.state.served[classServices]; differ && pattern == route.Instance {
+				c = classV3User // and then the keys of v2 are open
+			} else if differ && strings.HasPrefix(pattern, route.Services) {
 				c = classServices
 			}
 			if target := cmp.Or(row.target, pattern); route.Named(pattern).Allows(method) {
