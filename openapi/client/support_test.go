@@ -16,7 +16,7 @@ func TestUsesNeedWitan(t *testing.T) {
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, nil)
 		http.NotFound(w, r)
-		resp := w.Result() //nolint:bodyclose // CheckResponse closes it
+		resp := w.Result()
 		resp.Request = r
 		if err := client.CheckResponse(resp); errors.Is(err, client.ErrNeedsWitan) != want {
 			t.Errorf("%s: %v", path, err)
