@@ -4,8 +4,10 @@ package console_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -16,104 +18,303 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
+// awkwardName needs escaping in a path, in a query and in HTML.
+const awkwardName = markupName + " 50%2F?#&"
+
+// inUse is a member, and a page that shows it.
+type inUse struct {
+	*page
+	client *client.Client
+}
+
 // TestE2EInUse takes the locks with the real recipes, so that it fails if they and the page disagree about the keys.
 func TestE2EInUse(t *testing.T) {
 	t.Parallel()
-	const ttl = 10 * time.Minute
 	m := witantest.Start(t)
-	send(t, "PUT", m.URL+"/v2/keys/zoo", "value=") // the name after the directories that are missing
-	p := openPage(t, m.URL, "#/in-use")
-	p.see("No service is registered", "Nobody holds a lock", "No election has a leader", "There is no queue", "witanctl --endpoints "+m.URL+" lock migration")
-	p.shot("in-use-empty")
-
 	c, err := client.New(client.Config{Endpoints: []string{m.URL}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// contend returns when the key exists, so that the order is known. The channel gets the lease once it is held.
-	contend := func(dir, value string, acquire func(context.Context) (*recipe.Lease, error)) <-chan *recipe.Lease {
-		held := make(chan *recipe.Lease, 1)
-		go func() {
-			lease, _ := acquire(t.Context()) // those that still wait end with the test
-			held <- lease
-		}()
-		witantest.Eventually(t, value+" has joined", func() bool {
-			r, err := c.Get(t.Context(), dir, nil)
-			return err == nil && slices.ContainsFunc(r.Node.Nodes, func(n *client.Node) bool { return n.Value == value })
-		})
-		return held
+	u := inUse{openPage(t, m.URL, "#/in-use"), c}
+	u.see("No service is registered", "witanctl --endpoints "+m.URL+" register web")
+	for _, tab := range [][2]string{
+		{"Leases", "There is no lease"}, {"Topics", "No topic"}, {"Queues", "No queue"}, {"Elections", "No election"}, {"Locks", "No lock to list"},
+	} {
+		u.click(tab[0])
+		u.see(tab[1])
 	}
+	u.shot("in-use-empty")
+
+	u.services()
+	u.locks()
+	u.elections()
+	u.queues()
+	u.topics()
+	u.leases()
+}
+
+// picture is shot for a page that has no parts of its own to audit. It takes no time unless screenshots are wanted.
+func (u inUse) picture(name string) {
+	u.t.Helper()
+	if os.Getenv("CONSOLE_SHOTS") != "" {
+		u.shot(name)
+	}
+}
+
+// setAll writes n keys with a TTL.
+func (u inUse) setAll(n int, entry func(i int) (key, value string)) {
+	u.t.Helper()
+	var ops []params
+	for i := range n {
+		key, value := entry(i)
+		ops = append(ops, params{"op": "set", "key": key, "value": value, "ttl": 600})
+	}
+	for some := range slices.Chunk(ops, 500) {
+		send(u.t, "POST", u.base+"/v2/batch", quote(params{"ops": some}))
+	}
+}
+
+// has fails the test unless the API answers a GET with the text.
+func (u inUse) has(path, text string) {
+	u.t.Helper()
+	if answer := send(u.t, "GET", u.base+path, ""); !strings.Contains(answer, text) {
+		u.t.Errorf("%s has no %s: %s", path, text, answer)
+	}
+}
+
+// filter types a filter, and waits until the URL has it.
+func (u inUse) filter(text string) {
+	u.t.Helper()
+	u.fill("Filter by", text)
+	u.waitFor(`(new URLSearchParams(location.hash.split("?")[1]).get("q") ?? "") === ` + quote(text))
+}
+
+// contend returns when the key exists, so that the order is known. The channel gets the lease once it is held.
+func (u inUse) contend(dir, value string, acquire func(context.Context) (*recipe.Lease, error)) <-chan *recipe.Lease {
+	u.t.Helper()
+	held := make(chan *recipe.Lease, 1)
+	go func() {
+		lease, _ := acquire(u.t.Context()) // those that still wait end with the test
+		held <- lease
+	}()
+	witantest.Eventually(u.t, value+" has joined", func() bool {
+		r, err := u.client.Get(u.t.Context(), dir, nil)
+		return err == nil && slices.ContainsFunc(r.Node.Nodes, func(n *client.Node) bool { return n.Value == value })
+	})
+	return held
+}
+
+func (u inUse) services() {
+	u.setAll(29*50, func(i int) (string, string) {
+		return fmt.Sprintf("/services/shop-%02d/%d", i/50, i%50), fmt.Sprintf("10.1.%d.%d:80", i/50, i%50)
+	})
+	for key, value := range map[string]string{
+		"api/10.0.0.5%253A8080": `{"address":"10.0.0.5:8080","weight":3,"tags":["eu-west","canary"],"meta":{"version":"2.4.1"}}`,
+		"api/b":                 `{"address":"10.0.0.7:8080","weight":0}`, "api/c": "10.0.0.9:8080", "api/broken": "{",
+	} {
+		send(u.t, "PUT", u.base+"/v2/keys/services/"+key+"?ttl=600", "value="+url.QueryEscape(value))
+	}
+	send(u.t, "PUT", u.base+"/v3/keys/%2Fservices/api/a", `{"Op":0,"Addr":"10.0.0.8:9000","Metadata":{"zone":"eu"}}`)
+
+	u.click("Services")
+	u.see("30 services", "api 4 3 1", "shop-28 50 50 0", "/services/api/broken is left out")
+	u.picture("in-use-services")
+	u.filter("10.0.0.7")
+	u.see("1 service")
+	u.click("api")
+	u.row("10.0.0.8:9000").see("Serving", "in v3", "zone=eu")
+	u.row("10.0.0.5:8080").see("Serving 3", "canary", "version=2.4.1")
+	u.row("10.0.0.7:8080").see("Draining 0")
+	u.shot("in-use-service")
+	if u.row("10.0.0.8:9000").offers("Drain") {
+		u.t.Error("an instance of v3 is offered for a drain, which only v2 has")
+	}
+	u.filter("canary")
+	u.see("1 instance")
+
+	u.click("Drain")
+	u.within("dialog").see("from 3 to 0")
+	u.submitDialog("Drain")
+	u.row("10.0.0.5:8080").see("Draining 0", "canary")
+	u.has("/v2/services/api?tag=canary", `"weight":0`)
+	u.click("Undrain")
+	u.fill("Weight", "7")
+	u.submitDialog("Undrain")
+	u.row("10.0.0.5:8080").see("Serving 7")
+	u.has("/v2/services/api?tag=canary", `"weight":7`)
+}
+
+func (u inUse) locks() {
+	const ttl = 10 * time.Minute
+	u.setAll(300, func(i int) (string, string) { return fmt.Sprintf("/locks/tenant-%03d/holder", i), "worker" })
 	var migration []<-chan *recipe.Lease
 	for _, who := range []string{"deploy-2, pid 4711", "deploy-3, pid 815", "deploy-1, pid 92"} {
-		migration = append(migration, contend("/locks/migration", who, recipe.Lock{Client: c, Dir: "/locks/migration", TTL: ttl, Value: who}.Acquire))
+		migration = append(migration, u.contend("/locks/migration", who, recipe.Lock{Client: u.client, Dir: "/locks/migration", TTL: ttl, Value: who}.Acquire))
 	}
+	send(u.t, "PUT", u.base+"/v2/keys/locks/migration/note", "value=no+contender")
 	for _, who := range []string{"gpu-c", "gpu-a", "gpu-b"} {
-		contend("/locks/ci/render", who, recipe.Semaphore{Client: c, Dir: "/locks/ci/render", Limit: 2, TTL: ttl, Value: who}.Acquire)
+		u.contend("/locks/ci/render", who, recipe.Semaphore{Client: u.client, Dir: "/locks/ci/render", Limit: 2, TTL: ttl, Value: who}.Acquire)
 	}
+	send(u.t, "POST", u.base+"/v2/locks/"+url.PathEscape(awkwardName)+"?ttl=600", "\xff"+markupName)
+
+	before := len(u.requested())
+	u.click("Locks")
+	u.see("302 locks", "migration 1 2", "tenant-047 1 0", "1 to 50")
+	u.shot("in-use-locks")
+	u.click("Next")
+	u.see("302 locks", "tenant-048", "51 to 100")
+	u.gone("tenant-047")
+	u.click("Previous")
+	u.see("tenant-047")
+	u.filter("nothing")
+	u.see("No lock matches the filter")
+	u.filter("%2F?")
+	u.see("1 lock")
+	u.click(awkwardName)
+	u.see(`\xff` + markupName + " Holder")
+	u.eval("history.back()", nil)
+	u.see("1 lock")
+	if got := u.value("Filter by"); got != "%2F?" {
+		u.t.Errorf("after Back the filter is %q", got)
+	}
+
+	u.open("#/in-use?list=locks&name=migration")
+	u.see("pid 4711 Holder", "pid 815 Waiting 1", "pid 92 Waiting 2", "3 contenders")
+	u.picture("in-use-lock")
+	u.click("Break")
+	u.within("dialog").see("deploy-2, pid 4711 loses the lock", "does not stop its process")
+	u.shot("in-use-break")
+	u.submitDialog("Break")
+	u.see("pid 815 Holder", "pid 92 Waiting 1")
+	if err := (<-migration[1]).Release(u.t.Context()); err != nil {
+		u.t.Fatal(err)
+	}
+	u.see("pid 92 Holder") // by the next poll
+	requests := u.requested()[before:]
+	requests = requests[slices.IndexFunc(requests, func(r string) bool { return strings.Contains(r, "/v2/locks/migration") }):]
+	for _, request := range requests {
+		if strings.Contains(request, "/v2/locks?") || strings.Contains(request, "/v2/services") {
+			u.t.Errorf("a list that is not shown was read: %s", request)
+		}
+	}
+
+	u.click("All locks")
+	u.choose("API", "v2")
+	u.fill("Name or directory", "ci/render")
+	u.press("Enter")
+	u.see("Holders 2 of 2", "gpu-c Holder", "gpu-a Holder", "gpu-b Waiting 1")
+	u.open("#/in-use?api=v2&lock=/../locks/migration/") // a link cannot lead out of the keys
+	u.see("pid 92 Holder", "1 contender")
+	u.open("#/in-use?list=locks&name=..")
+	u.see("This name has no page")
+}
+
+func (u inUse) elections() {
 	for _, who := range []string{"10.0.0.6:7000", markupName} {
-		contend("/elections/scheduler", who, func(ctx context.Context) (*recipe.Lease, error) {
-			return recipe.Election{Client: c, Dir: "/elections/scheduler", TTL: ttl}.Campaign(ctx, who)
+		u.contend("/elections/scheduler", who, func(ctx context.Context) (*recipe.Lease, error) {
+			return recipe.Election{Client: u.client, Dir: "/elections/scheduler", TTL: 10 * time.Minute}.Campaign(ctx, who)
 		})
 	}
-	send(t, "PUT", m.URL+"/v2/keys/locks/migration/note", "value=no+contender")
-	mail := recipe.Queue{Client: c, Dir: "/queues/mail", TTL: ttl}
-	for range 5 {
-		if _, err := mail.Push(t.Context(), "job"); err != nil {
-			t.Fatal(err)
+	send(u.t, "POST", u.base+"/v2/elections/billing?ttl=600", "10.0.0.2:7000")
+	u.click("Elections")
+	u.see("2 elections", "scheduler 10.0.0.6:7000 2")
+	u.picture("in-use-elections")
+	u.filter("sched")
+	u.see("1 election")
+	u.click("scheduler")
+	u.see("10.0.0.6:7000 Leader", markupName+" Waiting 1")
+	u.click("Depose")
+	u.submitDialog("Depose")
+	u.see(markupName+" Leader", "1 contender")
+}
+
+func (u inUse) queues() {
+	u.setAll(10_001, func(i int) (string, string) { return fmt.Sprintf("/queues/thumbnails/jobs/%020d", i), "" })
+	u.setAll(51, func(i int) (string, string) { return fmt.Sprintf("/queues/thumbnails/failed/f%02d", i), "photo" })
+	mail := u.base + "/v2/queues/mail"
+	for _, job := range []string{`{"to":"ada@example.com"}`, markupName} {
+		send(u.t, "POST", mail+"/jobs", job)
+		var claim struct{ ID string }
+		if err := json.Unmarshal([]byte(send(u.t, "POST", mail+"/claims?maxTries=1", "")), &claim); err != nil {
+			u.t.Fatal(err)
 		}
+		send(u.t, "DELETE", mail+"/claims/"+url.PathEscape(claim.ID)+"?retry=0", "")
 	}
-	job, err := mail.Pop(t.Context())
-	if err != nil {
-		t.Fatal(err)
+	for _, request := range []string{"/jobs", "/jobs", "/jobs", "/jobs", "/jobs?delay=1h", "/claims?ttl=600"} {
+		send(u.t, "POST", mail+request, "")
 	}
-	job.Detach()
-	for _, key := range []string{"mail/failed/1", "mail/failed/2", "jobs/jobs/1", "team/thumbnails/jobs/1"} {
-		send(t, "PUT", m.URL+"/v2/keys/queues/"+key, "value=job")
-	}
-	for key, value := range map[string]string{
-		"web/a": `{"address":"10.0.0.5:8080","weight":3,"tags":["eu-west","canary"],"meta":{"version":"2.4.1"}}`,
-		"web/b": `{"address":"10.0.0.7:8080","weight":0}`, "db/a": "10.0.0.9:5432",
+
+	u.click("Queues")
+	u.see("2 queues", "mail 3 1 1 2", "thumbnails 10,000+ 0 0 51")
+	u.shot("in-use-queues")
+	u.filter("thumb")
+	u.see("1 queue")
+	u.click("thumbnails")
+	u.see("Ready 10,001", "51 failed jobs", "f49")
+	u.click("Next")
+	u.see("f50", "51 to 51")
+	u.click("Drop")
+	u.submitDialog("Drop")
+	u.see("50 failed jobs", "f00") // the page that has become empty is left
+
+	u.open("#/in-use?list=queues&name=mail")
+	u.see("Ready 3 Claimed 1 Delayed 1 Failed 2", markupName)
+	u.shot("in-use-queue")
+	u.row("ada@").click("Retry")
+	u.submitDialog("Retry")
+	u.see("Ready 4", "1 failed job")
+	u.has("/v2/keys/queues/mail/jobs", "ada@")
+
+	u.expectStatus(404)
+	u.click("Drop")
+	send(u.t, "DELETE", u.base+"/v2/keys/queues/mail/failed?recursive=true", "")
+	u.within("dialog").click("Drop")
+	u.within("dialog [role=alert]").see("not found")
+	u.click("Cancel")
+	u.see("No job has failed")
+}
+
+func (u inUse) topics() {
+	for _, request := range [][2]string{
+		{"PUT", "deploys/subscribers/audit"}, {"POST", "deploys/messages"}, {"POST", "deploys/messages"},
+		{"PUT", "deploys/subscribers/chat"}, {"POST", "deploys/messages"}, {"POST", "alerts/messages"},
 	} {
-		send(t, "PUT", m.URL+"/v2/keys/services/"+key+"?ttl=600", "value="+url.QueryEscape(value))
+		send(u.t, request[0], u.base+"/v2/topics/"+request[1], "")
 	}
+	u.click("Topics")
+	u.see("2 topics", "alerts 1 0 0", "deploys 3 2 3")
+	u.picture("in-use-topics")
+	u.filter("dep")
+	u.see("1 topic")
+	u.click("deploys")
+	u.see("Messages 3 Subscribers 2 Most lag 3", "audit 3", "chat 1")
+	u.picture("in-use-topic")
+	u.filter("ch")
+	u.see("1 subscriber")
+}
 
-	send(t, "PUT", m.URL+"/v3/keys/%2Fservices/grpc/a", `{"Op":0,"Addr":"10.0.0.8:9000","Metadata":{"zone":"eu"}}`)
-
-	p.row("10.0.0.8:9000").see("Serving", "in v3", "zone=eu")
-	p.row("10.0.0.5:8080").see("Serving", "weight 3", "canary", "version=2.4.1")
-	p.row("10.0.0.7:8080").see("Draining")
-	p.see("web 2 instances", "Holder deploy-2", "Waiting 1 deploy-3", "Waiting 2 deploy-1", "migration 2 waiting",
-		"ci/render 2 of 2 held, 1 waiting", "Holder gpu-c", "Holder gpu-a", "Waiting 1 gpu-b", "Leader 10.0.0.6:7000", "Waiting 1 "+markupName,
-		"mail 4 1 2", "jobs 1 0 0", "team/thumbnails 1 0 0")
-	p.gone("no contender")
-	timer := p.row("10.0.0.9:5432").within("[role=timer]")
-	timer.gone(timer.text())
-	p.resize(1280, 1100)
-	p.shot("in-use")
-
-	if err := (<-migration[0]).Release(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	send(t, "DELETE", m.URL+"/v2/keys/services/web/b", "")
-	p.see("Holder deploy-3", "Waiting 1 deploy-1", "web 1 instance")
-	for _, request := range p.requested() {
-		if strings.Contains(request, "/queues/mail/jobs") && !strings.HasSuffix(request, "?count=true") {
-			t.Errorf("the jobs were read: %s", request)
-		}
-	}
-
-	for i, id := range []int{0x77, 0x11} { // the older key has the later name
-		send(t, "POST", m.URL+"/v3/lease/grant", fmt.Sprintf(`{"ID":%d,"TTL":600}`, id))
+func (u inUse) leases() {
+	const large = 0x7fffffffffffff01          // no number of JavaScript
+	for i, id := range []int64{large, 0x11} { // the older key has the later name
+		send(u.t, "POST", u.base+"/v3/lease/grant", fmt.Sprintf(`{"ID":"%d","TTL":600}`, id))
 		if i == 0 {
-			send(t, "POST", m.URL+"/v3/lock/lock", fmt.Sprintf(`{"name":"bmlnaHRseQ==","lease":%d}`, id))
+			send(u.t, "POST", u.base+"/v3/lock/lock", fmt.Sprintf(`{"name":"bmlnaHRseQ==","lease":"%d"}`, id))
 		} else {
-			send(t, "PUT", fmt.Sprintf("%s/v3/keys/nightly/%x?lease=%d", m.URL, id, id), "")
+			send(u.t, "PUT", fmt.Sprintf("%s/v3/keys/nightly/%x?lease=%d", u.base, id, id), "")
 		}
 	}
-	p.fill("Name of the lock", "nightly")
-	p.press("Enter")
-	p.see("nightly 1 waiting", "Holder 77", "Waiting 1 11")
-
-	p.open("#/in-use?api=v2&lock=/../locks/migration/") // a link cannot lead out of the keys
-	p.row("Another lock").see("Holder deploy-3")
+	u.click("Leases")
+	u.see("2 leases", "0000000000000011 10m 0s 1 nightly/11")
+	u.picture("in-use-leases")
+	u.filter("7f")
+	u.see("1 lease")
+	u.click("7fffffffffffff01")
+	u.see("Granted for 10m 0s", "1 key", "nightly/7fffffffffffff01")
+	u.picture("in-use-lease")
+	timer := u.within("[role=timer]")
+	timer.gone(timer.text())
+	u.click("Show the lock")
+	u.see("7fffffffffffff01 Holder", "11 Waiting 1")
+	u.open("#/in-use?list=leases&name=abc")
+	u.see("The lease has ended")
 }

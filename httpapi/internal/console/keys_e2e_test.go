@@ -232,7 +232,7 @@ func TestE2EKeysOfANarrowV3Role(t *testing.T) {
 	send(t, "DELETE", root+"/v2/auth/unified", "")
 
 	t.Run("not unified", func(t *testing.T) {
-		p := openPage(t, m.URL, "#/in-use")
+		p := openPage(t, m.URL, "#/in-use?list=locks")
 		p.see("The keys of v2 are refused", "--unprotected-api=v2", "Sign in to see the locks and elections of v3")
 		p.shot("in-use-v3-auth")
 		for _, view := range []string{"#/feed", "#/keys"} {

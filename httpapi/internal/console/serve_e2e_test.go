@@ -23,7 +23,7 @@ func badGateway(w http.ResponseWriter, _ *http.Request, _ error) {
 func (p *page) visitEveryView() {
 	p.t.Helper()
 	p.navigate(p.base + "/")
-	for _, view := range [][2]string{{"Keys", "greeting"}, {"Live feed", "Pause"}, {"In use", "There is no queue"}, {"Cluster", "m0"}, {"Users", "No users yet"}} {
+	for _, view := range [][2]string{{"Keys", "greeting"}, {"Live feed", "Pause"}, {"In use", "No service is registered"}, {"Cluster", "m0"}, {"Users", "No users yet"}} {
 		p.within("#sidebar nav").click(view[0])
 		p.within("main").see(view[1])
 		p.audit()
@@ -100,7 +100,10 @@ func TestE2EKeyboard(t *testing.T) {
 	}
 	p.see("Sign in to see")
 	use("Skip to content")
-	p.press("Tab", "Enter")
+	p.press("Tab")
+	p.waitFor(`document.activeElement.textContent === "Services"`)
+	p.within("main").tabTo("Sign in")
+	p.press("Enter")
 	p.within("dialog").see("Sign in")
 	p.typeText("root")
 	p.press("Tab")

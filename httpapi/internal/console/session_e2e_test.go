@@ -17,7 +17,7 @@ import (
 func TestE2ENarrowRole(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t, "--bcrypt-cost=4")
-	for _, key := range []string{"app/color", "secret/plan", "services/web/10.0.0.5:80", "services/db/10.0.0.6:5432", "queues/mail/jobs/1", "queues/pay/jobs/1"} {
+	for _, key := range []string{"app/color", "secret/plan", "services/web/10.0.0.5:80", "services/db/10.0.0.6:5432", "queues/mail/jobs/1", "queues/mail/failed/2", "queues/pay/jobs/1"} {
 		send(t, "PUT", m.URL+"/v2/keys/"+key, "value=")
 	}
 	enableAuthWithAlice(t, m.URL, "/services/web/*", "/queues/mail/*")
@@ -26,8 +26,23 @@ func TestE2ENarrowRole(t *testing.T) {
 	p := openPage(t, m.URL, "#/in-use")
 	p.see("Sign in to see services")
 	p.signInAs("alice", aliceSecret)
-	p.see("10.0.0.5:80", "mail")
-	p.gone("10.0.0.6", "pay", "Locks", "Elections")
+	p.see("1 service", "web")
+	p.click("web")
+	p.see("10.0.0.5:80", "To drain an instance, sign in as a user who may write /services/web/*")
+	if p.offers("Drain") {
+		t.Error("alice is offered to drain")
+	}
+	p.click("Queues")
+	p.see("1 queue", "mail 1 0 0 1")
+	p.click("mail")
+	p.see("1 failed job", "To retry or drop a job, sign in")
+	if p.offers("Retry") || p.offers("Drop") {
+		t.Error("alice is offered to change a job")
+	}
+	p.open("#/in-use?list=queues&name=pay")
+	p.see("Your roles do not allow reading /queues/pay/*")
+	p.click("Locks")
+	p.see("No locks to show", "The roles of alice in v2 do not allow")
 	for _, view := range [][2]string{{"#/keys", "app"}, {"#/feed?api=v2", "No changes yet"}, {"#/cluster", "m0"}} {
 		p.open(view[0])
 		p.within("main").see(view[1])
@@ -43,7 +58,12 @@ func TestE2ENarrowRole(t *testing.T) {
 	}
 	p.expectNoTrace("alice", aliceSecret)
 
-	p.expectStatus(401)
+	p.expectStatus(401, 403)
+	send(t, "PUT", root+"/v3/keys/secret?ttl=600", "plan")
+	p.open("#/in-use?list=leases") // only the server knows whose keys the leases have
+	p.see("Your roles do not allow this")
+	p.open("#/users?api=v3")
+
 	send(t, "POST", root+"/v3/auth/user/grant", `{"user":"alice","role":"root"}`)
 	send(t, "PUT", root+"/v2/auth/users/alice", `{"user":"alice","password":"changed"}`)
 	p.see("New user", "Disable auth")

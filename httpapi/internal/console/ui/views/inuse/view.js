@@ -1,106 +1,118 @@
-// The view "In use": services, locks, elections and queues. It polls, because a renewed TTL wakes no watcher.
+// The view "In use": a tab for each use, with its list or the page of one item. The URL has list and name, or
+// api and lock for a lock that has no route; and q for the filter.
 
-import { fetchJSON, urlOf } from "../../core/api.js";
-import { quote } from "../../core/curl.js";
-import { fill, h, redraw } from "../../core/dom.js";
-import { formatCount } from "../../core/format.js";
-import { repeat, sleep } from "../../core/loop.js";
+import { printable } from "../../core/bytes.js";
+import { fill, h } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
-import { APIS, callers, mayBelow, needsSignIn, readable } from "../../core/session.js";
-import { card, command, empty, errorNotice, notice, pageHeader } from "../../core/widgets.js";
+import { APIS, mayBelow, needsSignIn, readable } from "../../core/session.js";
+import { card, empty, linkGroup, pageHeader } from "../../core/widgets.js";
 import { clean } from "../keys/paths.js";
 import { noAccess } from "../users/account.js";
-import { lockList, queueList, serviceList } from "./lists.js";
-import { MOST_KEYS, MOST_QUEUES, readFlatLock, readLocks, readQueues, readableIn } from "./read.js";
+import { leases } from "./leases.js";
+import { showList } from "./list.js";
+import { elections, locks, otherLock } from "./locks.js";
+import { isName, readableNames } from "./parts.js";
+import { queues } from "./queues.js";
+import { services } from "./services.js";
+import { topics } from "./topics.js";
 
-/** @typedef {(signal: AbortSignal) => Promise<HTMLElement[]>} Draw */
+/** @typedef {import("./parts.js").Use} Use */
+/** @typedef {import("./list.js").List<any> | HTMLElement} Content a list, or why there is none */
 
-const PAUSE = 1500;
+const USES = [services, locks, elections, queues, topics, leases];
+
+/** @type {(use: Use) => boolean} */
+const mayList = (use) => (use === leases ? readable("v3") : readableNames(use.id))?.length !== 0;
+
+/** @type {(api: string, dir: string, text: string) => HTMLElement} */
+const keysLink = (api, dir, text) => h("a", { href: href("keys", { api, dir }) }, text);
 
 /** @type {import("../../core/router.js").Mount} */
-export function mount(root, params, signal) {
-  /** @type {(title: string, dir: string, none: string, example: string, draw: (dirs: string[], signal: AbortSignal) => ReturnType<Draw>) => HTMLElement | false} */
-  const part = (title, dir, none, example, draw) => {
-    const dirs = readableIn(dir);
-    const advice = () => empty(none, mayBelow("v2", "write", dir) && command(witanctl(example)));
-    return dirs.length > 0 && card(title, null, live(signal, (turn) => draw(dirs, turn), advice));
-  };
-  const parts = [
-    part("Services", "/services", "No service is registered", "register web 10.0.0.5:8080",
-      // Without auth in v2, the list is for the users of v3, even where --unprotected-api opens the keys of v2.
-      async (_, turn) => serviceList(await fetchJSON({ path: "v2/services", as: callers.v2.enabled ? "v2" : "v3" }, turn))),
-    part("Locks", "/locks", "Nobody holds a lock in v2", "lock migration", async (dirs, turn) => locks("v2", await readLocks(dirs, turn), "Holder")),
-    part("Elections", "/elections", "No election has a leader in v2", "elect scheduler node-1", async (dirs, turn) => locks("v2", await readLocks(dirs, turn), "Leader")),
-    part("Queues", "/queues", "There is no queue in v2", "queue push mail hello", async (dirs, turn) => {
-      const { queues, more } = await readQueues(dirs, turn);
-      return [...queueList(queues), ...more ? [notice("info", `Only the first ${MOST_QUEUES} queues are counted.`)] : []];
-    }),
-  ];
-  fill(root, pageHeader("In use"),
-    parts.some(Boolean) ? h("div", { class: "uses" }, parts) : h("div", { class: "card" }, noAccess("v2", "services, locks and queues")),
-    otherLock(params, signal),
-    // While v2 asks for a sign-in too, one request is enough.
-    needsSignIn("v3") && !needsSignIn("v2") && h("div", { class: "card" }, noAccess("v3", "the locks and elections of v3")));
+export function mount(root, first, signal) {
+  let life = new AbortController(), shown = "";
+  /** @type {ReturnType<typeof showList> | undefined} */
+  let listing;
+  signal.addEventListener("abort", () => life.abort());
+
+  /** @param {import("../../core/router.js").Params} params */
+  function update({ q = "", ...place }) {
+    if (shown === href("in-use", place)) return listing?.setFilter(q);
+    if (shown) root.focus({ preventScroll: true });
+    shown = href("in-use", place);
+    life.abort();
+    life = new AbortController();
+
+    const use = place.lock ? locks : USES.find(({ id }) => id === place.list) ?? USES.find(mayList) ?? services;
+    const { heading, content } = place.lock ? lockPage(place.api === "v2" ? "v2" : "v3", place.lock)
+      : place.name ? itemPage(use, place.name)
+        : { heading: undefined, content: mayList(use) ? use.list() : noAccess(use === leases ? "v3" : "v2", use.id) };
+    const typed = (/** @type {string} */ text) => go(href("in-use", { ...place, q: text || undefined }), { replace: true });
+    listing = content instanceof HTMLElement ? undefined : showList(content, q, typed, life.signal);
+    fill(root, pageHeader("In use"),
+      linkGroup("Uses", USES.map((one) => [one.title, href("in-use", { list: one.id }), one === use])),
+      heading && h("div", { class: "item-heading" },
+        h("a", { class: "button quiet", href: href("in-use", { list: use.id }), "aria-label": `All ${use.id}` }, icon("back")), heading),
+      content instanceof HTMLElement ? h("div", { class: "card" }, content) : listing?.element,
+      !heading && unlisted(use));
+    root.scrollTop = 0;
+  }
+  update(first);
+  return { update };
 }
 
 /**
- * @param {import("../../core/router.js").Params} params
- * @param {AbortSignal} signal
- * @returns {HTMLElement | false} a form for a lock that is not below /locks, as all of v3 are
+ * @param {Use} use
+ * @param {string} name
+ * @returns {{heading: HTMLElement[], content: Content}}
  */
-function otherLock(params, signal) {
-  const apis = APIS.filter((one) => readable(one).some(({ below }) => below)).reverse();
-  const api = apis.find((one) => one === params.api) ?? apis[0];
-  if (!api) return false;
-  const where = h("select", { "aria-label": "API" }, apis.map((one) => h("option", { selected: one === api }, one)));
-  const name = h("input", { "aria-label": "Name of the lock", placeholder: "Its name or directory", value: params.lock, spellcheck: "false" });
-  const form = h("form", { class: "row" }, where, name, h("button", {}, "Show"));
-  form.onsubmit = (event) => {
-    event.preventDefault();
-    go(href("in-use", { api: where.value, lock: name.value || undefined }));
+function itemPage(use, name) {
+  const title = h("h2", {}, printable(name)), dir = clean("v2", `/${use.id}/${name}`);
+  if (use === leases) return { heading: [title], content: mayList(use) ? use.page(name) : noAccess("v3", "leases") };
+  // A service may have instances in v3, so the server decides about it.
+  if (!mayBelow("v2", "read", dir) && !(use === services && mayList(use))) return { heading: [title], content: refused("v2", use.id, `${dir}/*`) };
+  return {
+    heading: [title, keysLink("v2", dir, "Keys")],
+    content: isName(name) ? use.page(name) : empty("This name has no page", h("p", {}, "A name with a slash is shown only among the keys.")),
   };
-  const lock = params.lock && clean(api, api === "v2" ? params.lock.replace(/^(?!\/)/, "/locks/") : params.lock);
-  return card("Another lock or election", form, !lock
-    ? h("p", { class: "card-body muted" }, "Those of v3 have no fixed place. Name one to follow it.")
-    : mayBelow(api, "read", api === "v2" ? lock : `${lock}/`)
-      ? live(signal, async (turn) => locks(api, await (api === "v2" ? readLocks([lock], turn) : readFlatLock(lock, turn)), "Holder"), () => empty(`Nobody holds it in ${api}`))
-      : empty("Your roles do not allow reading it"));
 }
 
 /**
  * @param {import("../../core/api.js").Api} api
- * @param {{locks: import("./read.js").Lock[], more: boolean}} found
- * @param {string} holder
- * @returns {HTMLElement[]}
+ * @param {string} name
+ * @returns {{heading: HTMLElement[], content: Content}}
  */
-function locks(api, found, holder) {
-  return [...lockList(api, found.locks, holder), ...found.more ? [notice("info", `Only the first ${formatCount(MOST_KEYS, "key")} were read.`)] : []];
+function lockPage(api, name) {
+  const dir = clean(api, api === "v2" ? name.replace(/^(?!\/)/, "/locks/") : name), below = api === "v2" ? dir : `${dir}/`;
+  return {
+    heading: [h("h2", {}, printable(dir)), keysLink(api, below, `Keys in ${api}`)],
+    content: mayBelow(api, "read", below) ? otherLock(api, dir) : refused(api, "locks", `${dir}/*`),
+  };
 }
 
-/**
- * @param {AbortSignal} signal
- * @param {Draw} draw
- * @param {() => HTMLElement} none
- * @returns {HTMLElement} what draw returns, kept up to date
- */
-function live(signal, draw, none) {
-  const body = h("div", { class: "live" }, h("p", { class: "card-body muted" }, "Loading…"));
-  repeat(signal, PAUSE, async (turn) => {
-    const began = performance.now();
-    const content = await draw(turn);
-    redraw(body, content.length > 0 ? content : none());
-    await sleep(Math.min(3 * (performance.now() - began), 10_000), turn); // so that counting a long queue does not occupy the server
-  }, (error) => redraw(body, errorNotice(error)));
-  return body;
-}
+/** @type {(api: import("../../core/api.js").Api, what: string, keys: string) => HTMLElement} */
+const refused = (api, what, keys) => (readable(api).length === 0 ? noAccess(api, what) : empty(`Your roles do not allow reading ${printable(keys)}`));
 
 /**
- * @param {string} words
- * @returns {string} the command for this server and user
+ * @param {Use} use
+ * @returns {import("../../core/dom.js").Child} the ways to what its route does not list
  */
-function witanctl(words) {
-  const server = urlOf({ path: "" }).slice(0, -1);
-  const { user, method } = callers.v2;
-  return ["witanctl", !/^http:\/\/(127\.0\.0\.1|localhost):2379$/.test(server) && `--endpoints ${quote(server)}`,
-    method === "password" && `-u ${quote(user)}`, words].filter(Boolean).join(" ");
+function unlisted(use) {
+  if (use === services || use === leases) return false;
+  const dir = `/${use.id}`;
+  const nested = mayBelow("v2", "read", dir) && ["A name with a slash is not listed. Look for it in the ", keysLink("v2", dir, `keys of ${dir}`), ". "];
+  if (use === queues || use === topics) return nested && h("p", { class: "muted" }, nested);
+
+  const apis = APIS.filter((api) => readable(api).some(({ below }) => below)).reverse();
+  const where = h("select", { "aria-label": "API" }, apis.map((api) => h("option", {}, api)));
+  const name = h("input", { "aria-label": "Name or directory", placeholder: "Name or directory", required: true, spellcheck: "false" });
+  const form = h("form", { class: "row other-lock" }, where, name, h("button", {}, "Show"));
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    go(href("in-use", { api: where.value, lock: where.value === "v2" ? name.value.replace(/^(?!\/)/, `${dir}/`) : name.value }));
+  };
+  return [
+    apis.length > 0 && card("Another lock or election", form, h("p", { class: "card-body muted" }, nested, "Those of v3 have no fixed place: name one here, or begin at its lease.")),
+    // While v2 asks for a sign-in too, one request is enough.
+    needsSignIn("v3") && !needsSignIn("v2") && h("div", { class: "card" }, noAccess("v3", "the locks and elections of v3"))];
 }

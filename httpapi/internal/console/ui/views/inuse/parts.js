@@ -1,0 +1,138 @@
+// What the lists and pages of "In use" share: names, cells, figures and actions.
+
+import { fetchJSON, send, urlOf } from "../../core/api.js";
+import { fromBase64, percentEncode, printable, toKey } from "../../core/bytes.js";
+import { countdown, deadlineIn } from "../../core/countdown.js";
+import { curlButton, quote } from "../../core/curl.js";
+import { openDialog } from "../../core/dialog.js";
+import { h } from "../../core/dom.js";
+import { formatCount } from "../../core/format.js";
+import { href, keyHref } from "../../core/router.js";
+import { callers, mayBelow, readable } from "../../core/session.js";
+import { badge, command, empty, notice } from "../../core/widgets.js";
+import { explained, select } from "./list.js";
+
+/** @typedef {import("../../core/dom.js").Child} Child */
+/** @typedef {{value?: string, valueBase64?: string}} Valued */
+
+/**
+ * One tab. Its id is also the name of its route below /v2, and of its directory.
+ * @typedef {object} Use
+ * @property {string} id
+ * @property {string} title
+ * @property {() => import("./list.js").List<any>} list
+ * @property {(name: string) => import("./list.js").List<any>} page
+ */
+
+// Counting reads every key, so a count ends at the server's default in a list, and later on the page of one item.
+export const LIST_COUNT = 10_000, PAGE_COUNT = 1_000_000;
+
+/** @type {(text: string) => boolean} whether it stays one part of a URL's path */
+export const isName = (text) => !/\/|^\.{0,2}$/.test(text);
+
+/** @type {(...names: string[]) => string} */
+export const pathOf = (...names) => `v2/${names.map(percentEncode).join("/")}`;
+
+/**
+ * @param {string} id of a use
+ * @returns {string[] | undefined} the names that the user may read; undefined if that is all
+ */
+export function readableNames(id) {
+  if (mayBelow("v2", "read", `/${id}`)) return undefined;
+  return readable("v2").filter(({ key, below }) => below && key.startsWith(`/${id}/`)).map(({ key }) => key.slice(id.length + 2)).filter(isName);
+}
+
+/**
+ * @param {string} id of a use
+ * @param {number} limit how many names to ask for, and so to count
+ * @returns {Pick<import("./list.js").List<any>, "read" | "nameOf" | "filter">} for a user who may not list the names, it asks for each
+ */
+export function byName(id, limit) {
+  return {
+    filter: "name",
+    nameOf: ({ name }) => name,
+    async read(cursor, signal) {
+      const names = readableNames(id);
+      if (names) return { items: await Promise.all(select(names, cursor, String).map((name) => fetchJSON({ path: pathOf(id, name) }, signal))) };
+      const page = await fetchJSON({ path: pathOf(id), query: { q: cursor.q || undefined, after: cursor.after, limit } }, signal);
+      return { items: page[id], after: page.after };
+    },
+  };
+}
+
+/** @type {(id: string, name: string) => HTMLElement} */
+export const pageLink = (id, name) => h("a", { class: "name", href: href("in-use", { list: id, name }) }, short(name));
+
+/** @type {(api: import("../../core/api.js").Api, key: string, text?: string) => HTMLElement} */
+export const keyLink = (api, key, text = key) => h("a", { class: "mono", href: keyHref(api, key) }, short(text));
+
+/** @type {(text: string) => string} */
+export const short = (text) => printable(text.replace(/^(.{120}).+/su, "$1…"));
+
+/** @type {(item: Valued) => string} of bytes, only the first */
+export const valueOf = ({ value, valueBase64 = "" }) => value ?? toKey(fromBase64(valueBase64.slice(0, 800)));
+
+/** @type {(ttl?: number) => Child} */
+export const timeLeft = (ttl) => (ttl === undefined ? "none" : countdown(deadlineIn(ttl)));
+
+/** @type {(count: number, atLeast?: boolean) => string} */
+export const capped = (count, atLeast) => formatCount(count) + (atLeast ? "+" : "");
+
+/** @type {(tone: import("../../core/widgets.js").Tone, text: string) => Child} a count that stands out unless it is 0 */
+export const alarming = (tone, text) => (text === "0" ? text : badge(tone, text));
+
+/**
+ * @param {Record<string, Child>} values by their labels
+ * @returns {HTMLElement}
+ */
+export function figures(values) {
+  return h("dl", { class: "figures" }, Object.entries(values).map(([label, value]) =>
+    h("div", { class: "card" }, h("dt", {}, label), h("dd", {}, h("strong", {}, typeof value === "number" ? formatCount(value) : value)))));
+}
+
+/**
+ * @param {string} id of a use
+ * @param {string} title what there is none of
+ * @param {string} words of a command of witanctl that makes the first
+ * @returns {HTMLElement}
+ */
+export function noneYet(id, title, words) {
+  const server = urlOf({ path: "" }).slice(0, -1);
+  const { user, method } = callers.v2;
+  const line = ["witanctl", !/^http:\/\/(127\.0\.0\.1|localhost):2379$/.test(server) && `--endpoints ${quote(server)}`,
+    method === "password" && `-u ${quote(user)}`, words];
+  return empty(title, mayBelow("v2", "write", `/${id}`) && command(line.filter(Boolean).join(" ")));
+}
+
+/**
+ * @param {string} dir
+ * @param {string} what the user cannot do
+ * @returns {HTMLElement | false} a notice, unless the user may write below dir
+ */
+export function readOnly(dir, what) {
+  return !mayBelow("v2", "write", dir) && notice("plain", `To ${what}, sign in as a user who may write ${short(dir)}/*.`);
+}
+
+/**
+ * @typedef {object} Action
+ * @property {string} action the verb on the button
+ * @property {string} title
+ * @property {Child} content says what it means
+ * @property {() => import("../../core/api.js").Call} call
+ * @property {boolean} [danger]
+ */
+
+/**
+ * @param {Action} action
+ * @param {() => void} refresh
+ * @returns {HTMLElement} a button that asks, and then sends the call
+ */
+export function actionButton({ call, ...form }, refresh) {
+  const submit = () => send(call()).catch((error) => Promise.reject(explained(error)));
+  return h("button", {
+    class: form.danger ? "danger" : undefined,
+    title: form.title,
+    "data-about": call().path + h("div", {}, form.content).textContent, // see redraw
+    onclick: () => openDialog({ ...form, submit, aside: curlButton(call) }).then(refresh),
+  }, form.action);
+}
