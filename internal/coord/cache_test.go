@@ -131,6 +131,7 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 	eachSeed(t, func(keys *tree, random *rand.Rand) error {
 		w := worker{Queue: Queue{Store: Store{Keys: keys, Local: &Local{}}, Dir: "/q"}, shared: newSlot[queueCursor]()}
 		var attempts []string
+		wrote := false // whether the oldest attempt has written its claim
 		change := func() {
 			id := fmt.Sprint(random.IntN(25))
 			switch n := random.IntN(200); {
@@ -146,14 +147,15 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 				keys.put(w.key(claimsDir, id), true, false)
 			case n < 120:
 				keys.remove(w.key(claimsDir, id))
-			case len(attempts) > 0: // the oldest attempt writes its claim, or ends with or without one
-				claim := w.key(claimsDir, attempts[0])
-				if _, claimed := keys.files[claim]; n < 160 {
-					keys.put(claim, true, false)
-				} else {
-					w.settle(attempts[0], claimed && n%4 > 0)
-					attempts = attempts[1:]
-				}
+			case len(attempts) == 0:
+			case n < 130 && wrote: // its claim ends before the attempt does
+				keys.remove(w.key(claimsDir, attempts[0]))
+			case n < 160:
+				keys.put(w.key(claimsDir, attempts[0]), true, false)
+				wrote = true
+			default:
+				w.settle(attempts[0], wrote && n%4 > 0)
+				attempts, wrote = attempts[1:], false
 			}
 		}
 		for range 500 {
