@@ -14,6 +14,7 @@ type Config struct {
 	Members int  // at the start
 	Groups  int  // key groups
 	V3      bool // the v3 API is tested too
+	Uses    bool // so are the routes of locks, elections, barriers, queues and topics, by scenarios that have them
 
 	Binary      string // path of the server
 	OtherBinary string // if set, every second member (m1, m3, ...) runs this server instead

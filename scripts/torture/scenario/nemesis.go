@@ -79,8 +79,10 @@ func underFullLoad(ctx context.Context, clients *workload.Driver, rate int, dura
 	}
 	clients.StartRandomWatchers(ctx)
 	locks := clients.StartLocks(ctx, workload.LockOptions{Drift: fault.ClockDrift})
+	uses := clients.StartUses(ctx, fault.ClockDrift)
 	mix := clients.StartMix(ctx, rate, opsPerKeySet)
 	err = inject(ctx)
+	uses.Stop()
 	mix.Stop()
 	locks.Stop()
 	if err != nil {

@@ -51,6 +51,7 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 		c.v3Flag = &on
 		return err
 	})
+	f.BoolVar(&c.Uses, "uses", true, "nemesis and soak: test the routes of locks, queues and topics too (witan, unless --other-binary is given)")
 	f.DurationVar(&c.Slack, "slack", c.Slack, "more time for the cluster to start, heal and converge, on a busy machine")
 	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
 }
@@ -74,6 +75,7 @@ func (c *common) resolve() error {
 	if c.V3 = c.Kind == procs.Witan && c.OtherBinary == ""; c.v3Flag != nil {
 		c.V3 = *c.v3Flag
 	}
+	c.Uses = c.Uses && c.Kind == procs.Witan && c.OtherBinary == ""
 	locate := func(flag, binary string) string {
 		path, err := exec.LookPath(binary)
 		if err != nil && !errors.Is(err, exec.ErrDot) {

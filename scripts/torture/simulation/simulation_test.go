@@ -40,6 +40,8 @@ var required = []string{
 	"ok " + string(history.Get), "ok " + string(history.QuorumGet), "ok " + string(history.Set), "ok " + string(history.Create), "ok " + string(history.CAS),
 	"batches ok", "listed", "events", "events of random watches", "locks held", "appended", "hash pairs", "leases", "renewals",
 	"v3 operations", "v3 events", "v3 progress reports", "v3 locks held", "v3 compactions", "v3 leases expired", "v3 times to live", "v3 HashKV pairs",
+	"lines held", "lines held by recipe", "jobs added", "jobs claimed", "jobs finished", "repeats of a success",
+	"messages published", "messages received", "messages received by recipe",
 }
 
 func TestPromises(t *testing.T) {
@@ -57,7 +59,7 @@ func TestPromises(t *testing.T) {
 func simulate(t *testing.T, seed uint64, dir string) {
 	var journal strings.Builder
 	// A round's seed is the run's plus its number, so those of two runs must be far apart.
-	run := harness.NewRun("simulation", harness.Config{Seed: seed << 32, Kind: procs.Witan, V3: true, Dir: dir, Keep: true}, &journal)
+	run := harness.NewRun("simulation", harness.Config{Seed: seed << 32, Kind: procs.Witan, V3: true, Uses: true, Dir: dir, Keep: true}, &journal)
 	rng, c, total := run.Rand(1<<40), &run.Config, run.Report
 	c.Members, c.Groups, c.SnapshotCount = []int{3, 3, 5}[rng.IntN(3)], []int{1, 1, 2, 4}[rng.IntN(4)], 200<<rng.IntN(5)
 	total.Seed, total.Members, total.Groups = seed, c.Members, c.Groups
@@ -138,6 +140,7 @@ func (n *nemesis) storm(ctx context.Context, clients *workload.Driver) error {
 	}
 	clients.StartRandomWatchers(ctx)
 	locks := clients.StartLocks(ctx, workload.LockOptions{})
+	uses := clients.StartUses(ctx, 0)
 	mix := clients.StartMix(ctx, rate, opsPerKeySet)
 	mix.AddBatches()
 	time.Sleep(healthyTime)
@@ -146,6 +149,7 @@ func (n *nemesis) storm(ctx context.Context, clients *workload.Driver) error {
 		time.Sleep(n.between(0, time.Second))
 	}
 	time.Sleep(healthyTime)
+	uses.Stop()
 	mix.Stop()
 	locks.Stop()
 	if err != nil {

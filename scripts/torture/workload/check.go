@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
@@ -29,6 +30,11 @@ func (d *Driver) Check(ctx context.Context, watchers []*Watcher, loadTime time.D
 	}
 	if err := d.CheckV3(ctx); err != nil {
 		return err
+	}
+	if d.uses != nil {
+		if err := d.uses.drain(ctx); err != nil {
+			return d.NotHealed(ctx, err)
+		}
 	}
 	m := d.markerClient(endMarkerID)
 	defer m.Close()
@@ -142,8 +148,11 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 	d.Report.Violate(check.Connections(ops, order)...)
 	d.Report.Violate(check.OwnWrites(ops)...)
 	d.Report.Violate(check.Authorized(ops)...)
+	if d.uses != nil {
+		d.uses.check(listings[0])
+	}
 	for _, l := range listings {
-		d.Report.Violate(check.Durable(ops, l, allKeys)...)
+		d.Report.Violate(check.Durable(ops, l, recorded)...)
 		d.Report.Count("listed", len(l.Nodes))
 	}
 	if len(sequences) == 0 {
@@ -153,7 +162,7 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 		return
 	}
 	d.Report.Violate(check.Sequences(sequences, upto)...)
-	log := check.NewLog(sequences[0].Events)
+	log := check.NewLog(slices.DeleteFunc(slices.Clone(sequences[0].Events), func(e history.Event) bool { return !recorded(e.Key) }))
 	ops = log.Happened(log.Resolve(ops))
 	d.checkLinearizable(ops)
 	d.Report.Violate(check.RealTime(ops, order)...)
@@ -168,7 +177,7 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 	d.Report.Violate(log.QuorumReads(ops, order)...)
 	if d.randomWatchers != nil {
 		d.randomWatchers.Stop()
-		found, compared := log.ShortWatches(d.randomWatchers.watches)
+		found, compared := check.NewLog(sequences[0].Events).ShortWatches(d.randomWatchers.watches)
 		d.Report.Violate(found...)
 		d.Report.Count("events of random watches", compared)
 		if compared == 0 {
@@ -176,7 +185,7 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 		}
 	}
 	for _, l := range listings {
-		d.Report.Violate(log.Listing(l, allKeys)...)
+		d.Report.Violate(log.Listing(l, recorded)...)
 	}
 }
 

@@ -42,6 +42,7 @@ type Driver struct {
 	batches        *batchLoad
 	locks          *Locks
 	randomWatchers *randomWatchers
+	uses           *Uses
 	v3             *v3Load
 
 	oneOffClients int // calls of OneOffClient
@@ -69,6 +70,7 @@ const (
 	firstLockID        = 5000
 	firstUnaffectedID  = 6000
 	firstHolderID      = 6500
+	firstUsesID        = 6800
 	firstV3ID          = 7000
 )
 

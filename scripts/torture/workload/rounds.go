@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -50,22 +51,25 @@ func (d *Driver) Empty(ctx context.Context, stopped time.Duration) error {
 func (d *Driver) emptyTree(ctx context.Context) error {
 	c := d.Endpoints.NewClient(d.ClientURLs()[0], harness.HealTimeout)
 	defer c.Close()
-	for {
+	for dirs := useDirs; len(dirs) > 0; { // those may have only hidden keys, which no listing shows
+		for _, dir := range dirs {
+			a, err := c.Do(ctx, apiclient.Request{Method: http.MethodDelete, Key: "/" + dir, Form: url.Values{"recursive": {"true"}}})
+			if apiclient.ReadOutcome(a, err) != history.OK { // it may be missing
+				return errors.Join(fmt.Errorf("delete /%s: status %d: %s", dir, a.Status, a.Message), err)
+			}
+		}
 		l, err := c.List(ctx, "/", true)
-		if err != nil || len(l.Nodes) == 0 {
+		if err != nil {
 			return err
 		}
-		dirs := map[string]bool{}
+		dirs = nil
 		for key := range l.Nodes {
-			dirs["/"+history.Segment(key)] = true
-		}
-		for dir := range dirs {
-			a, err := c.Do(ctx, apiclient.Request{Method: http.MethodDelete, Key: dir, Form: url.Values{"recursive": {"true"}}})
-			if apiclient.Outcome(a, err) != history.OK {
-				return errors.Join(fmt.Errorf("delete %s: status %d: %s", dir, a.Status, a.Message), err)
+			if dir := history.Segment(key); !slices.Contains(dirs, dir) {
+				dirs = append(dirs, dir)
 			}
 		}
 	}
+	return nil
 }
 
 // emptyV3 deletes the keys, the leases, and what the visitor may still do.

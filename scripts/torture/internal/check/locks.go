@@ -20,6 +20,10 @@ type Hold struct {
 	Kept   time.Duration // when the last successful acquisition or renewal was sent
 	Tried  time.Duration // when the last renewal returned, successful or not
 	Ended  time.Duration // when the release was sent; 0 if never
+
+	Limit int           // of holders; 0 means 1
+	Asked time.Duration // when the acquisition was first sent; only Tokens needs it
+	Seen  bool          // Holder has only looked up who holds the lock, and has no TTL
 }
 
 // until returns when the holder had to assume that the lock was lost, if clocks are wrong by at
@@ -32,15 +36,37 @@ func (h *Hold) until(drift float64) time.Duration {
 	return end
 }
 
-// Exclusion checks that no client acquired a lock while another was still entitled to it.
+// Exclusion checks that no client acquired a lock while as many as its limit, with lower tokens, were still entitled to it.
 func Exclusion(holds []Hold, drift float64) []Violation {
 	var out []Violation
 	for _, of := range byLock(holds) {
-		for i := 1; i < len(of); i++ {
-			before, next := &of[i-1], &of[i]
-			if next.From < before.until(drift) {
-				out = append(out, violation("lock", nil, "%s was given to %d (token %d) at %v; %d (token %d) had it until %v",
-					next.Lock, next.Holder, next.Token, next.From, before.Holder, before.Token, before.until(drift)))
+		for i, next := range of {
+			entitled := 0
+			for _, before := range of[:i] {
+				if next.From >= before.until(drift) || next.Seen && next.Token == before.Token {
+					continue
+				}
+				if entitled++; entitled == max(next.Limit, 1) {
+					out = append(out, violation("lock", nil, "%s was given to %d (token %d) at %v; %d (token %d) had it until %v, as holder %d",
+						next.Lock, next.Holder, next.Token, next.From, before.Holder, before.Token, before.until(drift), entitled))
+				}
+			}
+		}
+	}
+	return out
+}
+
+// Tokens checks that each grant of a lock has a token of its own, above all that were known when it was asked for.
+func Tokens(holds []Hold) []Violation {
+	var out []Violation
+	for _, of := range byLock(holds) {
+		for i, low := range of {
+			for _, high := range of[i+1:] {
+				if low.Token == high.Token && !low.Seen && !high.Seen || low.Token < high.Token && high.From < low.Asked {
+					out = append(out, violation("token", nil, "%s: %d asked at %v and got the token %d; %d had got %d at %v",
+						low.Lock, low.Holder, low.Asked, low.Token, high.Holder, high.Token, high.From))
+					break
+				}
 			}
 		}
 	}
