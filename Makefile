@@ -141,7 +141,7 @@ simulate: ## check the guarantees under random faults, for hours of simulated ti
 	$(SIMULATE) -run TestPromises -seeds 4 -simulate 1h $(ARGS)
 
 .PHONY: mutants
-mutants: ## put three faults into the server, and fail unless the simulation finds each
+mutants: ## put four faults into the server, and fail unless the simulation finds each
 	$(SIMULATE) -run TestMutants -mutants
 
 .PHONY: fuzz

@@ -30,6 +30,11 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 		"page := h.tail.page(i, buf[:])", "if h.tail.n-i > 20 { i++ }; page := h.tail.page(i, buf[:])",
 		"watch|v3-watch|v3-dense",
 	},
+	{
+		"a repeated POST takes effect again", "internal/coord/once.go",
+		`return o.Name != ""`, "return false",
+		"job-doubled|message-doubled", // the effect, and not only the answer that once compares
+	},
 }
 
 // TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,

@@ -68,7 +68,7 @@ func (c *Client) Use(ctx context.Context, r UseRequest) (UseAnswer, error) {
 	return a, nil
 }
 
-// lostEvery says how many writes of a LossyTransport there are for each response that it drops.
+// A LossyTransport drops the response to one write in lostEvery.
 const lostEvery = 11
 
 // LossyTransport carries the requests of witan's Go client, and drops some responses to writes.
