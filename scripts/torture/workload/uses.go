@@ -31,6 +31,7 @@ type Uses struct {
 	outcomes []history.Outcome
 	posts    []*check.Post
 	holds    []check.Hold
+	newest   map[string]uint64 // the highest token that was granted, by lock or job
 	waits    []check.Wait
 	queues   []*check.Queue
 	topic    check.Topic
@@ -41,7 +42,7 @@ type Uses struct {
 // the members' monotonic clocks may be wrong; unless it is 0, their wall clocks may be wrong too.
 func (d *Driver) StartUses(ctx context.Context, drift float64) *Uses {
 	ctx, cancel := context.WithCancel(ctx)
-	u := &Uses{workers: workers{cancel: cancel}, driver: d, drift: drift}
+	u := &Uses{workers: workers{cancel: cancel}, driver: d, drift: drift, newest: map[string]uint64{}}
 	if !d.Config.Uses {
 		return u
 	}

@@ -208,15 +208,27 @@ func waitQuery(wait bool) string {
 // and a recipe's has a lease. One holder in oneIn stalls for longer than the TTL.
 func (c *useClient) work(ctx context.Context, h *check.Hold, url string, lease *recipe.Lease, oneIn int) {
 	h.Holder, h.TTL, h.From = c.id, useTTL, c.now()
+	if lease != nil {
+		h.Token = lease.Token()
+	}
+	c.observe(func() { c.newest[h.Lock] = max(c.newest[h.Lock], h.Token) })
 	_ = harness.Sleep(ctx, harness.Between(c.rng, 10*time.Millisecond, 600*time.Millisecond))
 	if lease != nil {
-		h.Token, h.Kept = lease.Token(), c.now()+time.Until(lease.Deadline())-useTTL
+		h.Kept = c.now() + time.Until(lease.Deadline()) - useTTL
 		lease.Detach()
 	} else if sent := c.now(); c.rng.IntN(3) == 0 && c.send(ctx, http.MethodPut, url, http.StatusOK, http.StatusNotFound).Status == http.StatusOK {
 		h.Kept = sent
 	}
 	if c.rng.IntN(oneIn) == 0 {
-		_ = harness.Sleep(ctx, harness.Between(c.rng, useTTL, 2*useTTL))
+		c.stall(ctx, h)
 	}
 	h.Ended = c.now()
+}
+
+// stall returns when the TTL is over and a successor has come, whom a stale holder could harm. It gives up after a while.
+func (c *useClient) stall(ctx context.Context, h *check.Hold) {
+	_ = harness.Sleep(ctx, h.Kept+useTTL-c.now())
+	for succeeded := false; !succeeded && c.now() < h.From+3*useTTL && harness.Sleep(ctx, 50*time.Millisecond) == nil; {
+		c.observe(func() { succeeded = c.newest[h.Lock] > h.Token })
+	}
 }
