@@ -16,12 +16,13 @@ func testUsePermissions(u *usesCluster) {
 	const own = "/locks/own/* /elections/own/* /barriers/own/* /queues/own/* /topics/own/*"
 	waits := u.waitsFor("own")
 	apitest.AddUser(u.T, u.Nodes[0], "app", own, own)
-	apitest.AddUser(u.T, u.Nodes[0], "producer", "", "/queues/own/jobs/*")
+	apitest.AddUser(u.T, u.Nodes[0], "producer", "", "/queues/own/jobs/* /queues/own/delayed/*")
 	apitest.EnableAuth(u.T, u.Nodes[0])
 	root, app := u.m0.with(apitest.Basic("root:pw")), u.m0.with(apitest.Basic("app:pw"))
 	producer := u.m0.with(apitest.Basic("producer:pw"))
 
 	producer.expect("POST /v2/queues/own/jobs", 201)
+	producer.expect("POST /v2/queues/own/jobs?delay=1h", 201)
 	u.expectNoChange(func() {
 		producer.expect("POST /v2/queues/own/claims", 401)
 		for _, line := range []string{"POST /v2/locks/other", "GET /v2/locks", "POST /v2/queues/other/jobs", "GET /v2/topics/t/messages"} {

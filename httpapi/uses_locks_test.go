@@ -11,7 +11,7 @@ func testLock(u *usesCluster) {
 	expectSame(u.T, "URL and key", held.url+" "+held.Key, "/v2/locks/a/"+held.ID+" /locks/a/"+held.ID)
 	expectSame(u.T, "the holders", u.m1.expect("POST /v2/locks/a", 409).Holders, "first")
 	expectSame(u.T, "the token", u.m1.expect("PUT "+held.url+"?ttl=1m", 200, `"ttl":60`, `"value":"first"`).Token, held.Token)
-	u.m2.expect("GET /v2/keys"+held.Key+"?quorum=true", 200, `"ttl":60`)
+	u.m2.expect("GET "+held.url, 200, `"ttl":60`, `"value":"first"`)
 	fenced := batchOf(1, string(held.Check)+`,{"op":"set","key":"/locks/fenced"}`)
 	u.m2.with(asJSON).expect(fenced, 200)
 
@@ -32,6 +32,7 @@ func testLock(u *usesCluster) {
 	u.m0.expect("PUT /v2/keys/locks/a/plain value=v", 201)
 	u.expectNoChange(func() {
 		for _, url := range []string{held.url, "/v2/locks/a/unknown", "/v2/locks/a/plain", "/v2/locks/never/" + held.ID, "/v2/elections/a/" + held.ID} {
+			u.m1.expect("GET "+url, 404, "nothing is held")
 			u.m1.expect("PUT "+url, 404, "nothing is held")
 			u.m1.expect("DELETE "+url, 404, "nothing is held")
 		}

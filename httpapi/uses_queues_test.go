@@ -24,6 +24,7 @@ func testQueue(u *usesCluster) {
 	u.m0.expectJobs("q", 1, 2, 1, 0)
 	expectSame(u.T, "the token", u.m0.expect("PUT "+b.url, 200, `"ttl":60`).Token, b.Token)
 	u.m0.with(asJSON).expect(batchOf(1, string(a.Check)), 200)
+	u.m2.expect("GET "+a.url, 200, `"try":1`)
 
 	u.m0.expect("DELETE "+a.url+"?retry=0", 200, `"state":"ready"`)
 	settle()
@@ -32,6 +33,7 @@ func testQueue(u *usesCluster) {
 	u.m0.expect("DELETE "+b.url, 200, `"state":"done"`)
 	u.expectNoChange(func() {
 		for _, url := range []string{a.url, b.url, "/v2/queues/q/claims/" + ids[2] + ".nobody"} {
+			u.m2.expect("GET "+url, 404)
 			u.m2.expect("PUT "+url, 404)
 			u.m2.expect("DELETE "+url, 404)
 			u.m2.expect("DELETE "+url+"?retry=0", 404)

@@ -709,6 +709,19 @@ paths:
         description: Below a lock or an election, the `id` of the holder or the leader.
         schema: { type: string }
         example: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
+    get:
+      tags: [locks]
+      operationId: getLockHolder
+      summary: Show the time that a holder or a waiter has left
+      responses: &holderResponses
+        '200':
+          description: The key exists.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
+        '404': { $ref: '#/components/responses/Lost' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [locks], operationId: headLockHolder, summary: The headers of a holder, responses: *headResponses }
     put:
       tags: [locks]
       operationId: renewLock
@@ -829,6 +842,8 @@ paths:
 
   /v2/elections/{name}/{id}:
     parameters: *holderPath
+    get: { tags: [elections], operationId: getCandidate, summary: Show the time that a candidate has left, responses: *holderResponses }
+    head: { tags: [elections], operationId: headCandidate, summary: The headers of a candidate, responses: *headResponses }
     put:
       tags: [elections]
       operationId: renewLeadership
@@ -887,6 +902,7 @@ paths:
           in: query
           description: At a barrier, how long a waiter still counts after its member has died, by default 15 seconds.
           schema: { type: string }
+        - { name: wait, in: query, description: A barrier waits unless this is false., schema: { type: boolean } }
         - $ref: '#/components/parameters/waitTimeout'
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
@@ -974,7 +990,7 @@ paths:
       operationId: renewClaim
       summary: Renew a claim
       parameters: *renewParameters
-      responses:
+      responses: &claimResponses
         '200':
           description: The claim, without the job's value.
           headers: *indexHeaders
@@ -982,6 +998,8 @@ paths:
         '404': { $ref: '#/components/responses/Lost' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
+    get: { tags: [queues], operationId: getClaim, summary: Show the time that a claim has left, responses: *claimResponses }
+    head: { tags: [queues], operationId: headClaim, summary: The headers of a claim, responses: *headResponses }
     delete:
       tags: [queues]
       operationId: finishJob

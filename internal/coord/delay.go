@@ -40,14 +40,18 @@ func parseDelayed(n Node) (d delayed, ok bool) {
 
 // pushDelayed takes the job's id from a write of its own. So it is unique, and ranks the job by the time of Push.
 func (q Queue) pushDelayed(ctx context.Context, value string, delay time.Duration) (string, error) {
-	nodes, _, err := q.do(ctx, Op{Kind: Set, Key: q.key(delayedDir, "_id")})
+	nextID := Op{Kind: Set, Key: q.key(delayedDir, "_id")}
+	nodes, _, err := q.do(ctx, nextID)
 	if err != nil {
 		return "", err
 	}
 	id := ID(nodes[0].Modified)
 	create := Op{Kind: Create, Key: q.key(delayedDir, DelayedName(time.Now().Add(delay), 0, id)), Value: value}
-	// The check makes a batch, which fails on a server where no worker could move the job.
-	_, earlier, err := q.doOnce(ctx, q.Dir, q.Once, id, create, Op{Kind: Check, Key: q.JobKey(id), Absent: true})
+	ops := []Op{create}
+	if !q.inMember() { // a batch fails on a server where no worker could move the job
+		ops = append(ops, nextID)
+	}
+	_, earlier, err := q.doOnce(ctx, q.Dir, q.Once, id, ops...)
 	if q.cause(err).Reason == TooLarge {
 		_, err = q.Keys.Do(ctx, create)
 	}

@@ -37,6 +37,15 @@ type Entry struct {
 	TTL   time.Duration
 }
 
+// Read returns the key, or ErrRemoved.
+func (e Entry) Read(ctx context.Context) (Node, error) {
+	page, err := e.Get(ctx, e.Key, Read{Limit: 1})
+	if err == nil && (!page.Found || e.Value != "" && page.Node.Value != e.Value) {
+		err = ErrRemoved
+	}
+	return page.Node, err
+}
+
 // Refresh restarts the TTL, and returns the key. It makes one attempt.
 func (e Entry) Refresh(ctx context.Context) (Node, error) {
 	nodes, err := e.Keys.Do(ctx, e.refresh())

@@ -15,6 +15,9 @@ func awaitBarrier(c *call) error {
 	b.Value, _ = c.text("name")
 	b.Expected, b.TTL = c.all("expect"), c.ttl()
 	until := c.timeout()
+	if wait, given := c.wait(); given && !wait { // a barrier waits unless it is told not to
+		until = coord.NoWait
+	}
 	for _, name := range append([]string{b.Value}, b.Expected...) {
 		c.checkLength("the name of a waiter", name)
 		c.checkText("the name of a waiter", name)

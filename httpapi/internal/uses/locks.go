@@ -65,6 +65,7 @@ func takeLock(c *call) error {
 // acquire responds with the caller's place, or returns an error, or the holders that keep the caller out.
 func (c *call) acquire(line coord.Line) ([]*contender, error) {
 	until := c.until()
+	c.rejectOptionsIn(line.Value)
 	if err := c.begin(); err != nil {
 		return nil, err
 	}
@@ -131,6 +132,18 @@ func showLock(c *call) error {
 		return err
 	}
 	return c.respond(http.StatusOK, lock)
+}
+
+func showPlace(c *call) error {
+	e, err := c.place(coord.Terms{Store: c.store, Dir: c.dir})
+	if err != nil {
+		return err
+	}
+	n, err := e.Read(c.ctx)
+	if err != nil {
+		return orLost(err)
+	}
+	return c.respond(http.StatusOK, contenderOf(n))
 }
 
 // renewPlace restarts the TTL of a holder or a leader.

@@ -154,13 +154,18 @@ func (p *params) timeout() time.Time {
 	return coord.Forever
 }
 
-// until reads wait and timeout. A stream waits without being asked to.
-func (c *call) until() time.Time {
-	text, given := c.text("wait")
+func (p *params) wait() (wait, given bool) {
+	text, given := p.text("wait")
 	wait, err := strconv.ParseBool(text)
 	if given && err != nil {
-		c.fail(`"wait" must be true or false, not %.40q`, text)
+		p.fail(`"wait" must be true or false, not %.40q`, text)
 	}
+	return wait, given
+}
+
+// until reads wait and timeout. A stream waits without being asked to.
+func (c *call) until() time.Time {
+	wait, given := c.wait()
 	if wait && c.r.Method == http.MethodHead {
 		c.fail(`"wait" cannot be used with HEAD`)
 	}
@@ -172,6 +177,15 @@ func (c *call) until() time.Time {
 		c.fail(`"timeout" needs wait=true`)
 	}
 	return coord.NoWait
+}
+
+// rejectOptionsIn rejects a form that begins with an option of the request, as curl -d ttl=60 sends. That is
+// how /v2/keys takes options. Here it would describe the holder, and the lock would end before the work does.
+func (c *call) rejectOptionsIn(body string) {
+	name, _, assigns := strings.Cut(body, "=")
+	if assigns && slices.Contains(c.known, name) && strings.HasPrefix(c.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+		c.fail("the body is a form with %q, but options belong in the query; to store it as the value, send it as text/plain", name)
+	}
 }
 
 // checkPart rejects a text that would not be exactly one part of a key, or would not stay text.

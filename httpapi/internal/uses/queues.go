@@ -83,6 +83,20 @@ func (c *call) claim(q coord.Queue) (coord.Claim, error) {
 	return held, c.begin()
 }
 
+func showClaim(c *call) error {
+	held, err := c.claim(c.queue())
+	if err != nil {
+		return err
+	}
+	n, err := held.Read(c.ctx)
+	if err != nil {
+		return orLost(err)
+	}
+	shown := claimOf(held, n.Created)
+	shown.TTL = n.TTL
+	return c.respond(http.StatusOK, shown)
+}
+
 func renewClaim(c *call) error {
 	q := c.queue()
 	q.TTL = c.ttl()

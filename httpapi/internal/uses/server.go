@@ -64,12 +64,12 @@ func (s *Server) Handlers() route.Handlers {
 		{route.Locks, coord.LocksDir, map[string]methods{
 			"":             {get: listLocks},
 			"/{name}":      {get: showLock, post: takeLock},
-			"/{name}/{id}": {put: renewPlace, del: endPlace},
+			"/{name}/{id}": {get: showPlace, put: renewPlace, del: endPlace},
 		}},
 		{route.Elections, coord.ElectionsDir, map[string]methods{
 			"":             {get: listElections},
 			"/{name}":      {get: showElection, post: campaign},
-			"/{name}/{id}": {put: renewPlace, del: endPlace},
+			"/{name}/{id}": {get: showPlace, put: renewPlace, del: endPlace},
 		}},
 		{route.Barriers, coord.BarriersDir, map[string]methods{
 			"/{name}": {post: awaitBarrier},
@@ -79,7 +79,7 @@ func (s *Server) Handlers() route.Handlers {
 			"/{name}":                   {get: showQueue},
 			"/{name}/jobs":              {post: addJob},
 			"/{name}/claims":            {post: claimJob},
-			"/{name}/claims/{id}":       {put: renewClaim, del: endClaim},
+			"/{name}/claims/{id}":       {get: showClaim, put: renewClaim, del: endClaim},
 			"/{name}/failed":            {get: listFailed},
 			"/{name}/failed/{id}":       {del: dropFailed},
 			"/{name}/failed/{id}/retry": {post: retryFailed},

@@ -41,7 +41,7 @@ type Job struct {
 	Value string
 	Try   int // 1 for the first claim that was counted; 0 without MaxTries
 
-	claim coord.Claim
+	claim *coord.Claim
 }
 
 // Push adds a job and returns its id. It does not retry: after
@@ -66,7 +66,7 @@ func (q Queue) pop(ctx context.Context, until time.Time) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Job{Lease: &Lease{j.Lease}, ID: j.JobID, Value: j.Value, Try: j.Try, claim: j.Claim}, nil
+	return &Job{Lease: &Lease{j.Lease}, ID: j.JobID, Value: j.Value, Try: j.Try, claim: &j.Claim}, nil
 }
 
 // Receipt names the claim, so that another process can call [Queue.Ack]. It is
