@@ -2,6 +2,7 @@ package v2groups
 
 import (
 	"errors"
+	"slices"
 	"unsafe"
 
 	"github.com/witan-kv/witan/cluster/internal/proposal"
@@ -52,16 +53,23 @@ func (codec) Bare(e envelope.Envelope) store.Command {
 // Cost sends an Old command alone, because a leader of e413b1c drops the whole entry that has one.
 func (codec) Cost(cmd store.Command) (bytes int, alone bool) { return commandBytes(&cmd), cmd.Old }
 
-// batchOpBytes is charged for the work of each operation of a store.OpBatch.
-const batchOpBytes = 512
+const (
+	// batchOpBytes is charged for the work of each operation of a store.OpBatch.
+	batchOpBytes = 512
+	// smallBatchOps is the most operations of a batch that shares a log entry, as those of locks and queues do.
+	smallBatchOps = 6
+)
 
-// commandBytes estimates the size of a command in the log. A store.OpBatch always counts as large,
-// because a short one can be much work for the store.
+// commandBytes estimates the size of a command in the log. A store.OpBatch counts as large unless it
+// has only a few operations on single keys, because a short one can be much work for the store.
 func commandBytes(cmd *store.Command) int {
 	if cmd.Op != store.OpBatch {
 		return len(cmd.Value) + len(cmd.PrevValue)
 	}
-	size := proposal.LargeCommand
+	size := 0
+	if len(cmd.Batch) > smallBatchOps || slices.ContainsFunc(cmd.Batch, func(op store.Command) bool { return op.Dir || op.Recursive }) {
+		size = proposal.LargeCommand
+	}
 	for i := range cmd.Batch {
 		size += batchOpBytes + len(cmd.Batch[i].Key.String()) + commandBytes(&cmd.Batch[i])
 	}
