@@ -44,13 +44,14 @@ const adjustInterval = 500 * time.Millisecond
 func (l *heapLimit) run(done <-chan struct{}) {
 	ticker := time.NewTicker(adjustInterval)
 	defer ticker.Stop()
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"} /* after the last collection */, {Name: "/gc/heap/allocs:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"} /* after the last collection */, {Name: "/gc/heap/allocs:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"}}
 	var idle idleDetector
 	for {
 		select {
 		case <-ticker.C:
 			metrics.Read(heap)
-			if want := l.limitFor(int64(heap[0].Value.Uint64())); want != l.current {
+			if want := l.limitFor(int64(heap[0].Value.Uint64()), int64(heap[2].Value.Uint64())); want != l.current {
 				l.set(want)
 			}
 			if idle.becameIdle(heap[1].Value.Uint64()) {
@@ -64,9 +65,12 @@ func (l *heapLimit) run(done <-chan struct{}) {
 
 // limitFor returns the limit for a live heap of the given size: an eighth more, rounded up so that
 // it rarely changes. With half more, a million keys took 507 MiB instead of 300 and saved no CPU.
-func (l *heapLimit) limitFor(live int64) int64 {
+//
+// The stacks of goroutines count against the limit too. They get half more, because each collection
+// scans all of them: with 10,000 waiting requests and no room, the collector never stopped.
+func (l *heapLimit) limitFor(live, stacks int64) int64 {
 	const step = 16 << 20
-	return min(max(l.floor, (live+live/8+step-1)/step*step), l.ceiling)
+	return min(max(l.floor, (live+live/8+stacks+stacks/2+step-1)/step*step), l.ceiling)
 }
 
 func (l *heapLimit) set(limit int64) {

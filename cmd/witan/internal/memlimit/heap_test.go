@@ -12,9 +12,12 @@ func TestLimitFollowsLiveHeap(t *testing.T) {
 		{690, 784},
 		{1000, 1024},
 	} {
-		if got := l.limitFor(tt.live << 20); got != tt.want<<20 {
+		if got := l.limitFor(tt.live<<20, 0); got != tt.want<<20 {
 			t.Errorf("%d MiB in use: a limit of %d MiB, want %d", tt.live, got>>20, tt.want)
 		}
+	}
+	if got := l.limitFor(200<<20, 200<<20); got < 450<<20 {
+		t.Errorf("a limit of %d MiB leaves no room beside 400 MiB of heap and stacks", got>>20)
 	}
 }
 
