@@ -95,7 +95,6 @@ func testUsesThroughGateway(u *usesCluster) {
 	for _, line := range u.waitsFor("gateway") {
 		g.begin(line).HangUp()
 	}
-	time.Sleep(time.Second) // a gateway takes a disconnect for a half-close at first
 	u.expectNoWaiters("gateway")
 	held := g.keyed("k").expect("POST /v2/locks/a%20%252F", 201)
 	expectSame(u.T, "the URL", held.url, "/v2/locks/a%20%252F/"+held.ID)

@@ -114,7 +114,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 // its request runs on until the member responds.
 //
 // A watch may never get an event, so it ends halfCloseGrace after r's context, or when
-// the gateway closes.
+// the gateway closes. A POST that waits ends at once, or a lock or a job would go to a client that has left.
 func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if !httpserver.IsWatch(r) {
@@ -122,7 +122,11 @@ func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done fu
 		return ctx, func() { stop(); cancel() }
 	}
 	stop := context.AfterFunc(g.closing, cancel)
-	left := context.AfterFunc(r.Context(), func() { time.AfterFunc(halfCloseGrace, cancel) })
+	grace := halfCloseGrace
+	if r.Method == http.MethodPost && route.Of(r).Once {
+		grace = 0
+	}
+	left := context.AfterFunc(r.Context(), func() { time.AfterFunc(grace, cancel) })
 	return ctx, func() { stop(); left(); cancel() }
 }
 

@@ -94,6 +94,9 @@ func (f *Feed) fill(ctx context.Context, wait time.Duration) error {
 		return f.list(ctx)
 	}
 	t, index := f.Topic, uint64(0)
+	if wait > 0 {
+		t.beforeWait()
+	}
 	changes, err := Retry(ctx, t.Store, func() (changes []Change, err error) {
 		changes, index, err = t.Keys.Changes(ctx, t.Dir, f.seen, TopicPage, min(wait, probeInterval))
 		return changes, err

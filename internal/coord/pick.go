@@ -47,8 +47,11 @@ func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) 
 	if s.id != "" || err != nil {
 		return s.id, err
 	}
+	if !w.inMember() || Passed(until) {
+		return w.watch(ctx, s, until)
+	}
 	arrived := time.Now()
-	if !w.inMember() || Passed(until) || !w.shared.first.take(ctx, until) {
+	if w.beforeWait(); !w.shared.first.take(ctx, until) {
 		return w.watch(ctx, s, until)
 	}
 	defer w.shared.first.give()

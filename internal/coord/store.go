@@ -33,6 +33,15 @@ type Store struct {
 	// AwaitRemoval reports whether key was removed after index, before ctx ended. Without it, a lease
 	// learns of a removal by its next renewal.
 	AwaitRemoval func(ctx context.Context, key string, index uint64) bool
+
+	// BeforeWait, if set, is called before each wait for somebody else. Most calls never get there.
+	BeforeWait func()
+}
+
+func (s Store) beforeWait() {
+	if s.BeforeWait != nil {
+		s.BeforeWait()
+	}
 }
 
 func (s Store) inMember() bool { return s.Local != nil }
@@ -126,7 +135,7 @@ func (l Listing) Find(name string) *Node {
 
 // await returns nil when something at or below key has changed after index, or at until.
 func (s Store) await(ctx context.Context, key string, index uint64, until time.Time) error {
-	if until.IsZero() {
+	if s.beforeWait(); until.IsZero() {
 		return s.Keys.Await(ctx, key, index)
 	}
 	patience, cancel := context.WithDeadline(ctx, until)

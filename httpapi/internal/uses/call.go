@@ -39,16 +39,18 @@ type call struct {
 	memory   budget.Share // for the values of a response
 
 	// Set by begin.
-	ctx context.Context
-	end func()
+	ctx    context.Context
+	cancel context.CancelCauseFunc // nil unless the request may wait
+	end    func()                  // stops watching the client
+	waits  bool
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, dir string, handle func(*call) error) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	c := &call{server: s, w: w, r: r, dir: dir, ctx: r.Context(), memory: s.config.Memory.ShareBeside(httpserver.BodyMemory(r))}
-	defer c.memory.Close()
+	defer c.close()
 	c.keys.server = s
-	c.store = coord.Store{Keys: &c.keys, Local: &s.local}
+	c.store = coord.Store{Keys: &c.keys, Local: &s.local, BeforeWait: c.beginWait}
 	c.parseQuery(r.URL.RawQuery)
 	if names := route.Names(r); len(names) > 0 {
 		c.name, c.dir = names[0], dir+"/"+names[0]
@@ -62,11 +64,6 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, dir string, handl
 		record.SetKey(store.ParseKey(c.dir))
 		c.ctx = access.WithoutRecord(c.ctx)
 	}
-	defer func() {
-		if c.end != nil {
-			c.end()
-		}
-	}()
 	if err := handle(c); err != nil {
 		c.reject(err)
 	}
@@ -80,16 +77,34 @@ func (c *call) begin() error {
 	if err := c.finish(); err != nil {
 		return err
 	}
-	if !httpserver.IsWatch(c.r) {
-		c.end = clientconn.CancelOnDisconnect(c.r)
-		return nil
+	if c.end = clientconn.CancelOnDisconnect(c.r); httpserver.IsWatch(c.r) {
+		observe.SetMethod(c.w, observe.Watch)
+		c.ctx, c.cancel = context.WithCancelCause(c.ctx)
 	}
-	observe.SetMethod(c.w, observe.Watch)
-	ctx, cancel := context.WithCancelCause(c.ctx)
-	closing := context.AfterFunc(c.server.config.Closing, func() { cancel(cluster.ErrStopped) })
-	reading := clientconn.OnDisconnect(c.r, func() { cancel(nil) })
-	c.ctx, c.end = ctx, func() { closing(); reading() }
 	return nil
+}
+
+// beginWait makes c.ctx end as soon as the client leaves or the server closes. That costs a goroutine,
+// which a request that gets a free lock or job does without.
+func (c *call) beginWait() {
+	if c.cancel == nil || c.waits {
+		return
+	}
+	c.waits = true
+	c.end()
+	closing := context.AfterFunc(c.server.config.Closing, func() { c.cancel(cluster.ErrStopped) })
+	reading := clientconn.OnDisconnect(c.r, func() { c.cancel(nil) })
+	c.end = func() { closing(); reading() }
+}
+
+func (c *call) close() {
+	if c.end != nil {
+		c.end()
+	}
+	if c.cancel != nil {
+		c.cancel(nil)
+	}
+	c.memory.Close()
 }
 
 // body returns the value that the request carries.

@@ -44,6 +44,7 @@ type stream struct {
 
 // startStream sends the header, and the id at which the stream begins.
 func (c *call) startStream(index uint64) *stream {
+	c.beginWait()
 	c.setIndex(index)
 	c.w.Header().Set("X-Accel-Buffering", "no") // nginx passes events on at once
 	httpserver.StartEventStream(c.w)
