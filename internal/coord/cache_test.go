@@ -50,8 +50,8 @@ func (t *tree) remove(key string) {
 
 func (t *tree) names(dir string) (names []string) {
 	for key := range t.files {
-		if name, ok := nameIn(dir, key); ok {
-			names = append(names, name)
+		if isIn(dir, key) {
+			names = append(names, nameOf(key))
 		}
 	}
 	slices.Sort(names)
@@ -133,7 +133,7 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 		var attempts []string
 		wrote := false // whether the oldest attempt has written its claim
 		change := func() {
-			id := fmt.Sprint(random.IntN(25))
+			id := fmt.Sprint(random.IntN(3 * jobsAhead))
 			switch n := random.IntN(200); {
 			case n < 1:
 				keys.remove(w.dir(claimsDir))
@@ -168,6 +168,10 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 				keys.between = change
 			}
 			s, err := w.look(t.Context())
+			for tries := 0; keys.between == nil && s.id != "" && !slices.Contains(free, s.id) && tries < 3*jobsAhead; tries++ {
+				w.settle(s.id, true) // the attempt finds it claimed or gone
+				s, err = w.look(t.Context())
+			}
 			if err != nil || keys.between == nil && s.id != free[0] {
 				return errors.Join(err, fmt.Errorf("picked %q of the free jobs %q", s.id, free))
 			}

@@ -44,7 +44,7 @@ func (q Queue) Claim(ctx context.Context, until time.Time) (_ *Job, err error) {
 			return nil, err
 		}
 		job, err := q.take(ctx, id)
-		w.settle(id, err == nil && job.JobID == id)
+		w.settle(id, err == nil && job.JobID == id || errors.Is(err, errOvertaken))
 		switch {
 		case errors.Is(err, errOvertaken):
 			w.lost++

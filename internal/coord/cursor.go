@@ -2,24 +2,31 @@ package coord
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 )
 
-// cursorLifetime is how long a cursor is followed before the queue is read from its start again.
-// It bounds the history that one look reads.
-const cursorLifetime = time.Minute
+const (
+	// cursorLifetime is how long a cursor is followed before the queue is read from its start again.
+	// It bounds the history that one look reads.
+	cursorLifetime = time.Minute
+	// maxKnownJobs is how many free jobs a cursor notes as they are added. Later ones are listed when needed.
+	maxKnownJobs = 256
+)
 
-// queueCursor says where the free jobs of a queue begin, so that a member's claim costs the same however
-// many jobs are claimed, and so that its requests pick different jobs.
+// queueCursor knows the oldest free jobs of a queue, and follows their changes. So a member's claim costs
+// the same however many jobs are claimed, and its requests pick different jobs.
 //
-// Invariant: at index, each job up to after is claimed, or is in attempts or again.
+// Invariant: at index, each job up to after is claimed, or is in free or attempts. A job in free may
+// be claimed or gone after all; the attempt finds out.
 type queueCursor struct {
 	after string
+	atEnd bool      // no job follows after
 	index uint64    // 0 before the first read
 	due   time.Time // of the first delayed job
 	born  time.Time
-	fresh bool // no job was picked since it went back to the start
+	fresh bool // no job was listed since it went back to the start
 
 	// The last time that the cluster did not answer the first waiter. The slot's turn first guards it.
 	outage struct {
@@ -27,117 +34,119 @@ type queueCursor struct {
 		err error
 	}
 
-	// These change without the slot's turn, which a look may hold for as long as a write takes.
+	// These change without the slot's turn busy, which a look may hold for as long as a write takes.
 	mu       sync.Mutex
-	attempts map[string]bool // the jobs being claimed; true if one may be free again whatever the result
-	again    map[string]bool // jobs that may be free
+	free     []string        // sorted
+	attempts map[string]bool // the jobs being claimed; true if the last change may have freed the job
 }
 
 // update brings the cursor up to date.
-func (c *queueCursor) update(ctx context.Context, q Queue) (err error) {
+func (c *queueCursor) update(ctx context.Context, q Queue) error {
 	if q.inMember() && c.index != 0 && time.Since(c.born) < cursorLifetime {
 		changes, index, err := q.Keys.Changes(ctx, q.Dir, c.index, maxChanges, 0)
-		if err == nil && len(changes) < maxChanges {
-			if followed, err := c.follow(ctx, q, changes, index); followed || err != nil {
-				return err
-			}
+		if err == nil && canFollow(changes) {
+			return c.follow(ctx, q, changes, index)
 		}
 	}
 	due, index, err := q.nextDue(ctx)
 	if err != nil {
 		return err
 	}
-	c.after, c.index, c.due, c.born, c.fresh = "", index, due, time.Now(), true
+	c.after, c.atEnd, c.index, c.due, c.born, c.fresh = "", false, index, due, time.Now(), true
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	clear(c.again)
+	c.free = nil
 	for id := range c.attempts { // the changes that are left out may have ended its claim
 		c.attempts[id] = true
 	}
 	return nil
 }
 
-// follow moves the cursor back before each job that the changes may have freed. It reports false
-// if a whole directory has changed.
-func (c *queueCursor) follow(ctx context.Context, q Queue, changes []Change, index uint64) (bool, error) {
-	delays, ok := c.note(q, changes)
-	if !ok {
-		return false, nil
-	}
-	if delays {
+// follow applies the changes up to index.
+func (c *queueCursor) follow(ctx context.Context, q Queue, changes []Change, index uint64) error {
+	jobs, claims, delayed := q.dir(jobsDir), q.dir(claimsDir), q.dir(delayedDir)
+	if slices.ContainsFunc(changes, func(change Change) bool { return isIn(delayed, change.Key) }) {
 		due, _, err := q.nextDue(ctx)
 		if err != nil {
-			return false, err
+			return err
 		}
 		c.due = due
 	}
-	c.index = index
-	return true, nil
-}
-
-func (c *queueCursor) note(q Queue, changes []Change) (delays, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	jobs, claims, delayed := q.dir(jobsDir), q.dir(claimsDir), q.dir(delayedDir)
 	for _, change := range changes {
-		id, isJob := nameIn(jobs, change.Key)
-		_, isClaim := nameIn(claims, change.Key)
-		_, isDelayed := nameIn(delayed, change.Key)
-		switch {
-		case change.Dir:
-			return false, false
-		case isDelayed:
-			delays = true
-		case isJob && change.Removed:
-			delete(c.again, id)
-		case isJob || isClaim && change.Removed:
-			c.mayBeFree(id)
+		switch id := change.Name(); {
+		case isIn(jobs, change.Key):
+			if id > c.after && !change.Removed {
+				if c.atEnd = c.atEnd && len(c.free) < maxKnownJobs; !c.atEnd {
+					continue
+				}
+				c.after = id
+			}
+			c.note(id, !change.Removed)
+		case isIn(claims, change.Key):
+			c.note(id, change.Removed)
 		}
 	}
-	for id := range c.again {
-		if id <= c.after {
-			c.after = id[:len(id)-1] // sorts before id
-		}
-	}
-	clear(c.again)
-	return delays, true
+	c.index = index
+	return nil
 }
 
-// mayBeFree notes that a job has to be looked at again. The caller holds mu.
-func (c *queueCursor) mayBeFree(id string) {
+// note records whether a job may be free. The caller holds mu.
+func (c *queueCursor) note(id string, free bool) {
 	if _, attempted := c.attempts[id]; attempted {
-		c.attempts[id] = true
-	} else if c.again == nil {
-		c.again = map[string]bool{id: true}
+		c.attempts[id] = free
 	} else {
-		c.again[id] = true
+		c.setFree(id, free && id <= c.after)
 	}
 }
 
-// isTaken reports whether another request of this member is claiming a job.
-func (c *queueCursor) isTaken(id string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	_, attempted := c.attempts[id]
-	return attempted
+func (c *queueCursor) setFree(id string, free bool) {
+	switch i, found := slices.BinarySearch(c.free, id); {
+	case free && !found:
+		c.free = slices.Insert(c.free, i, id)
+	case !free && found:
+		c.free = slices.Delete(c.free, i, i+1)
+	}
 }
 
-func (c *queueCursor) begin(id string) {
+// add notes a job that a listing has shown without a claim, unless a request is claiming it.
+func (c *queueCursor) add(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.attempts == nil {
+	if _, attempted := c.attempts[id]; !attempted {
+		c.setFree(id, true)
+	}
+}
+
+// knows reports whether the cursor has the n oldest free jobs, or all.
+func (c *queueCursor) knows(n int) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.atEnd || len(c.free) >= n && c.free[n-1] <= c.after
+}
+
+// begin returns the free job after skip others, or else the last, for an attempt to claim it. It returns "" if no job is free.
+func (c *queueCursor) begin(skip int) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.free) == 0 {
+		return ""
+	}
+	id := c.free[min(skip, len(c.free)-1)]
+	if c.setFree(id, false); c.attempts == nil {
 		c.attempts = make(map[string]bool)
 	}
 	c.attempts[id] = false
+	return id
 }
 
-func (c *queueCursor) end(id string, claimed bool) {
+// end ends an attempt. taken says that the job was claimed or gone then.
+func (c *queueCursor) end(id string, taken bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	free := c.attempts[id] || !claimed
-	if delete(c.attempts, id); free {
-		c.mayBeFree(id)
-	}
+	c.setFree(id, c.attempts[id] || !taken)
+	delete(c.attempts, id)
 }
 
 // nextLook returns when a job may become free without a change of the keys: a delayed job is
@@ -145,7 +154,7 @@ func (c *queueCursor) end(id string, claimed bool) {
 func (c *queueCursor) nextLook() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.attempts)+len(c.again) == 0 {
+	if len(c.attempts)+len(c.free) == 0 {
 		return c.due
 	}
 	return earliest(c.due, time.Now().Add(time.Second))

@@ -39,11 +39,8 @@ func nameOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] 
 // child returns the key of a name, or of several that are joined by slashes, in dir.
 func child(dir, name string) string { return strings.TrimSuffix(dir, "/") + "/" + name }
 
-// nameIn returns the name of key if it stands directly in dir.
-func nameIn(dir, key string) (name string, ok bool) {
-	name = nameOf(key)
-	return name, key[:max(len(key)-len(name)-1, 0)] == dir
-}
+// isIn reports whether key stands directly in dir.
+func isIn(dir, key string) bool { return key[:max(strings.LastIndexByte(key, '/'), 0)] == dir }
 
 // Read selects what Get returns of a directory. etcd ignores all of it.
 type Read struct {

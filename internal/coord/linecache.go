@@ -43,16 +43,21 @@ func (k Line) look(ctx context.Context, cache *slot[lineCache], since uint64, se
 // follow applies the changes since the last look, and reports whether the cache is up to date.
 func (c *lineCache) follow(ctx context.Context, t Terms) bool {
 	changes, index, err := t.Keys.Changes(ctx, t.Dir, c.Index, maxChanges, 0)
-	if err != nil || len(changes) == maxChanges || slices.ContainsFunc(changes, func(change Change) bool { return change.Dir }) {
+	if err != nil || !canFollow(changes) {
 		return false
 	}
 	for _, change := range changes {
-		if _, ok := nameIn(t.Dir, change.Key); ok {
+		if isIn(t.Dir, change.Key) {
 			c.apply(change)
 		}
 	}
 	c.Index = index
 	return true
+}
+
+// canFollow reports whether the changes are all that there are, and each concerns one key.
+func canFollow(changes []Change) bool {
+	return len(changes) < maxChanges && !slices.ContainsFunc(changes, func(change Change) bool { return change.Dir })
 }
 
 func (c *lineCache) apply(change Change) {

@@ -10,8 +10,8 @@ import (
 const (
 	// A page of jobs covers the claimed ones and a few more, so the cost of a claim does not depend on
 	// the length of the queue.
-	freeJobsPerPage = 2
-	maxJobsPerPage  = 1000
+	jobsAhead      = 16
+	maxJobsPerPage = 1000
 
 	// A member that is slower than another would lose every race for the oldest job. After fairRaces
 	// in a row, a request passes over a random number of free jobs, up to maxSkipped.
@@ -124,56 +124,51 @@ func (w *worker) look(ctx context.Context) (sight, error) {
 			return sight{}, err
 		}
 	}
-	id, err := w.pick(ctx, c)
-	if err != nil {
-		return sight{}, err
+	skip := w.toSkip()
+	if !c.knows(skip + 1) {
+		if err := w.list(ctx, c, skip+1); err != nil {
+			return sight{}, err
+		}
 	}
-	if id != "" && w.inMember() {
-		c.begin(id)
+	if id := c.begin(skip); id != "" {
+		return sight{id: id}, nil
 	}
-	return sight{id, c.index, c.nextLook()}, nil
+	return sight{index: c.index, due: c.nextLook()}, nil
 }
 
-// pick returns the oldest job after the cursor that is neither claimed nor being claimed, or "". It
-// moves the cursor up to that job.
-func (w *worker) pick(ctx context.Context, c *queueCursor) (id string, _ error) {
+// list moves the cursor on until it knows the given number of free jobs. A member reads ahead for its next requests.
+func (w *worker) list(ctx context.Context, c *queueCursor, wanted int) error {
 	claims, err := w.Get(ctx, w.dir(claimsDir), Read{After: c.after, KeysOnly: true, Stale: true})
 	if err != nil {
-		return "", err
+		return err
 	}
 	c.index = cmp.Or(c.index, claims.Index)
 	claimed := make(map[string]bool, len(claims.Children))
 	for _, n := range claims.Children {
 		claimed[n.Name()] = true
 	}
-	skip := w.toSkip()
-	page := Read{After: c.after, Limit: min(len(claimed)+skip+freeJobsPerPage, maxJobsPerPage), KeysOnly: true, Stale: true}
-	oldest := "" // the first free job
-	for n, err := range w.Children(ctx, w.dir(jobsDir), page) {
+	if w.inMember() {
+		wanted += jobsAhead
+	}
+	oldest, stopped := "", false // the first free job
+	for n, err := range w.Children(ctx, w.dir(jobsDir), Read{After: c.after, Limit: min(len(claimed)+wanted, maxJobsPerPage), KeysOnly: true, Stale: true}) {
 		if err != nil {
-			return "", err
+			return err
 		}
-		name := n.Name()
-		if n.Dir || claimed[name] || c.isTaken(name) {
-			if oldest == "" {
-				c.after = name
-			}
-			continue
+		if c.after = n.Name(); !n.Dir && !claimed[c.after] {
+			c.add(c.after)
+			oldest = cmp.Or(oldest, c.after)
 		}
-		oldest, id = cmp.Or(oldest, name), name
-		if skip--; skip < 0 {
+		if stopped = c.knows(wanted); stopped {
 			break
 		}
 	}
-	if id != "" && id == oldest {
-		c.after = id
+	c.atEnd = !stopped
+	if c.fresh && (w.inMember() || oldest != "" && w.counts()) && !w.sweep(ctx, oldest, claimed) {
+		c.born = time.Time{} // the next look begins anew, and sweeps on
 	}
-	if c.fresh && (w.inMember() || id != "" && w.counts()) {
-		if c.fresh = false; !w.sweep(ctx, oldest, func(id string) bool { return claimed[id] || c.isTaken(id) }) {
-			c.born = time.Time{} // the next look begins anew, and sweeps on
-		}
-	}
-	return id, nil
+	c.fresh = false
+	return nil
 }
 
 func (w *worker) toSkip() int {
@@ -185,13 +180,13 @@ func (w *worker) toSkip() int {
 
 // sweep removes the counts that workers without MaxTries have left: a job without a claim is
 // probably done, if no older job is free. It reports whether it has found them all.
-func (w *worker) sweep(ctx context.Context, oldest string, claimed func(id string) bool) bool {
+func (w *worker) sweep(ctx context.Context, oldest string, claimed map[string]bool) bool {
 	var ids []string
 	for n, err := range w.Children(ctx, w.dir(triesDir), Read{Limit: maxSwept, KeysOnly: true, Stale: true}) {
 		if err != nil || oldest != "" && n.Name() >= oldest || len(ids) == maxSwept {
 			break
 		}
-		if !n.Dir && !claimed(n.Name()) {
+		if !n.Dir && !claimed[n.Name()] {
 			ids = append(ids, n.Name())
 		}
 	}
@@ -199,9 +194,9 @@ func (w *worker) sweep(ctx context.Context, oldest string, claimed func(id strin
 	return len(ids) < maxSwept
 }
 
-// settle ends the attempt to claim a job.
-func (w *worker) settle(id string, claimed bool) {
+// settle ends the attempt to claim a job. taken says that the job is no longer free.
+func (w *worker) settle(id string, taken bool) {
 	if w.inMember() {
-		w.shared.value.end(id, claimed)
+		w.shared.value.end(id, taken)
 	}
 }

@@ -204,6 +204,5 @@ func (t Topic) inOrder(ctx context.Context, dir string, after uint64, r Read) it
 
 // isInOrder reports whether a POST to dir has created n.
 func isInOrder(dir string, n Node) bool {
-	name, ok := nameIn(dir, n.Key)
-	return ok && !n.Dir && name == ID(n.Created)
+	return !n.Dir && isIn(dir, n.Key) && n.Name() == ID(n.Created)
 }

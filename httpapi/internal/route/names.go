@@ -33,7 +33,7 @@ func hasNames(path string) (string, bool) {
 
 // routedPath returns the path that is matched against the patterns, and whether it is still encoded.
 func routedPath(r *http.Request) (path string, encoded bool) {
-	if path = Path(r.URL.Path); path == Keys {
+	if path = Path(r.URL.Path); path == Keys || r.URL.RawPath == "" { // without RawPath no slash was encoded
 		return path, false
 	}
 	if _, ok := hasNames(r.URL.Path); ok {
