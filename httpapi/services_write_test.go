@@ -131,7 +131,7 @@ func (x instanceRoutes) badInput() {
 	}
 	x.expect("PATCH web/a?ttl=5", "{}", 400, "takes none")
 	x.expect("PUT web/a", `{"weight":256}`, 400, "256")
-	x.expect("PUT web/a", strings.Repeat("a", 1001), 413, "--max-value-bytes")
+	x.expect("PUT web/a", "/"+strings.Repeat("a", 1001), 413, "--max-value-bytes")
 	if l, _ := listServices(x.t, x.address, ""); l.Index != before {
 		x.t.Errorf("the index has moved from %d to %d", before, l.Index)
 	}

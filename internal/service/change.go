@@ -80,6 +80,9 @@ func checkBareAddress(text string) error {
 	if text[0] == '"' || text[0] == '\'' || text == "null" || text[0] == '[' && json.Valid([]byte(text)) {
 		return fmt.Errorf("the body is in quotes, or is JSON and no object; %s", advice)
 	}
+	if host, _ := SplitAddress(text); host == "" && !strings.Contains(text, "/") && isText(text) { // a path or a URL need have none
+		return fmt.Errorf("%.40q has no valid host and port; %s", text, advice)
+	}
 	return nil
 }
 

@@ -30,6 +30,7 @@ func TestRegistration(t *testing.T) {
 		}
 	}
 	for body, want := range map[string]string{
+		"10.0.0.5:99999": "valid host", "10.0.0.5:80 # web": "valid host",
 		"value=a:1": "form", "a:1&ttl=60": "form", `"a:1"`: "quotes", `'{}'`: "quotes", `["a:1"]`: "no object", "null": "no object",
 		"a:1\nb:1": "control", `{"address":"a\u0000"}`: "control", "\xff": "UTF-8", "{\"address\":\"\xff\"}": "UTF-8",
 		`{"weight":256}`: "256", `{"addr":"a"}`: "unknown field", "{": "not valid JSON", strings.Repeat("a", MaxValueBytes+1): "longer",
