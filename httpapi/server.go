@@ -149,8 +149,9 @@ type Server struct {
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
 	withoutV3 atomic.Bool                        // the Backend has no v3 key space
 
-	// Set by Start, for DNS.
+	// Set by Start, for DNS and metrics.
 	backend Backend
+	uses    *uses.Server
 	guard   *access.Guard
 
 	drainer httpserver.Drainer
@@ -246,8 +247,8 @@ func (s *Server) Start(b Backend) {
 		Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing,
 		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
-	coordination := uses.New(keys.Backend(), uses.Config{
-		Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
+	s.uses = uses.New(keys.Backend(), uses.Config{
+		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
 	administration := admin.New(b, admin.Config{
@@ -257,7 +258,7 @@ func (s *Server) Start(b Backend) {
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
-	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), coordination.Handlers(),
+	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 }

@@ -49,6 +49,8 @@ func testUsePermissions(u *usesCluster) {
 	for _, w := range append(waiters, second) {
 		w.expect(401)
 	}
+	root.expect("GET /v2/locks/own", 200, `"waiterCount":0`)
+	root.expect("GET /v2/elections/own", 200, `"candidates":1`)
 	root.expect(publish, 201)
 	expectSame(u.T, "the stream's end", events.next(), "")
 	producer.expect("POST /v2/queues/own/jobs", 201)

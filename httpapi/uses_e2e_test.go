@@ -9,5 +9,5 @@ import "testing"
 func TestE2EUses(t *testing.T) {
 	t.Parallel()
 	onUses(t, testExpiry, testDelays, testLongWaits, testMissedMessages, testStreamAfterBurst, testLateCopies, testLongLine, testManyWorkers,
-		testWaitersAreWatches, testStoppingMember, testUsesThroughGateway, testGatewayFailover, testWaitersWithoutQuorum, testUsePermissions)
+		testWaitersAreWatches, testStoppingMember, testUsesThroughGateway, testGatewayFailover, testSlowPublisher, testWaitersWithoutQuorum, testUsePermissions)
 }

@@ -65,8 +65,10 @@ func testStoppingMember(u *usesCluster) {
 
 // All waiters of a member that is cut off learn of it together, and not one after another.
 func testWaitersWithoutQuorum(u *usesCluster) {
+	u.m0.expect("POST /v2/locks/cut?ttl=1h", 201)
 	var waiters []*pendingUse
-	for _, line := range []string{"POST /v2/queues/cut/claims?wait=true", "GET /v2/elections/cut?wait=true", "GET /v2/topics/cut/messages?wait=true"} {
+	for _, line := range []string{"POST /v2/queues/cut/claims?wait=true", "GET /v2/elections/cut?wait=true", "GET /v2/topics/cut/messages?wait=true",
+		"GET /v2/elections/cut?wait=true&timeout=3", "GET /v2/topics/cut/messages?wait=true&timeout=3", "POST /v2/locks/cut?wait=true&timeout=3"} {
 		waiters = append(waiters, u.m2.send(line), u.m2.send(line), u.m2.send(line))
 	}
 	expectWaiting(waiters...)
@@ -80,6 +82,21 @@ func testWaitersWithoutQuorum(u *usesCluster) {
 	}
 	simtest.Of(u.T).Heal()
 	u.m2.await("/v2/queues/cut", `"ready"`)
+}
+
+// A member on a slow link publishes beside one that is always first.
+func testSlowPublisher(u *usesCluster) {
+	for i := range 2 {
+		u.Host(2).SetLink(u.Host(i), simtest.Link{Delay: 50 * time.Millisecond})
+	}
+	defer simtest.Of(u.T).Heal()
+	slow := u.m2.send("POST /v2/topics/slow/messages slow")
+	for others := 0; !slow.answered(); others++ {
+		if u.m0.expect("POST /v2/topics/slow/messages fast", 201); others == 500 {
+			u.Fatal("the slow member does not get its turn")
+		}
+	}
+	slow.expect(201)
 }
 
 func (u *usesCluster) gateway(c gateway.Config, members ...usesPort) usesPort {

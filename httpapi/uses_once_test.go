@@ -63,7 +63,23 @@ func testRepeatedWaits(u *usesCluster) {
 	expectSame(u.T, "the id of the copy", b.expect(201).ID, held.ID)
 	u.m0.expect("DELETE "+held.url, 200)
 
+	// The first copy's connection closes only after the repeat has come.
+	held = u.m0.expect("POST /v2/locks/twice", 201)
+	a = u.m1.keyed("moved").begin(take)
+	other := u.m0.begin("POST /v2/locks/twice?wait=true other")
+	b = u.m2.keyed("moved").begin(take)
+	a.HangUp()
+	settle()
+	u.m0.expect("DELETE "+held.url, 200)
+	u.m0.expect("DELETE "+b.expect(201).url, 200)
+	u.m0.expect("DELETE "+other.expect(201).url, 200)
+
 	const arrive = "POST /v2/barriers/twice?count=2"
+	a, b = u.m0.keyed("moved").begin(arrive), u.m1.keyed("moved").begin(arrive)
+	a.HangUp()
+	settle()
+	u.m2.expect(arrive+"&timeout=0", 200)
+	b.expect(200)
 	a, b = u.m0.keyed("k").begin(arrive), u.m1.keyed("k").begin(arrive) // and count as one
 	u.m2.expect(arrive, 200)
 	a.expect(200)

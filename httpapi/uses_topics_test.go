@@ -62,6 +62,12 @@ func testSubscribers(u *usesCluster) {
 	u.m2.expect("DELETE "+one, 200)
 	u.m0.expect("DELETE "+one, 404)
 	u.m0.expect("GET "+one, 404)
+
+	// A message that was kept when the subscriber began can be missed, and one that was gone cannot.
+	u.m0.expect("DELETE /v2/keys/topics/s/"+u.m0.expectMessages("s/messages?limit=1", "old").Position, 200)
+	u.m0.expect("PUT "+one+"?position=0", 200)
+	u.m0.expect("DELETE /v2/keys/topics/s/"+ids[0], 200)
+	u.m1.expectMessages("s/messages?subscriber=one", "b", `"missed":1`)
 }
 
 func testTopicStream(u *usesCluster) {

@@ -1193,7 +1193,7 @@ paths:
       summary: Create a subscriber, or move its position forward
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/topics/deploys/subscribers/audit?position=0' -XPUT
-        {"name":"audit","position":"00000000000000000000"}
+        {"name":"audit","position":"…"}
       description: A position never moves back.
       parameters:
         - name: position
@@ -1246,7 +1246,7 @@ paths:
       summary: Show a topic and its subscribers
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/topics/deploys
-        {"name":"deploys","messageCount":1,"subscriberCount":1,"lag":1,"subscribers":[{"name":"audit","position":"00000000000000000000","lag":1}]}
+        {"name":"deploys","messageCount":1,"subscriberCount":1,"lag":1,"subscribers":[{"name":"audit","position":"…","lag":1}]}
       parameters: &topicParameters
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/pageAfter'

@@ -79,12 +79,11 @@ func (b Barrier) Wait(ctx context.Context, until time.Time) error {
 		if err = own.Err(); err == nil { // a repeated request may have lost its place
 			err = own.While(ctx, func(ctx context.Context) error { return b.awaitRound(ctx, own.Lease, until, seen) })
 		}
-		own.Abort(ctx)
-		if ctx.Err() != nil && b.Once.given() { // or a repeat would count itself into any later round
-			cleanup, cancel := own.cleanupContext(ctx)
-			_, _ = b.Withdraw(cleanup, own)
-			cancel()
+		if ctx.Err() != nil && b.Once.given() {
+			b.abandon(ctx, own)
+			return err
 		}
+		own.Abort(ctx)
 		if _, late := errors.AsType[*IncompleteError](err); !late && !errors.Is(err, ErrLost) {
 			return err
 		}
@@ -94,6 +93,16 @@ func (b Barrier) Wait(ctx context.Context, until time.Time) error {
 		if !b.rejoins(err, losses, until) {
 			return err
 		}
+	}
+}
+
+// abandon withdraws a request with a Once whose client has left, or a repeat would count itself into
+// any later round. It leaves the place to a repeat that has come already.
+func (b Barrier) abandon(ctx context.Context, own Place) {
+	ctx, cancel := own.cleanupContext(ctx)
+	defer cancel()
+	if own.Detach(); !own.superseded(ctx) {
+		_, _ = b.Withdraw(ctx, own)
 	}
 }
 

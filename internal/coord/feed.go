@@ -198,14 +198,17 @@ func (f *Feed) first(ctx context.Context) (Node, error) {
 		return page.Node, err
 	}
 	// Messages mostly expire in runs. One more read finds the end of this one.
-	next := page.Index + 1
-	for n, err := range t.inOrder(ctx, t.Dir, p.index, Read{Limit: 1, KeysOnly: true}) {
-		if err != nil {
-			return Node{}, err
-		}
-		next = min(next, n.Created)
-		break
+	next, err := t.NextKept(ctx, p.index, page.Index+1)
+	if err == nil {
+		f.goneBelow = next
 	}
-	f.goneBelow = next
-	return Node{}, nil
+	return Node{}, err
+}
+
+// NextKept returns the index of the first kept message after an index, or end if that is lower.
+func (t Topic) NextKept(ctx context.Context, after, end uint64) (uint64, error) {
+	for n, err := range t.inOrder(ctx, t.Dir, after, Read{Limit: 1, KeysOnly: true}) {
+		return min(end, n.Created), err
+	}
+	return end, nil
 }

@@ -3,14 +3,15 @@ package coord
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"strings"
 	"time"
 )
 
-// The note of a Once that has joined a directory is one of these, and the name of its key. A waiting
-// request leaves together with its record, and a granted request never leaves. So a late copy
-// of a request cannot take away what another copy has told the client.
+// The note of a Once that has joined a directory is one of these, and the name of its key. Each further
+// copy of a waiting request writes a note of its own. A copy leaves together with the record, and only
+// while that has its note. So it takes away neither the place of a later copy, nor what was granted.
 const (
 	noteWaiting = "waiting "
 	noteGranted = "granted "
@@ -33,7 +34,8 @@ type Terms struct {
 type Place struct {
 	*Lease
 	terms   Terms
-	granted bool // to an earlier copy of the request
+	note    string // of this copy of the request
+	granted bool   // to an earlier copy of the request
 }
 
 // Join creates a lease with a random name in Dir. Unlike an in-order key, it can be found and removed
@@ -48,28 +50,40 @@ func (t Terms) Join(ctx context.Context, suffix string) (Place, error) {
 		return Place{}, err
 	}
 	return Retry(ctx, t.Store, func() (Place, error) {
-		name := newID(ttl) + suffix
-		e := Entry{Store: t.Store, Key: child(t.Dir, name), Value: t.Value, TTL: ttl}
-		lease, earlier, err := e.create(ctx, t.Dir, t.Once, noteWaiting+name)
-		if earlier != nil {
-			return t.resume(ctx, e, earlier)
+		for {
+			name := newID(ttl) + suffix
+			e := Entry{Store: t.Store, Key: child(t.Dir, name), Value: t.Value, TTL: ttl}
+			lease, earlier, err := e.create(ctx, t.Dir, t.Once, noteWaiting+name)
+			if earlier == nil {
+				return Place{Lease: lease, terms: t, note: noteWaiting + name}, err
+			}
+			if p, err := t.resume(ctx, e, earlier); !t.cause(err).Gone() { // else the record has just changed
+				return p, err
+			}
 		}
-		return Place{Lease: lease, terms: t}, err
 	})
 }
 
 // resume takes over the key that a record names.
 func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
-	_, name, _ := strings.Cut(r.note, " ")
+	_, rest, _ := strings.Cut(r.note, " ")
+	name, _, _ := strings.Cut(rest, " ")
 	e.Key = child(t.Dir, nameOf(name))
+	p := Place{terms: t, note: noteWaiting + name + " " + rand.Text(), granted: strings.HasPrefix(r.note, noteGranted)}
+	if !p.granted {
+		takeOver := t.Once.write(Update, t.Dir, p.note)
+		takeOver.PrevIndex = r.Modified
+		if _, err := t.Keys.Do(context.WithoutCancel(ctx), takeOver); err != nil {
+			return Place{}, err
+		}
+	}
 	sent := time.Now()
-	n, err := e.prolong(ctx)
+	n, err := e.prolong(context.WithoutCancel(ctx)) // from now on only this copy can leave
 	if err != nil && !errors.Is(err, ErrRemoved) {
 		return Place{}, err
 	}
 	// A waiting record was created just before its key, so its index has the same rank if the key is gone.
-	p := Place{Lease: e.lease(ctx, cmp.Or(n.Created, r.Created), sent), terms: t, granted: strings.HasPrefix(r.note, noteGranted)}
-	if err != nil {
+	if p.Lease = e.lease(ctx, cmp.Or(n.Created, r.Created), sent); err != nil {
 		p.cancel(err)
 	}
 	return p, nil
@@ -88,25 +102,37 @@ func (p Place) handOver(ctx context.Context) error {
 	return nil
 }
 
-// leave removes the key, and the record of a request that was not granted, even if ctx has ended.
-func (p Place) leave(ctx context.Context) {
-	t := p.terms
-	if !t.Once.given() {
-		p.Abort(ctx)
-		return
-	}
+// leave removes the key and the record, even if ctx has ended, unless they belong to another copy of
+// the request by now. After an error the key may stay for its TTL.
+func (p Place) leave(ctx context.Context) error {
 	p.Detach()
-	ctx, cancel := p.cleanupContext(ctx)
+	e := p.own()
+	ctx, cancel := e.cleanupContext(ctx)
 	defer cancel()
-	switch c := p.cause(p.Write(ctx, p.forget(), p.removal())); {
-	case c.Op == 0 && c.Reason == Missing: // the request has waited for longer than a record is kept
-		_ = p.Remove(ctx)
-	case c.Op == 1 && c.Gone():
-		_ = p.Write(ctx, p.forget())
+	ops := []Op{e.removal()}
+	if p.terms.Once.given() {
+		ops = append(ops, p.forget())
 	}
+	err := e.Write(ctx, ops...)
+	switch c := e.cause(err); {
+	case c.Op == 0 && c.Gone() && len(ops) > 1:
+		err = e.Write(ctx, p.forget())
+	case c.Op == 1 && c.Reason == Missing: // the request has waited for longer than a record is kept
+		err = e.Write(ctx, e.removal())
+	}
+	if e.cause(err).Gone() {
+		return nil
+	}
+	return err
 }
 
-func (p Place) forget() Op { return p.terms.Once.forget(p.terms.Dir, noteWaiting+nameOf(p.Key)) }
+func (p Place) forget() Op { return p.terms.Once.forget(p.terms.Dir, p.note) }
+
+// superseded reports whether a later copy of the request has taken over the place.
+func (p Place) superseded(ctx context.Context) bool {
+	r, err := p.recall(ctx, p.terms.Dir, p.terms.Once)
+	return err == nil && r != nil && r.note != p.note
+}
 
 // rejoins reports whether a contender takes a new place after err, and after so many losses before.
 func (t Terms) rejoins(err error, losses int, until time.Time) bool {

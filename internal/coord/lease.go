@@ -139,7 +139,16 @@ func (l *Lease) Detach() {
 // Abort releases a lease that is not handed to the caller, even if ctx has ended.
 func (l *Lease) Abort(ctx context.Context) {
 	l.Detach()
-	l.CleanUp(ctx)
+	l.own().CleanUp(ctx)
+}
+
+// own returns the entry for removing it without the caller's permissions.
+func (l *Lease) own() Entry {
+	e := l.Entry
+	if e.Unchecked != nil {
+		e.Keys = e.Unchecked
+	}
+	return e
 }
 
 // While calls f with a context that also ends with the lease. It returns the

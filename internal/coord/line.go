@@ -58,7 +58,11 @@ func (k Line) Acquire(ctx context.Context, until time.Time) (*Lease, error) {
 		if err == nil {
 			return own.Lease, nil
 		}
-		if own.leave(ctx); !k.rejoins(err, losses, until) {
+		stays := own.leave(ctx)
+		if _, locked := errors.AsType[*LockedError](err); locked && stays != nil && k.inMember() {
+			return nil, stays // the key may still get the lock
+		}
+		if !k.rejoins(err, losses, until) {
 			return nil, err
 		}
 	}

@@ -88,3 +88,15 @@ func (s Store) doOnce(ctx context.Context, dir string, o Once, note string, ops 
 		}
 	}
 }
+
+// appendOnce is doOnce for an Append, and returns the name of the key.
+func (s Store) appendOnce(ctx context.Context, dir string, o Once, op Op) (string, error) {
+	nodes, earlier, err := s.doOnce(ctx, dir, o, "", op)
+	switch {
+	case err != nil:
+		return "", err
+	case earlier != nil:
+		return ID(earlier.middle()), nil
+	}
+	return nodes[0].Name(), nil
+}

@@ -54,14 +54,7 @@ func (q Queue) Push(ctx context.Context, value string, delay time.Duration) (str
 	if delay > 0 {
 		return q.pushDelayed(ctx, value, delay)
 	}
-	nodes, earlier, err := q.doOnce(ctx, q.Dir, q.Once, "", Op{Kind: Append, Key: q.dir(jobsDir), Value: value})
-	switch {
-	case err != nil:
-		return "", err
-	case earlier != nil:
-		return ID(earlier.middle()), nil
-	}
-	return nodes[0].Name(), nil
+	return q.appendOnce(ctx, q.Dir, q.Once, Op{Kind: Append, Key: q.dir(jobsDir), Value: value})
 }
 
 // ID returns the name of the in-order key that is created at an index.

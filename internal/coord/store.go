@@ -30,6 +30,10 @@ type Store struct {
 	// A member does not: its writes outlast a change of leader, and its own client may do better elsewhere.
 	Local *Local
 
+	// Unchecked, if set, is Keys without the caller's permissions. It only removes keys that the same call has
+	// created: a waiter that has lost its permission must still leave the line.
+	Unchecked Keys
+
 	// AwaitRemoval reports whether key was removed after index, before ctx ended. Without it, a lease
 	// learns of a removal by its next renewal.
 	AwaitRemoval func(ctx context.Context, key string, index uint64) bool

@@ -9,6 +9,7 @@ import (
 	"iter"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -23,10 +24,8 @@ const (
 	// TopicPage is the most messages, links or events that one read returns.
 	TopicPage = 256
 
-	// After longestRun messages without a break, a member pauses for pauseWrites times as long as a write
-	// takes. Otherwise the publishers at other members, and clients, would always come too late.
-	longestRun  = 16
-	pauseWrites = 4
+	// linkInterval is how often a member extends the chain of a topic while its publishers overlap.
+	linkInterval = time.Second
 )
 
 // errOutrun says that another publisher has extended the chain first.
@@ -48,10 +47,15 @@ type Topic struct {
 	Once Once
 }
 
-// publishers is what a member knows of the requests that wait to publish to a topic.
+// publishers is what a member's requests to publish to a topic share, for as long as they overlap.
 type publishers struct {
-	run     int           // messages since the last pause
-	fastest time.Duration // of their writes
+	linked atomic.Pointer[time.Time] // when one last tried to extend the chain
+}
+
+// mayLink reports whether the caller is the next to try.
+func (p *publishers) mayLink() bool {
+	last := p.linked.Load()
+	return (last == nil || time.Since(*last) >= linkInterval) && p.linked.CompareAndSwap(last, new(time.Now()))
 }
 
 // Publish adds a message and returns its id. A client retries temporary failures, and never adds the message twice.
@@ -62,35 +66,42 @@ func (t Topic) Publish(ctx context.Context, value string) (string, error) {
 	if t.Keep = cmp.Or(t.Keep, DefaultKeep); t.Keep < time.Second {
 		return "", fmt.Errorf("%s is too short to keep a message; the least is 1s", t.Keep)
 	}
-	if !t.inMember() {
-		return t.publish(ctx, value)
+	if t.inMember() {
+		return t.publishAtOnce(ctx, value)
 	}
-	shared := t.Local.topics.enter(t.Dir)
-	defer t.Local.topics.leave(t.Dir, 0)
-	if !shared.busy.take(ctx, Forever) {
-		return "", ctx.Err()
+	for others, outrun := (contention{}), false; ; outrun = true {
+		id, err := t.link(ctx, value)
+		if outrun && ctx.Err() != nil && err != nil && !t.cause(err).Unknown {
+			return "", fmt.Errorf("the message was not published, because other publishers were always first: %w", ctx.Err())
+		}
+		if !errors.Is(err, errOutrun) {
+			return id, err
+		}
+		others.yield(ctx, t.Store)
 	}
-	defer shared.busy.give()
-	p := &shared.value
-	if p.run == longestRun {
-		Sleep(ctx, pauseWrites*p.fastest)
-		*p = publishers{}
-	}
-	began := time.Now()
-	defer func() { p.run, p.fastest = p.run+1, min(time.Since(began), cmp.Or(p.fastest, time.Second)) }()
-	return t.publish(ctx, value)
 }
 
-func (t Topic) publish(ctx context.Context, value string) (string, error) {
-	for others := (contention{}); ; others.yield(ctx, t.Store) {
-		last, _, err := t.last(ctx)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return "", err
-		}
-		if id, err := t.extend(ctx, link{previous: last, nonce: rand.Text()}, value); !errors.Is(err, errOutrun) {
+// publishAtOnce never waits for other publishers. Only one at a time can extend the chain, and a member on
+// a slow link would always be too late. So a message that meets others is written without a link. A
+// member needs none to publish once, and the chain still has a message of each second of a burst.
+func (t Topic) publishAtOnce(ctx context.Context, value string) (string, error) {
+	shared := t.Local.topics.enter(t.Dir)
+	defer t.Local.topics.leave(t.Dir, 0)
+	if shared.value.mayLink() {
+		if id, err := t.link(ctx, value); !errors.Is(err, errOutrun) {
 			return id, err
 		}
 	}
+	return t.appendOnce(ctx, t.Dir, t.Once, Op{Kind: Append, Key: t.Dir, Value: value, TTL: t.Keep})
+}
+
+// link makes one attempt to add a message to the chain.
+func (t Topic) link(ctx context.Context, value string) (string, error) {
+	last, _, err := t.last(ctx)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return "", err
+	}
+	return t.extend(ctx, link{previous: last, nonce: rand.Text()}, value)
 }
 
 // extend adds a message if _last still has the index l.previous. At most one batch can meet that

@@ -49,8 +49,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, dir string, handl
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	c := &call{server: s, w: w, r: r, dir: dir, ctx: r.Context(), memory: s.config.Memory.ShareBeside(httpserver.BodyMemory(r))}
 	defer c.close()
-	c.keys.server = s
-	c.store = coord.Store{Keys: &c.keys, Local: &s.local, BeforeWait: c.beginWait}
+	c.keys.backend, c.keys.config = s.backend, &s.config
+	c.store = coord.Store{Keys: &c.keys, Unchecked: &s.unchecked, Local: &s.local, BeforeWait: c.beginWait}
 	c.parseQuery(r.URL.RawQuery)
 	if names := route.Names(r); len(names) > 0 {
 		c.name, c.dir = names[0], dir+"/"+names[0]

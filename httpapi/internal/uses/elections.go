@@ -63,7 +63,8 @@ func showElection(c *call) error {
 func (c *call) awaitLeader(l coord.Leadership, token uint64, until time.Time) (_ coord.Leadership, err error) {
 	for err == nil && l.Leader.Created == token && !coord.Passed(until) {
 		if err = c.store.AwaitLeader(c.ctx, c.dir, l, until); err == nil {
-			l, err = c.store.Leadership(c.ctx, c.dir, true)
+			// The last look needs a quorum: a member that is cut off sees no change either.
+			l, err = c.store.Leadership(c.ctx, c.dir, !coord.Passed(until))
 		}
 	}
 	return l, err

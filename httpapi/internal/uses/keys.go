@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/wakeup"
@@ -18,13 +19,14 @@ import (
 
 // keys implements coord.Keys for one request. The caller, and so the permissions, are in the context.
 type keys struct {
-	server *Server
-	index  atomic.Uint64 // of the last read or write; renewals run beside the handler
+	backend v2api.Backend
+	config  *Config
+	index   atomic.Uint64 // of the last read or write; renewals run beside the handler
 }
 
 func (k *keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, error) {
 	dir := store.ParseKey(key)
-	a, err := k.server.backend.Get(ctx, cluster.Read{Key: dir, Quorum: !r.Stale})
+	a, err := k.backend.Get(ctx, cluster.Read{Key: dir, Quorum: !r.Stale})
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeKeyNotFound {
 		k.index.Store(e.Index)
 		return coord.Page{Index: e.Index}, nil
@@ -50,7 +52,7 @@ func (k *keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, e
 }
 
 func (k *keys) readChildren(tree *store.Tree, r coord.Read, page *coord.Page) error {
-	share := k.server.config.Memory.Share()
+	share := k.config.Memory.Share()
 	defer share.Close()
 	for values := (valueBudget{share: &share}); ; {
 		e, err := tree.Next()
@@ -82,7 +84,7 @@ func nodeOf(n *store.Node) coord.Node {
 }
 
 func (k *keys) Do(ctx context.Context, ops ...coord.Op) ([]coord.Node, error) {
-	now := k.server.config.Now()
+	now := k.config.Now()
 	var cmd store.Command
 	if len(ops) == 1 {
 		cmd = commandOf(&ops[0], now)
@@ -93,7 +95,7 @@ func (k *keys) Do(ctx context.Context, ops ...coord.Op) ([]coord.Node, error) {
 		}
 	}
 	cmd.Time = now.UnixMilli()
-	a, err := k.server.backend.Do(ctx, cmd, 0)
+	a, err := k.backend.Do(ctx, cmd, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +132,7 @@ func commandOf(op *coord.Op, now time.Time) store.Command {
 }
 
 func (k *keys) Await(ctx context.Context, key string, index uint64) error {
-	w, _, err := k.server.backend.Watch(ctx, watch.Request{Key: store.ParseKey(key), Recursive: true, From: index + 1})
+	w, _, err := k.backend.Watch(ctx, watch.Request{Key: store.ParseKey(key), Recursive: true, From: index + 1})
 	if err == nil {
 		defer w.Close()
 		_, err = w.Next(ctx)
@@ -142,7 +144,7 @@ func (k *keys) Await(ctx context.Context, key string, index uint64) error {
 }
 
 func (k *keys) Changes(ctx context.Context, dir string, after uint64, limit int, wait time.Duration) ([]coord.Change, uint64, error) {
-	w, _, err := k.server.backend.Watch(ctx, watch.Request{Key: store.ParseKey(dir), Recursive: true, Stream: true, From: after + 1})
+	w, _, err := k.backend.Watch(ctx, watch.Request{Key: store.ParseKey(dir), Recursive: true, Stream: true, From: after + 1})
 	if err != nil {
 		return nil, 0, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/store"
 )
@@ -46,11 +45,10 @@ type Metrics struct {
 	ages  jobAges
 }
 
-// NewMetrics returns a collector for the keys of b, which checks no permissions. mayShow does: it
-// reports whether all below a directory may be shown to whoever scrapes.
-func NewMetrics(b v2api.Backend, c Config, mayShow func(store.Key) bool) *Metrics {
-	s := New(b, c)
-	k := &keys{server: s}
+// Metrics returns a collector that checks no permissions. mayShow does: it reports whether all below a
+// directory may be shown to whoever scrapes.
+func (s *Server) Metrics(mayShow func(store.Key) bool) *Metrics {
+	k := &keys{backend: s.config.Unchecked, config: &s.config}
 	return &Metrics{keys: k, store: coord.Store{Keys: k, Local: &s.local}, mayShow: mayShow, busy: make(chan struct{}, 1)}
 }
 
@@ -66,7 +64,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	m.busy <- struct{}{}
 	defer func() { <-m.busy }()
 	if began := time.Now(); !began.Before(m.until) {
-		ctx, cancel := context.WithTimeout(m.keys.server.config.Closing, surveyTimeout)
+		ctx, cancel := context.WithTimeout(m.keys.config.Closing, surveyTimeout)
 		defer cancel()
 		m.last = append(m.queues(ctx), m.subscribers(ctx)...)
 		m.until = began.Add(min(surveyShare*time.Since(began), time.Minute))
@@ -110,7 +108,7 @@ func (m *Metrics) queues(ctx context.Context) []prometheus.Metric {
 		}
 		return err
 	})
-	now := m.keys.server.config.Now()
+	now := m.keys.config.Now()
 	m.ages.mark(m.keys.index.Load(), now)
 	size := func(q queue) int { return q.Ready + q.Claimed + q.Delayed + q.Failed }
 	slices.SortStableFunc(all, func(a, b queue) int { return cmp.Compare(size(b), size(a)) })
@@ -119,7 +117,7 @@ func (m *Metrics) queues(ctx context.Context) []prometheus.Metric {
 		for state, n := range map[string]int{"ready": q.Ready, "claimed": q.Claimed, "delayed": q.Delayed, "failed": q.Failed} {
 			series = append(series, gauge(queueJobs, float64(n), q.name, state))
 		}
-		age := m.ages.of(ctx, m.keys.server.backend, q.Oldest, now)
+		age := m.ages.of(ctx, m.keys.backend, q.Oldest, now)
 		if !q.OldestDue.IsZero() {
 			age = max(age, now.Sub(q.OldestDue))
 		}

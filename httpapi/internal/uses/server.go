@@ -25,6 +25,9 @@ import (
 
 // Config configures a Server. All fields are required.
 type Config struct {
+	// Unchecked is the keys without permissions, for metrics and for removing a waiter that has lost its own.
+	Unchecked v2api.Backend
+
 	Failures      *reply.Reporter
 	Memory        *budget.Budget // for large responses
 	ClusterID     []string       // the value of X-Etcd-Cluster-Id, shared by all responses
@@ -45,10 +48,16 @@ type Server struct {
 	backend v2api.Backend
 	config  Config
 	local   coord.Local
+
+	unchecked keys
 }
 
 // New returns a Server for the keys of b, which checks the permissions of each call.
-func New(b v2api.Backend, c Config) *Server { return &Server{backend: b, config: c} }
+func New(b v2api.Backend, c Config) *Server {
+	s := &Server{backend: b, config: c}
+	s.unchecked = keys{backend: c.Unchecked, config: &s.config}
+	return s
+}
 
 // methods has the handler of each method of a route. That of GET serves HEAD too.
 type methods map[string]func(*call) error

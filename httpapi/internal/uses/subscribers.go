@@ -39,15 +39,14 @@ func moveSubscriber(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	if _, err := c.syncTo(index); err != nil {
+	now, err := c.syncTo(index)
+	if err != nil {
 		return err
 	}
 	s := c.subscriber(c.id)
 	p, err := s.Load(c.ctx)
 	if errors.Is(err, coord.ErrNoSubscriber) {
-		if _, err = s.Create(c.ctx, index); err == nil {
-			p, err = s.Load(c.ctx)
-		}
+		p, err = c.createSubscriber(s, index, now)
 	}
 	if err == nil && index != nil {
 		err = s.Save(c.ctx, &p, *index)
@@ -56,6 +55,22 @@ func moveSubscriber(c *call) error {
 		return err
 	}
 	return c.respond(http.StatusOK, subscriber{c.id, coord.ID(p.Index)})
+}
+
+// createSubscriber turns the position 0 into the index before the oldest message that is kept. So that
+// message counts as missed if it expires unread, and those that are gone already do not.
+func (c *call) createSubscriber(s coord.Subscriber, index *uint64, now uint64) (coord.Position, error) {
+	if index != nil && *index == 0 {
+		oldest, err := s.Topic.NextKept(c.ctx, 0, now+1)
+		if err != nil {
+			return coord.Position{}, err
+		}
+		index = new(oldest - 1)
+	}
+	if _, err := s.Create(c.ctx, index); err != nil {
+		return coord.Position{}, err
+	}
+	return s.Load(c.ctx)
 }
 
 func removeSubscriber(c *call) error {

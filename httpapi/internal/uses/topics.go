@@ -1,7 +1,6 @@
 package uses
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"time"
@@ -10,9 +9,6 @@ import (
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/coord"
 )
-
-// publishTimeout bounds the wait for other publishers, since the messages of a topic are written one by one.
-const publishTimeout = 15 * time.Second
 
 func (c *call) topic() coord.Topic { return coord.Topic{Store: c.store, Dir: c.dir} }
 
@@ -23,12 +19,7 @@ func publish(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, publishTimeout)
-	defer cancel()
-	id, err := t.Publish(ctx, value)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return apierror.Newf(apierror.Timeout, "the message was not confirmed within %s, and may have been published or not", publishTimeout)
-	}
+	id, err := t.Publish(c.ctx, value)
 	if err != nil {
 		return err
 	}
@@ -83,6 +74,9 @@ func readMessages(c *call) error {
 		return nil
 	}
 	page, err := c.nextMessages(feed, limit, until, c.valueBudget())
+	if err == nil && len(page.Messages) == 0 && page.Missed == 0 && c.waits {
+		_, err = c.store.Sync(c.ctx, c.dir) // a member without a quorum is silent too
+	}
 	if err != nil {
 		return err
 	}
@@ -101,6 +95,9 @@ func (c *call) start(subscriber string, index *uint64, next bool) (p coord.Posit
 		}
 		if index != nil {
 			p.Index = *index
+		}
+		if p.Index > 0 { // what was kept after its position when it began can be missed too
+			p.Since = min(p.Since, p.Index)
 		}
 	case index != nil && *index > 0:
 		p = coord.Position{Index: *index, Since: *index}
