@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -350,6 +351,9 @@ func TestEveryRouteIsTested(t *testing.T) {
 	for _, route := range routes.Routes().Routes() {
 		if strings.HasPrefix(route.Pattern, "/v3/") {
 			continue // TestV3Scripts, TestV3OverHTTP
+		}
+		if slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(route.Pattern+"/", "/v2"+dir) }) {
+			continue // TestUses; TestAccessTable asks for each
 		}
 		if elsewhere[route.Pattern] == "" && !strings.Contains(asked.String(), "\nGET "+route.Pattern+"\n") {
 			t.Errorf("nobody asks for %s", route.Pattern)
