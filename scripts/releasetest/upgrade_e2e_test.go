@@ -162,20 +162,20 @@ func (u *upgrade) stage(victim *procs.Member, status string) {
 func (u *upgrade) stageV3() {
 	t := u.t
 	for _, m := range u.Members {
-		succeed(t, m, "PUT", "/v3/keys/_brief/"+m.Name+"?ttl=1", "1")
+		u.writeV3(m, "root", "PUT", "/v3/keys/_brief/"+m.Name+"?ttl=1", "1", "")
 	}
 	for i, m := range u.Members {
 		next, name := u.Members[(i+1)%len(u.Members)], fmt.Sprint(m.Name, "-", u.stages)
 		call(t, m, "auth/user/add", `{"name":"`+name+`","password":"pw"}`)
 		call(t, next, "auth/user/grant", `{"user":"`+name+`","role":"app"}`)
 		lease := 100*u.stages + i
-		call(t, m, "lease/grant", fmt.Sprintf(`{"ID":%d,"TTL":900000000}`, lease))
-		if status, answer := request(t, m, name, "PUT", fmt.Sprintf("/v3/keys/app/%s?lease=%d", name, lease), name); status != http.StatusCreated {
-			t.Fatalf("the new user %s cannot write: %d %s", name, status, answer)
+		u.writeV3(m, "root", "POST", "/v3/lease/grant", fmt.Sprintf(`{"ID":%d,"TTL":900000000}`, lease), "already exists")
+		if status, repeated := u.writeV3(m, name, "PUT", fmt.Sprintf("/v3/keys/app/%s?lease=%d", name, lease), name, ""); status != http.StatusCreated && !repeated {
+			t.Fatalf("the first write of the new user %s gets %d", name, status)
 		}
 		expectRenewal(t, next, lease)
 		if i == 0 {
-			call(t, next, "lease/revoke", fmt.Sprintf(`{"ID":%d}`, lease))
+			u.writeV3(next, "root", "POST", "/v3/lease/revoke", fmt.Sprintf(`{"ID":%d}`, lease), "not found")
 		}
 	}
 	must(t, u.ReadyV3(t.Context())) // it sends the token
@@ -184,6 +184,22 @@ func (u *upgrade) stageV3() {
 			return strings.Contains(succeed(t, m, "GET", "/v3/keys/_brief/?prefix=true&count=true", ""), `"count":0`)
 		})
 	}
+}
+
+// writeV3 sends a write that must succeed. With a log this short, a member that lags for a moment gets a snapshot,
+// which can skip its own write, and then it cannot tell the result. The write is then sent again, and may be
+// rejected with the text done, if that is not empty.
+func (u *upgrade) writeV3(m *procs.Member, user, method, target, body, done string) (status int, repeated bool) {
+	u.t.Helper()
+	status, answer := request(u.t, m, user, method, target, body)
+	for status == http.StatusServiceUnavailable && strings.Contains(answer, "may have been applied, but its response is not available") {
+		status, answer = request(u.t, m, user, method, target, body)
+		repeated = true
+	}
+	if status >= http.StatusMultipleChoices && (!repeated || done == "" || !strings.Contains(answer, done)) {
+		u.t.Fatalf("%s: %s %s as %s: %d %s", m.Name, method, target, user, status, answer)
+	}
+	return status, repeated
 }
 
 // compare pauses the load, and checks that all members have the same hashes, keys and users, and
