@@ -83,8 +83,9 @@ build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
 # The tests of the product. Those of the programs under scripts are left to make test-large.
-PRODUCT := $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal) ./scripts/torture/simulation
-test compile: PKG := $(PRODUCT) ./scripts/repotest
+# The short packages of internal come last, so that no core is idle at the end.
+PRODUCT := ./scripts/torture/simulation $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal)
+test compile: PKG := ./scripts/repotest $(PRODUCT)
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
 # the largest inputs and most tests with real processes; make check runs it all.
