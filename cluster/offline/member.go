@@ -36,23 +36,15 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 	if err := space.Check(); err != nil {
 		return nil, err
 	}
-	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
-	m.storeCfg.BeforeWrite = space.BeforeWrite
+	m, err := openStores(c, id, space.BeforeWrite)
+	if err != nil {
+		return nil, err
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, m.close())
 		}
 	}()
-	for _, r := range id.StoreReplicas() {
-		g, err := openGroup(r, m.storeCfg.Existing(r))
-		if err != nil {
-			return nil, fmt.Errorf("cluster: group %s: %w", r.Name(), err)
-		}
-		m.groups = append(m.groups, g)
-		if t, ok := g.store.(tree); ok {
-			m.stores = append(m.stores, t.Store)
-		}
-	}
 	m.host, err = raftlog.Open(raftlog.Config{
 		DataDir:       c.DataDir,
 		Identity:      id,
@@ -78,6 +70,23 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 	}
 	if err := m.loadMeta(); err != nil {
 		return nil, fmt.Errorf("cluster: group meta: %w", err)
+	}
+	return m, nil
+}
+
+// openStores opens the stores in a locked directory, but not the raft log. beforeWrite may be nil.
+func openStores(c *Config, id *datadir.Identity, beforeWrite func()) (*member, error) {
+	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
+	m.storeCfg.BeforeWrite = beforeWrite
+	for _, r := range id.StoreReplicas() {
+		g, err := openGroup(r, m.storeCfg.Existing(r))
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("cluster: group %s: %w", r.Name(), err), m.close())
+		}
+		m.groups = append(m.groups, g)
+		if t, ok := g.store.(tree); ok {
+			m.stores = append(m.stores, t.Store)
+		}
 	}
 	return m, nil
 }

@@ -41,6 +41,9 @@ func TestRecoverUndecidedWrites(t *testing.T) {
 				t.Fatalf("%+v, %v", found, err)
 			}
 			if u := found[0].Undecided; u.Count == 1 && slices.Equal(u.Keys, []string{key.String()}) {
+				if _, x := exportDir(t, c.Config(leader).DataDir); x.Undecided.Count != 1 || x.Nodes != 1 {
+					t.Errorf("an export has %d nodes, and leaves out %v", x.Nodes, x.Undecided)
+				}
 				return true
 			}
 			t.Logf("found %+v", found[0])

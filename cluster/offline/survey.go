@@ -68,7 +68,7 @@ func (c *Changes) add(key string) {
 func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err error) {
 	scratch, err := os.MkdirTemp("", "witan-recover-")
 	if err != nil {
-		return nil, fmt.Errorf("cluster: %w: %w", errNoCopy, err)
+		return nil, fmt.Errorf("cluster: %w: %w"+tempAdvice, errNoCopy, err)
 	}
 	all := make([]Survivor, len(dirs))
 	defer func() {
@@ -84,8 +84,10 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 		s := &all[i]
 		s.Dir, c.DataDir = dir, filepath.Join(scratch, strconv.Itoa(i))
 		switch s.Err = s.load(ctx, c); {
-		case errors.Is(s.Err, errNoCopy), ctx.Err() != nil:
-			return nil, fmt.Errorf("cluster: %s: %w", dir, cmp.Or(context.Cause(ctx), s.Err))
+		case ctx.Err() != nil:
+			return nil, fmt.Errorf("cluster: %s: %w", dir, context.Cause(ctx))
+		case errors.Is(s.Err, errNoCopy):
+			return nil, fmt.Errorf("cluster: %s: %w"+tempAdvice, dir, s.Err)
 		case s.Err != nil:
 		case len(usable) > 0 && (s.ClusterID != usable[0].ClusterID || s.open.id.Lineage != usable[0].open.id.Lineage):
 			return nil, fmt.Errorf("cluster: %s and %s are of different clusters, or one was recovered already; leave one out", usable[0].Dir, dir)
@@ -119,6 +121,12 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	self, _ := s.open.meta.Record(id.MemberID)
 	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
 	s.Founding = s.open.bootstrapID()
+	s.readPositions()
+	return nil
+}
+
+// readPositions notes how far the open stores are.
+func (s *Survivor) readPositions() {
 	for _, st := range s.open.stores {
 		s.Indexes = append(s.Indexes, st.Frontier())
 	}
@@ -126,7 +134,6 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 		stats := st.Stats()
 		s.Revision, s.FlatKeys, s.Leases = stats.Revision, stats.Keys, stats.Leases
 	}
-	return nil
 }
 
 // applied returns the raft index of a key group's store.
@@ -236,4 +243,6 @@ func copyStopped(from, to string) (_ *datadir.Identity, err error) {
 }
 
 // errNoCopy means that a directory could not be examined. Its data may be intact.
-var errNoCopy = errors.New("cannot make a temporary copy (if space is short, set TMPDIR)")
+var errNoCopy = errors.New("cannot make a temporary copy")
+
+const tempAdvice = " (if space is short, set TMPDIR)"

@@ -23,3 +23,14 @@ func userReports(v2 *auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
 }
 
 func isUnified(v3 *v3auth.Table) bool { return v3 != nil && v3.Unified }
+
+// encodeUsers returns the tables of both APIs, which may be nil, as a backup has them.
+func encodeUsers(v2 *auth.Table, v3 *v3auth.Table) (tree, flat string) {
+	if v2 != nil {
+		tree = v2.Encode()
+	}
+	if v3 != nil {
+		flat = v3.Encode()
+	}
+	return tree, flat
+}

@@ -50,10 +50,11 @@ func loadV3(ctx context.Context, stores *groupstore.Config, in source, revision 
 	return l, nil
 }
 
-// v3Store is what a survey and a recovery read of a flat.Store.
+// v3Store is what a survey, a recovery and an export read of a flat.Store.
 type v3Store interface {
 	Applied() uint64
 	Stats() flat.Stats
+	Export() (*flat.Export, error)
 	Events(flat.EventQuery) ([]*mvccpb.Event, int64, error)
 }
 

@@ -40,11 +40,16 @@ func VerifyBackupContext(ctx context.Context, r io.Reader) (BackupReport, error)
 	if err = errors.Join(v2Err, v3Err); err == nil {
 		err = readToEnd(in)
 	}
+	return reportOf(in, v2Users, v3Users), err
+}
+
+// reportOf describes what has been read of a source, and its users.
+func reportOf(in source, v2Users *auth.Table, v3Users *v3auth.Table) BackupReport {
 	treeUsers, flatUsers := userReports(v2Users, v3Users)
 	return BackupReport{
 		Info: in.Info(), Nodes: in.Nodes(), FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, TreeUsers: treeUsers,
 		SHA256: in.SHA256(), Etcd: etcdReport(in),
-	}, err
+	}
 }
 
 func readToEnd(in source) error {

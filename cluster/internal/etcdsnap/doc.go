@@ -1,4 +1,4 @@
-// Package etcdsnap reads a snapshot of etcd 3.4 to 3.7, or a copy of a member's member/snap/db.
+// Package etcdsnap reads and writes snapshots of etcd 3.4 to 3.7. It also reads a copy of a member's member/snap/db.
 //
 // Such a file is a database of bbolt. A snapshot has the SHA-256 of that at its end. These buckets matter:
 //
@@ -8,10 +8,11 @@
 //	auth        whether auth is enabled
 //	authUsers   name → authpb.User
 //	authRoles   name → authpb.Role
+//	witan       only in a file from Writer: a stream of the caller's, in pieces
 //
 // The keys of etcd's v2 API are not in it.
 //
-// The file is never written. Memory grows with the number of leases and users, which a member holds in memory
-// too, but not with the keys: they are sorted in temporary files. Those have no names, so not even a crash
-// leaves one behind.
+// A file that is read is never changed. Memory grows with the number of leases and users, which a member holds
+// in memory too, but not with the keys: they are sorted in temporary files. Those have no names, so not even a
+// crash leaves one behind.
 package etcdsnap

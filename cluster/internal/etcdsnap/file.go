@@ -22,11 +22,11 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
-// tempFile creates a file in dir that is gone once it is closed.
-func tempFile(dir string) (*os.File, error) {
+// TempFile creates a file in dir that is gone once it is closed.
+func TempFile(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, ".witan-*")
 	if err != nil {
-		return nil, fmt.Errorf("reading a snapshot of etcd needs temporary files: %w", err)
+		return nil, fmt.Errorf("a snapshot of etcd needs temporary files: %w", err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -53,7 +53,7 @@ func mappable(ctx context.Context, r io.Reader, tempDir string) (*os.File, error
 		}
 		return duplicate(f)
 	}
-	f, err := tempFile(tempDir)
+	f, err := TempFile(tempDir)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,17 @@ const (
 	tombstoneMark     = 't' // follows the revision of a deletion
 )
 
+// The keys of the meta bucket that have the revision of the last compaction.
+const (
+	scheduledCompaction = "scheduledCompactRev"
+	finishedCompaction  = "finishedCompactRev"
+)
+
+func encodeRevision(revision int64, place uint64) []byte {
+	b := binary.BigEndian.AppendUint64(make([]byte, 0, revisionSize+1), uint64(revision))
+	return binary.BigEndian.AppendUint64(append(b, revisionSeparator), place)
+}
+
 func decodeRevision(b []byte) (revision int64, deleted bool, err error) {
 	deleted = len(b) == revisionSize+1 && b[revisionSize] == tombstoneMark
 	if len(b) != revisionSize && !deleted || b[8] != revisionSeparator || int64(binary.BigEndian.Uint64(b)) < 0 {

@@ -20,6 +20,13 @@ const (
 // maxTTL is the longest TTL that etcd grants, in seconds.
 const maxTTL = 9_000_000_000
 
+// encodeLease returns a record of the lease bucket. It has no checkpoint: an etcd that makes none itself never clears
+// one, and would renew the lease by the time that was left, for ever.
+func encodeLease(l *backup.Lease) []byte {
+	b := protowire.AppendVarint(protowire.AppendTag(nil, leaseID, protowire.VarintType), uint64(l.ID))
+	return protowire.AppendVarint(protowire.AppendTag(b, leaseTTL, protowire.VarintType), uint64(l.TTL))
+}
+
 // decodeLease decodes a record of the lease bucket. As in etcd, a lease without a checkpoint begins anew.
 func decodeLease(id, value []byte) (backup.Lease, error) {
 	field, ok := leaseFields(value)

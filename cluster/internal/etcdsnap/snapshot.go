@@ -101,7 +101,7 @@ func (s *Snapshot) readRevision(tx *bbolt.Tx) error {
 	lastChange, _ := tx.Bucket([]byte(keyBucket)).Cursor().Last()
 	settings := tx.Bucket([]byte(metaBucket))
 	s.Revision = 1
-	for _, b := range [][]byte{lastChange, settings.Get([]byte("scheduledCompactRev")), settings.Get([]byte("finishedCompactRev"))} {
+	for _, b := range [][]byte{lastChange, settings.Get([]byte(scheduledCompaction)), settings.Get([]byte(finishedCompaction))} {
 		if b == nil {
 			continue
 		}

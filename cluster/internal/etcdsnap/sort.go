@@ -18,6 +18,7 @@ type sorter struct {
 	dir        string
 	batchBytes int // a larger batch becomes a run
 	fanIn      int // so many runs of one level become one of the next
+	checkSpace func() error // is called before each write to a run
 
 	batch map[string][]byte
 	size  int    // of the batch
@@ -28,7 +29,7 @@ type sorter struct {
 const entryOverhead = 80
 
 func newSorter(dir string) *sorter {
-	return &sorter{dir: dir, batchBytes: 8 << 20, fanIn: 64, batch: map[string][]byte{}}
+	return &sorter{dir: dir, batchBytes: 8 << 20, fanIn: 64, checkSpace: func() error { return nil }, batch: map[string][]byte{}}
 }
 
 // visitor gets keys in ascending order. The value is valid only in the call.
@@ -73,7 +74,7 @@ func (s *sorter) visitBatch(visit visitor) error {
 
 // spill turns the batch into a run, and merges runs so that their number stays logarithmic.
 func (s *sorter) spill(ctx context.Context) error {
-	r, err := writeRun(s.dir, 0, s.visitBatch)
+	r, err := s.writeRun(0, s.visitBatch)
 	if err != nil {
 		return err
 	}
@@ -81,7 +82,7 @@ func (s *sorter) spill(ctx context.Context) error {
 	s.runs, s.size = append(s.runs, r), 0
 	for len(s.runs) >= s.fanIn && s.runs[len(s.runs)-s.fanIn].level == r.level {
 		older, parts := s.runs[:len(s.runs)-s.fanIn], s.runs[len(s.runs)-s.fanIn:]
-		if r, err = writeRun(s.dir, r.level+1, func(add visitor) error { return merge(ctx, parts, add) }); err != nil {
+		if r, err = s.writeRun(r.level+1, func(add visitor) error { return merge(ctx, parts, add) }); err != nil {
 			return err
 		}
 		closeRuns(parts)
@@ -99,12 +100,12 @@ type run struct {
 const runBufferBytes = 16 << 10
 
 // writeRun makes a run of what fill visits.
-func writeRun(dir string, level int, fill func(add visitor) error) (*run, error) {
-	f, err := tempFile(dir)
+func (s *sorter) writeRun(level int, fill func(add visitor) error) (*run, error) {
+	f, err := TempFile(s.dir)
 	if err != nil {
 		return nil, err
 	}
-	w := bufio.NewWriterSize(f, runBufferBytes)
+	w := bufio.NewWriterSize(checkedWriter{f, s.checkSpace}, runBufferBytes)
 	err = fill(func(key string, value []byte) error {
 		head := binary.LittleEndian.AppendUint32(w.AvailableBuffer(), uint32(len(key)))
 		head = binary.LittleEndian.AppendUint32(head, uint32(len(value)))
@@ -113,9 +114,22 @@ func writeRun(dir string, level int, fill func(add visitor) error) (*run, error)
 		return err
 	})
 	if err = cmp.Or(err, w.Flush()); err != nil {
-		return nil, errors.Join(fmt.Errorf("sort the keys of the snapshot in %s: %w", dir, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("sort the keys of the snapshot in %s: %w", s.dir, err), f.Close())
 	}
 	return &run{file: f, level: level}, nil
+}
+
+// checkedWriter writes to a file as long as check allows it.
+type checkedWriter struct {
+	file  *os.File
+	check func() error
+}
+
+func (w checkedWriter) Write(p []byte) (int, error) {
+	if err := w.check(); err != nil {
+		return 0, err
+	}
+	return w.file.Write(p)
 }
 
 func closeRuns(runs []*run) {

@@ -4,12 +4,21 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/authpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/internal/v3auth"
+)
+
+// The keys of the auth bucket.
+const (
+	authEnabled  = "authEnabled"
+	authRevision = "authRevision"
 )
 
 var errTooManyUsers = fmt.Errorf("the users and roles of the snapshot take more than witan's %d bytes; remove some in etcd, and save a new snapshot",
@@ -45,9 +54,9 @@ func readUsers(ctx context.Context, db database) (string, error) {
 // setting reads a record of the auth bucket. It rejects unknown ones, so that damage does not turn auth off.
 func (r *userReader) setting(name, value []byte) error {
 	switch {
-	case string(name) == "authEnabled" && len(value) == 1 && value[0] <= 1:
+	case string(name) == authEnabled && len(value) == 1 && value[0] <= 1:
 		r.table.Enabled = value[0] == 1
-	case string(name) == "authRevision" && len(value) == 8: // the issuers of JSON Web Tokens copy it
+	case string(name) == authRevision && len(value) == 8: // the issuers of JSON Web Tokens copy it
 		r.table.Version = max(binary.BigEndian.Uint64(value), 1)
 	default:
 		return damaged("the setting %.100q of auth cannot be read", name)
@@ -101,4 +110,50 @@ func (r *userReader) count(record []byte) error {
 		return errTooManyUsers
 	}
 	return nil
+}
+
+// writeUsers fills the three buckets of auth. t may be nil.
+func (w *Writer) writeUsers(t *v3auth.Table) error {
+	if t == nil {
+		return nil
+	}
+	enabled := []byte{0}
+	if t.Enabled {
+		enabled[0] = 1
+	}
+	errs := []error{
+		w.put(authBucket, []byte(authEnabled), enabled),
+		w.put(authBucket, []byte(authRevision), binary.BigEndian.AppendUint64(nil, max(t.Version, 1))),
+	}
+	put := func(bucket, name string, m proto.Message) {
+		value, err := proto.Marshal(m)
+		errs = append(errs, err, w.put(bucket, []byte(name), value))
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.Users)) {
+		u := t.Users[name]
+		put(userBucket, name, &authpb.User{
+			Name: []byte(name), Password: []byte(u.Hash), Roles: u.Roles, Options: &authpb.UserAddOptions{NoPassword: u.NoPassword},
+		})
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.Roles)) {
+		put(roleBucket, name, &authpb.Role{Name: []byte(name), KeyPermission: encodePermissions(t.Roles[name].Permissions)})
+	}
+	return errors.Join(errs...)
+}
+
+// encodePermissions leaves out a permission that allows nothing, for which etcd has no type.
+func encodePermissions(all []v3auth.Permission) (stored []*authpb.Permission) {
+	for _, p := range all {
+		kind := authpb.Permission_READWRITE
+		switch {
+		case !p.Read && !p.Write:
+			continue
+		case !p.Write:
+			kind = authpb.Permission_READ
+		case !p.Read:
+			kind = authpb.Permission_WRITE
+		}
+		stored = append(stored, &authpb.Permission{PermType: kind, Key: p.Key, RangeEnd: p.RangeEnd})
+	}
+	return stored
 }

@@ -1,0 +1,88 @@
+package offline_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+// exported runs an export into a new directory, and returns the snapshot. Nothing else may be left there.
+func exported(t *testing.T, export func(*os.File) (offline.Exported, error)) ([]byte, offline.Exported) {
+	t.Helper()
+	dir := t.TempDir()
+	f, err := os.Create(filepath.Join(dir, "snapshot.db"))
+	must(t, err)
+	defer func() { must(t, f.Close()) }()
+	x, err := export(f)
+	must(t, err)
+	file, err := io.ReadAll(f)
+	must(t, err)
+	if left, _ := os.ReadDir(dir); len(left) != 1 || x.Bytes != int64(len(file)) {
+		t.Errorf("it has left %v, and reports %d of %d bytes", left, x.Bytes, len(file))
+	}
+	return file, x
+}
+
+func exportDir(t *testing.T, dir string) ([]byte, offline.Exported) {
+	t.Helper()
+	return exported(t, func(f *os.File) (offline.Exported, error) {
+		return offline.ExportDir(t.Context(), offline.Config{DataDir: dir}, f, "test")
+	})
+}
+
+// restoredState restores a file for the first member of c, and returns the hashes of its stores and its directory.
+func restoredState(t *testing.T, c *clustertest.Cluster, file []byte) (state, dir string) {
+	t.Helper()
+	cfg := c.Config(0).Offline()
+	cfg.DataDir = t.TempDir()
+	_, err := offline.Restore(t.Context(), cfg, bytes.NewReader(file), offline.DefaultIndexBump)
+	must(t, err)
+	r, err := offline.VerifyDir(cfg)
+	must(t, err)
+	for _, g := range append(r.Groups, r.Added[0].GroupReport) {
+		state += fmt.Sprintf("%d keys, %d leases, index %d, hash %x; ", g.Nodes, g.WithTTL, g.Index, g.Hash)
+	}
+	return state, cfg.DataDir
+}
+
+func TestExport(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})
+		v3 := nodetest.Space(t, c.Nodes[0])
+		lease, err := v3.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 100})
+		must(t, err)
+		for i := range 6 {
+			mustPut(t, c.Nodes[0], fmt.Sprint("/k", i), "v")
+			nodetest.V3Put(t, v3, fmt.Sprint(9-i), "v", lease.ID*int64(i%2))
+		}
+		time.Sleep(3 * time.Second) // the lease has less than its TTL left
+		backup, _ := clustertest.Backup(t, c.Nodes[0])
+		file, _ := exported(t, func(f *os.File) (offline.Exported, error) { return offline.Export(t.Context(), bytes.NewReader(backup), f) })
+		want, _ := restoredState(t, c, backup)
+		got, restored := restoredState(t, c, file)
+		if got != want {
+			t.Errorf("the export restores as %s and the backup as %s", got, want)
+		}
+
+		c.Stop(0)
+		for name, dir := range map[string]string{"a stopped member": c.Config(0).DataDir, "a member that was only restored": restored} {
+			file, x := exportDir(t, dir)
+			r, err := offline.VerifyBackup(bytes.NewReader(file))
+			if err != nil || r.Nodes != 6 || r.FlatKeys != 6 || r.Leases != 1 || !r.Etcd.FromWitan || r.Etcd.RanInEtcd || x.Undecided.Count > 0 {
+				t.Errorf("%s: %+v, %v, %v", name, r, x.Undecided, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,111 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/pipe"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
+)
+
+// ExportDir is Export for the data directory of a stopped member, with all writes that it knows to be committed. It
+// has to apply the log, so it works on a copy beside the snapshot, and does not change c.DataDir. program names this
+// build in the snapshot.
+func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Exported, err error) {
+	scratch, err := os.MkdirTemp(filepath.Dir(to.Name()), ".witan-export-")
+	if err != nil {
+		return x, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+	from := c.DataDir
+	c.DataDir = filepath.Join(scratch, "copy")
+	id, err := copyStopped(from, c.DataDir)
+	if err != nil {
+		return x, err
+	}
+	lock, err := datadir.LockDir(c.DataDir)
+	if err != nil {
+		return x, err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	m, undecided, err := openForExport(ctx, &c, id, lock)
+	if err != nil {
+		return x, fmt.Errorf("cluster: %s: %w", from, err)
+	}
+	defer func() { err = errors.Join(err, m.close()) }()
+	b, err := m.pin(program)
+	if err != nil {
+		return x, fmt.Errorf("cluster: %s: %w", from, err)
+	}
+	defer b.Close()
+	r := pipe.From(func(w io.Writer) error { return b.WriteTo(w, ctx.Done()) })
+	defer r.Close()
+	x, err = Export(ctx, r, to)
+	x.Undecided = undecided
+	return x, err
+}
+
+// openForExport opens a copy of a directory, and applies its log.
+func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (m *member, undecided Changes, err error) {
+	switch {
+	case !id.Started && id.Lineage == "":
+		return nil, undecided, errors.New("the member has never run, and has no keys")
+	case !id.Started: // restored or recovered: the stores have all, and there is no log
+		m, err = openStores(c, id, nil)
+		return m, undecided, err
+	}
+	if m, _, err = openForRecovery(ctx, c, id, lock); err != nil {
+		return nil, undecided, err
+	}
+	if len(m.meta.Members()) == 1 { // its next start would commit the whole log
+		for _, g := range m.groups {
+			err = errors.Join(err, g.applyUpTo(ctx, g.log.Last))
+		}
+	} else {
+		s := &Survivor{open: m}
+		s.readPositions()
+		err = s.compare([]*Survivor{s})
+		undecided = s.Undecided
+	}
+	if err != nil {
+		return nil, undecided, errors.Join(err, m.close())
+	}
+	return m, undecided, nil
+}
+
+// pin returns a backup of all that the stores have.
+func (m *member) pin(program string) (*store.Backup, error) {
+	v2Users, v3Users, claimsV3 := m.id.Auth, m.id.V3Auth, m.id.ClaimsV3
+	if m.id.Started {
+		t := m.meta.Table()
+		v2Users, v3Users, claimsV3 = t.Auth, t.V3Auth, t.ClaimsV3
+	}
+	info := backup.Info{
+		ClusterID: m.id.ClusterID, Groups: m.id.Groups, Time: time.Now(), Version: fmt.Sprintf("%.64s", program),
+		Unified: isUnified(v3Users), FoundedWithV3: claimsV3,
+	}
+	info.Auth, info.FlatAuth = encodeUsers(v2Users, v3Users)
+	for _, st := range m.stores {
+		info.Index = max(info.Index, st.Frontier())
+	}
+	b, err := store.NewBackup(m.stores, info)
+	if err != nil {
+		return nil, err
+	}
+	if _, st := m.v3(); st != nil {
+		pinned, err := st.Export()
+		if err != nil {
+			b.Close()
+			return nil, err
+		}
+		b.Include(pinned)
+	}
+	return b, nil
+}
