@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"runtime/debug"
@@ -126,6 +127,10 @@ type Config struct {
 
 	// SlowCall is the time above which a request of the v3 API is logged. 0 means that none is.
 	SlowCall time.Duration
+
+	// ConvertSnapshot reads a whole backup, and returns the file that the v3 API's Snapshot sends in its place. The
+	// file must end with the SHA-256 of its other bytes. Nil sends the backup.
+	ConvertSnapshot func(ctx context.Context, backup io.Reader) (io.ReadCloser, error)
 
 	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
 	// does not decide when a key expires (docs/internals/design.md §5).

@@ -25,7 +25,12 @@ func printEtcdSnapshot(w io.Writer, path string, r *offline.EtcdReport) {
 		fmt.Fprintf(w, "%s: database of etcd 3 without a SHA-256, so only its structure is checked; a copy of member/snap/db may lack the last writes\n",
 			sourceName(path))
 	}
-	fmt.Fprintln(w, "keys and users of v2 are not in such a file; witanctl migrate copies those keys from a running etcd")
+	switch {
+	case !r.FromWitan:
+		fmt.Fprintln(w, "keys and users of v2 are not in such a file; witanctl migrate copies those keys from a running etcd")
+	case r.RanInEtcd:
+		fmt.Fprintln(w, "etcd was restored from a snapshot of witan; the keys and users of v2 are as old as that snapshot")
+	}
 }
 
 // printDetached reports the keys of a snapshot of etcd that have lost their lease. r may be nil.
@@ -37,16 +42,8 @@ func printDetached(w io.Writer, r *offline.EtcdReport) {
 
 // printUsers reports the users of each API that has any, and what becomes of the keys of an API without auth.
 func printUsers(w io.Writer, verb string, v2, v3 offline.UserReport, unified bool) {
-	for i, r := range []offline.UserReport{v2, v3} {
-		if r == (offline.UserReport{}) {
-			continue
-		}
-		state := "disabled"
-		if r.Enabled {
-			state = "enabled"
-		}
-		fmt.Fprintf(w, "v%d users %s: %d, roles: %d; auth is %s\n", i+2, verb, r.Users, r.Roles, state)
-	}
+	printUsersOf(w, "v2", verb, v2)
+	printUsersOf(w, "v3", verb, v3)
 	switch api := loneauth.Without(v2.Enabled, v3.Enabled); {
 	case api == "":
 	case unified:
@@ -54,4 +51,16 @@ func printUsers(w io.Writer, verb string, v2, v3 offline.UserReport, unified boo
 	default:
 		fmt.Fprintln(w, loneauth.Refusal(api))
 	}
+}
+
+// printUsersOf reports the users of one API, if it has any.
+func printUsersOf(w io.Writer, api, verb string, r offline.UserReport) {
+	if r == (offline.UserReport{}) {
+		return
+	}
+	state := "disabled"
+	if r.Enabled {
+		state = "enabled"
+	}
+	fmt.Fprintf(w, "%s users %s: %d, roles: %d; auth is %s\n", api, verb, r.Users, r.Roles, state)
 }

@@ -33,6 +33,7 @@ usage: witan [--name=value …]
        witan man                                     print the manual page
        witan restore --from FILE [--name=value …]    a member's data of a backup
        witan recover [--apply] DIR...                go on after a quorum is lost for good
+       witan export --from PATH --to FILE            a snapshot that etcd restores
        witan verify PATH                             check a backup or data directory
 
 Flags may have one dash or two. Each can also be set as WITAN_NAME or ETCD_NAME

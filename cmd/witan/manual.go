@@ -25,6 +25,7 @@ func subcommands() []subcommand {
 	return []subcommand{
 		{name: "health", help: healthHelp},
 		{name: "restore", help: restoreHelp, settings: true},
+		{name: "export", help: exportHelp},
 		{name: "recover", help: recoverHelp},
 		{name: "verify", help: verifyHelp},
 		{name: "completion", help: completionHelp},

@@ -83,6 +83,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	api := m.seam.api(s.apiConfig(memory))
+	if s.cfg.SnapshotFormat == "etcd" {
+		api.ConvertSnapshot = m.snapshotForEtcd
+	}
 	if api.Tokens, err = m.openTokens(); err != nil {
 		return m, err
 	}

@@ -89,10 +89,11 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Conf
 	if err != nil {
 		return err
 	}
-	if r.Etcd == nil {
-		fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
-	} else {
+	if r.Etcd != nil {
 		printEtcdSnapshot(stdout, from, r.Etcd)
+	}
+	if r.Etcd == nil || r.Etcd.FromWitan {
+		fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
 	}
 	if r.Backup.FlatUsed() && r.FirstRevision > 0 {
 		fmt.Fprintf(stdout, "v3 keys restored: %d, leases: %d, as of revision %d; new revisions are above %d, older ones count as compacted\n",

@@ -30,6 +30,8 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return runMan(args[1:], stdout, stderr)
 		case "restore":
 			return runRestore(ctx, args[1:], env, stdout, stderr)
+		case "export":
+			return runExport(ctx, args[1:], stdout, stderr)
 		case "verify":
 			return runVerify(ctx, args[1:], stdout, stderr)
 		case "recover":

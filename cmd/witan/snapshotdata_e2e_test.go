@@ -83,19 +83,25 @@ func addUsersV3(t *testing.T, c *clientv3.Client) {
 // checkRestoredV3 compares a restored member with the one that the snapshot is from.
 func checkRestoredV3(t *testing.T, oldURL, restoredURL string) {
 	t.Helper()
+	checkRestoredAbove(t, oldURL, restoredURL, offline.DefaultIndexBump)
+}
+
+// checkRestoredAbove is checkRestoredV3 for a server whose revision is at least gap above the old one.
+func checkRestoredAbove(t *testing.T, oldURL, restoredURL string, gap int64) {
+	t.Helper()
 	old, restored := dialV3(t, oldURL, "root", rootPassword), dialV3(t, restoredURL, "root", rootPassword)
 	revision := compareKeys(t, old, restored)
 	compareLeases(t, old, restored)
 
 	ctx := testContext(t)
 	first := valueOf(restored.Get(ctx, "k"))(t).Header.Revision
-	if first < revision+offline.DefaultIndexBump {
+	if first < revision+gap {
 		t.Errorf("revision %d follows %d", first, revision)
 	}
 	if _, err := restored.Get(ctx, "k", clientv3.WithRev(revision)); !errors.Is(err, rpctypes.ErrCompacted) {
 		t.Errorf("a read from before: %v", err)
 	}
-	if r := <-restored.Watch(ctx, "k", clientv3.WithRev(revision+1)); r.CompactRevision != first {
+	if r := <-restored.Watch(ctx, "k", clientv3.WithRev(revision+gap-1)); r.CompactRevision != first {
 		t.Errorf("a watch from before: %+v", r)
 	}
 

@@ -57,7 +57,8 @@ func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Write
 	found, err := offline.VerifyBackupContext(ctx, r)
 	if found.Etcd != nil {
 		printEtcdSnapshot(stdout, path, found.Etcd)
-	} else if found.Groups > 0 {
+	}
+	if found.ClusterID != 0 {
 		fmt.Fprintf(stdout, "%s: backup of cluster %x at index %d, %s; groups: %d, version: %s\n",
 			sourceName(path), found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
 		fmt.Fprintf(stdout, "nodes read: %d\n", found.Nodes)

@@ -56,6 +56,7 @@ type Config struct {
 
 	Backups      *admission.Limiter // counts the backups that this member serves
 	WriteTimeout time.Duration      // for a client to take one message of a snapshot
+	Convert      SnapshotConverter  // nil sends the backup itself
 }
 
 // WatchLimit counts the watches of a member. *admission.Limiter implements it.

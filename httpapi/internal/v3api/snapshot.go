@@ -37,7 +37,7 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	info := b.Info()
 	out := &snapshotWriter{stream: stream, patience: s.config.WriteTimeout, header: clusterService{Services: s.Services, node: s.node}.header()}
 	out.header.Revision = info.Revision
-	if err = b.WriteSnapshot(out, ctx.Done()); err == nil {
+	if err = out.writeBackup(ctx, b, s.config.Convert); err == nil {
 		err = out.finish()
 	}
 	if err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {

@@ -49,6 +49,7 @@ func TestV3Snapshot(t *testing.T) {
 	apitest.RunParts(t, filledNode, apitest.Parts{
 		"over gRPC":                   testSnapshotOverGRPC,
 		"over JSON":                   testSnapshotOverJSON,
+		"in etcd's format":            testConvertedSnapshot,
 		"the limit is shared with v2": testSnapshotLimit,
 		"a client that stalls":        testStalledSnapshot,
 	})
@@ -84,6 +85,35 @@ func testSnapshotOverGRPC(t *testing.T, node *cluster.Node) {
 		t.Errorf("it ends with %d bytes and %v", len(r.Blob), err)
 	}
 	checkSnapshot(t, file)
+}
+
+// The stream is not silent while the file is built, and an error of that reaches the client.
+func testConvertedSnapshot(t *testing.T, node *cluster.Node) {
+	dir, heard := t.TempDir(), make(chan error, 1)
+	o := operate(t, node, httpapi.Config{ConvertSnapshot: func(ctx context.Context, r io.Reader) (io.ReadCloser, error) {
+		space := <-heard
+		return offline.ExportTemp(ctx, r, dir, func() error { return space })
+	}})
+	save := func(space error) (file []byte, err error) {
+		stream := answered(o.Snapshot(t.Context(), &pb.SnapshotRequest{}))(t)
+		r := answered(stream.Recv())(t)
+		if heard <- space; len(r.Blob) > 0 || r.Version != "3.7.0" {
+			t.Errorf("it begins with %v", r)
+		}
+		for err == nil && r.RemainingBytes > 0 {
+			r, err = stream.Recv()
+			file = append(file, r.GetBlob()...)
+		}
+		return file, err
+	}
+	if _, err := save(errors.New("the disk is full")); err == nil || !strings.Contains(err.Error(), "the disk is full") {
+		t.Errorf("without space: %v", err)
+	}
+	file := answered(save(nil))(t)
+	checkSnapshot(t, file)
+	if r, _ := offline.VerifyBackup(bytes.NewReader(file)); r.Etcd == nil {
+		t.Error("it is not in etcd's format")
+	}
 }
 
 func testSnapshotOverJSON(t *testing.T, node *cluster.Node) {

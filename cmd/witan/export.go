@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+const exportHelp = `witan export writes a snapshot that etcd 3.4 to 3.7 restore, with the keys,
+revisions, leases, users and roles of the v3 API.
+
+usage: witan export --from BACKUP-OR-DIRECTORY --to FILE
+
+  --from   a backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input;
+           or the data directory of a stopped member, which is not changed
+  --to     the snapshot; it must not exist, and gets its name when it is complete
+
+It says what etcd cannot take. The snapshot carries that too, so witan restore
+brings all back. The disk of FILE needs room for twice the size of the keys, and
+for a copy of the data directory.
+`
+
+const (
+	// exportMemory sizes the caches of a data directory's stores, which are read once.
+	exportMemory = 256 << 20
+
+	// etcd's defaults of --quota-backend-bytes and --max-request-bytes.
+	etcdQuotaBytes   = 2 << 30
+	etcdRequestBytes = 3 << 19
+)
+
+// runExport is `witan export`.
+func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	flags := flag.NewFlagSet("export", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	from, to := flags.String("from", "", ""), flags.String("to", "", "")
+	err := flags.Parse(args)
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprint(stdout, exportHelp)
+		return exitOK
+	case err != nil:
+		err = &config.UsageError{Err: err}
+	case *from == "" || *to == "" || flags.NArg() > 0:
+		err = &config.UsageError{Err: errors.New("write witan export --from BACKUP-OR-DIRECTORY --to FILE")}
+	default:
+		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) { return exportFrom(ctx, *from, f, stderr) })
+	}
+	if err != nil {
+		return reportError(stderr, err)
+	}
+	return exitOK
+}
+
+// exportTo lets write fill a temporary file, gives that the name path, and reports.
+func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Exported, error)) error {
+	if path == "-" || strings.Contains(path, "://") {
+		return fmt.Errorf("--to: %q is no file; a snapshot for etcd cannot be written as a stream", path)
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("--to: %s exists; name a new file", path)
+	}
+	temp, err := durable.CreateIn(filepath.Dir(path))
+	if err != nil {
+		return fmt.Errorf("--to: %w", err)
+	}
+	defer temp.Discard()
+	x, err := write(temp.File)
+	if err == nil {
+		err = temp.Commit(path)
+	}
+	if err != nil {
+		return err
+	}
+	printExported(stdout, &x)
+	fmt.Fprintf(stdout, "%s is a snapshot for etcd 3.4 to 3.7, of %s\n", path, humanize.IBytes(uint64(x.Bytes)))
+	return nil
+}
+
+func exportFrom(ctx context.Context, from string, to *os.File, stderr io.Writer) (offline.Exported, error) {
+	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
+		if err := config.RejectEtcdData(from); err != nil {
+			return offline.Exported{}, err
+		}
+		return offline.ExportDir(ctx, offline.Config{DataDir: from, MemoryLimit: exportMemory, Logger: newLogger(stderr, "error")}, to, version)
+	}
+	in, err := backups.Open(ctx, from)
+	if err != nil {
+		return offline.Exported{}, err
+	}
+	defer func() { _ = in.Close() }() // it was only read
+	return offline.Export(ctx, in, to)
+}
+
+// printExported says what a snapshot has, and what etcd cannot take.
+func printExported(w io.Writer, x *offline.Exported) {
+	fmt.Fprintf(w, "v3 keys exported: %d, leases: %d, as of revision %d; in etcd all older revisions count as compacted\n",
+		x.FlatKeys, x.Leases, max(x.Revision, 1))
+	printUsersOf(w, "v3", "exported", x.FlatUsers)
+	printDetached(w, x.Etcd)
+	for _, note := range []struct {
+		applies bool
+		text    string
+	}{
+		{x.Undecided.Count > 0, fmt.Sprintf("not exported: %d changes that this member does not know to be committed, such as %q; witan recover compares the members' directories",
+			x.Undecided.Count, x.Undecided.Keys)},
+		{x.Leases > 0, "etcd cannot take the time that a lease has left: each begins anew"},
+		{x.Nodes > 0, fmt.Sprintf("etcd cannot take the keys and directories of v2: %d, which include the locks, queues and services of /v2; witanctl mirror copies them into etcd 3.4 or 3.5", x.Nodes)},
+		{x.TreeUsers.Users > 0, fmt.Sprintf("etcd cannot take the users of v2: %d, and their roles: %d", x.TreeUsers.Users, x.TreeUsers.Roles)},
+		{x.TreeUsers.Enabled && !x.FlatUsers.Enabled, "only v2 has auth enabled, so etcd will serve the v3 keys to everybody; enable auth there"},
+		{x.LargestKey >= etcdRequestBytes, fmt.Sprintf("the largest key has %d bytes with its value; to write it again, etcd needs a higher --max-request-bytes", x.LargestKey)},
+		{x.Bytes >= etcdQuotaBytes*3/4, "etcd refuses writes once its database has 2 GiB; start it with a higher --quota-backend-bytes"},
+	} {
+		if note.applies {
+			fmt.Fprintln(w, note.text)
+		}
+	}
+}
