@@ -9,9 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"filippo.io/age"
 
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
@@ -63,7 +66,21 @@ func TestBackupPage(t *testing.T) {
 	}
 }
 
-// TestScheduledBackups lets a member make backups, across restarts.
+// newIdentity returns a public key of age, and the file with its private key.
+func newIdentity(t *testing.T) (recipient, file string) {
+	t.Helper()
+	id, err := age.GenerateX25519Identity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file = filepath.Join(t.TempDir(), "key.txt")
+	if err := os.WriteFile(file, []byte(id.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return id.Recipient().String(), file
+}
+
+// TestScheduledBackups lets a member make backups, across restarts. For a while they are encrypted.
 func TestScheduledBackups(t *testing.T) {
 	data, dir := t.TempDir(), filepath.Join(t.TempDir(), "made", "by", "witan")
 	flags := []string{"--name", "a/b", "--backup-dir", dir, "--backup-interval", "1s", "--backup-keep", "2"}
@@ -83,13 +100,14 @@ func TestScheduledBackups(t *testing.T) {
 
 	// Unrelated files must stay, and the killed member's partial backup must be removed.
 	newest := left[len(left)-1]
-	unfinished := newest + ".tmp"
-	for _, name := range []string{"other-1-2-20260101T000000Z.wbk", "notes.txt", unfinished} {
+	unfinished, encrypted := newest+".tmp", newest+".age.tmp"
+	for _, name := range []string{"other-1-2-20260101T000000Z.wbk", "notes.txt", unfinished, encrypted} {
 		touch(t, filepath.Join(dir, name))
 	}
-	p = startProcess(t, data, flags...)
-	awaitBackups(t, dir, 2, newest)
-	for name, want := range map[string]bool{"other-1-2-20260101T000000Z.wbk": true, "notes.txt": true, unfinished: false, first[0]: false} {
+	recipient, identity := newIdentity(t)
+	p = startProcess(t, data, append(flags, "--backup-recipient", recipient)...)
+	awaitBackups(t, dir, 2, newest+".age")
+	for name, want := range map[string]bool{"other-1-2-20260101T000000Z.wbk": true, "notes.txt": true, unfinished: false, encrypted: false, first[0]: false} {
 		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -104,6 +122,28 @@ func TestScheduledBackups(t *testing.T) {
 	p.Stop(t, syscall.SIGTERM)
 	if after := ownBackups(t, dir); after[len(after)-1] != before[len(before)-1] {
 		t.Errorf("%v were made after %v", after, before)
+	}
+
+	file := filepath.Join(dir, before[len(before)-1])
+	if !strings.HasSuffix(file, ".wbk.age") {
+		t.Errorf("an encrypted backup is called %s", file)
+	}
+	_, other := newIdentity(t)
+	for _, tt := range []struct {
+		args   []string
+		status int
+		want   string
+	}{
+		{[]string{"--identity", other, file, "--identity=" + identity}, exitOK, "nodes read: 1"},
+		{[]string{file}, exitFailed, "is encrypted with age"},
+		{[]string{"--identity", other, file}, exitFailed, "no --identity fits"},
+		{[]string{"--identity", identity, other}, exitFailed, "is not encrypted"},
+		{[]string{file, "--identity"}, exitUsage, "needs an argument"},
+	} {
+		var out strings.Builder
+		if status := runVerify(t.Context(), tt.args, &out, &out); status != tt.status || !strings.Contains(out.String(), tt.want) {
+			t.Errorf("%q: status %d, %s", tt.args, status, &out)
+		}
 	}
 }
 
@@ -128,10 +168,11 @@ func TestBackupDatedInTheFuture(t *testing.T) {
 
 func ownBackups(t *testing.T, dir string) []string {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(dir, "a%2Fb-*.wbk"))
+	paths, err := filepath.Glob(filepath.Join(dir, "a%2Fb-*"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, ".tmp") })
 	names := make([]string, len(paths))
 	for i, path := range paths {
 		names[i] = filepath.Base(path)

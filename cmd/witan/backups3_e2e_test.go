@@ -20,7 +20,7 @@ import (
 // breakDownloads ends each download of a backup after 300 bytes.
 func breakDownloads(store http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodGet || !strings.HasSuffix(r.URL.Path, ".wbk") {
+		if r.Method != http.MethodGet || !strings.Contains(r.URL.Path, ".wbk") {
 			store.ServeHTTP(w, r)
 			return
 		}
@@ -32,7 +32,7 @@ func breakDownloads(store http.Handler) http.Handler {
 	})
 }
 
-// TestE2EBackupsToS3 follows backups from a bucket that is missing to a restored member.
+// TestE2EBackupsToS3 follows encrypted backups from a bucket that is missing to a restored member.
 func TestE2EBackupsToS3(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
@@ -41,7 +41,8 @@ func TestE2EBackupsToS3(t *testing.T) {
 	server := httptest.NewServer(breakDownloads(gofakes3.New(bucket).Server()))
 	t.Cleanup(server.Close)
 	data, to := t.TempDir(), "s3://bucket/prod?endpoint="+server.URL
-	p := startProcess(t, data, "--backup-to", to, "--backup-interval", "1s", "--backup-keep", "2")
+	recipient, identity := newIdentity(t)
+	p := startProcess(t, data, "--backup-to", to, "--backup-interval", "1s", "--backup-keep", "2", "--backup-recipient", recipient)
 	mustSetKey(t, p, "/k")
 	p.awaitLog(t, "bucket does not exist")
 
@@ -73,9 +74,10 @@ func TestE2EBackupsToS3(t *testing.T) {
 	restored := t.TempDir()
 	_, urls, _ := strings.Cut(wantSubcommand(t, []string{"restore", "--from", to, "--data-dir", restored}, exitFailed, "newest are:"), "newest are:")
 	newest := strings.Fields(urls)[0]
-	wantSubcommand(t, []string{"verify", newest}, exitOK, "nothing is wrong")
+	wantSubcommand(t, []string{"verify", newest}, exitFailed, "is encrypted with age")
+	wantSubcommand(t, []string{"verify", "--identity", identity, newest}, exitOK, "nothing is wrong")
 	wantSubcommand(t, []string{"verify", strings.Replace(to, "prod", foreign, 1)}, exitFailed, "neither a backup of witan nor a snapshot of etcd")
-	wantSubcommand(t, []string{"restore", "--from", newest, "--data-dir", restored}, exitOK, "nodes restored: 1")
+	wantSubcommand(t, []string{"restore", "--from", newest, "--identity", identity, "--data-dir", restored}, exitOK, "nodes restored: 1")
 	if code, body := get(t, startProcess(t, restored).url+"/v2/keys/k"); !strings.Contains(body, `"value":"v"`) {
 		t.Errorf("after the restore: %d %s", code, body)
 	}

@@ -3,9 +3,11 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/offline"
@@ -15,7 +17,9 @@ import (
 
 const verifyHelp = `witan verify checks a backup, a snapshot of etcd, or a stopped member's data directory.
 
-usage: witan verify PATH
+usage: witan verify [--identity FILE] PATH
+
+  --identity   a file with the private key for a backup that is encrypted with age; may be repeated
 
 It reads everything there is, says what it found, and ends with status 1 if
 something is wrong. A backup can be an s3:// URL, or - for standard input.
@@ -24,32 +28,60 @@ The keys of a snapshot of etcd are sorted in $TMPDIR.
 
 // runVerify is `witan verify`.
 func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	if len(args) != 1 {
-		return reportError(stderr, &config.UsageError{Err: errors.New("verify needs the path of a backup or of a data directory")})
-	}
-	if isHelpFlag(args[0]) {
+	path, identityFiles, err := verifyArgs(args)
+	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, verifyHelp)
 		return exitOK
 	}
-	if err := verify(ctx, args[0], stdout, stderr); err != nil {
+	if err != nil {
+		return reportError(stderr, &config.UsageError{Err: err})
+	}
+	if err := verify(ctx, path, stdout, stderr, identityFiles...); err != nil {
 		return reportError(stderr, err)
 	}
 	fmt.Fprintln(stdout, "nothing is wrong with it")
 	return exitOK
 }
 
-func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
+// verifyArgs reads the command line. Unlike with package flag, the path may come first, and may begin with a dash.
+func verifyArgs(args []string) (path string, identityFiles []string, _ error) {
+	var paths []string
+	for ; len(args) > 0; args = args[1:] {
+		switch name, value, inline := strings.Cut(args[0], "="); {
+		case isHelpFlag(args[0]):
+			return "", nil, flag.ErrHelp
+		case name != "--identity" && name != "-identity":
+			paths = append(paths, args[0])
+		case inline:
+			identityFiles = append(identityFiles, value)
+		case len(args) == 1:
+			return "", nil, errors.New("flag needs an argument: -identity")
+		default:
+			args = args[1:]
+			identityFiles = append(identityFiles, args[0])
+		}
+	}
+	if len(paths) != 1 {
+		return "", nil, errors.New("verify needs the path of a backup or of a data directory, and has no flag but --identity")
+	}
+	return paths[0], identityFiles, nil
+}
+
+func verify(ctx context.Context, path string, stdout, stderr io.Writer, identityFiles ...string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		if err := config.RejectEtcdData(path); err != nil {
 			return err
 		}
 		return verifyDir(path, stdout, stderr)
 	}
-	f, err := backups.Open(ctx, path)
+	f, err := backups.Open(ctx, path, identityFiles...)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // it was only read
+	defer func() { _ = f.Close() }()                        // it was only read
+	if len(identityFiles) > 0 && !backups.WasEncrypted(f) { // or success would seem to prove the key
+		printWarnings(stderr, []string{sourceName(path) + " is not encrypted, so --identity is not used"})
+	}
 	return verifyBackup(ctx, f, path, stdout)
 }
 

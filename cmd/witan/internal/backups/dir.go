@@ -44,7 +44,8 @@ func (d Dir) List(_ context.Context, prefix string) (names []string, err error) 
 func (d Dir) RemoveUnfinished(ctx context.Context, prefix string) error {
 	names, err := d.List(ctx, prefix)
 	for _, name := range names {
-		if strings.HasSuffix(name, suffix+durable.TempSuffix) {
+		final, temporary := strings.CutSuffix(name, durable.TempSuffix)
+		if _, isBackup := cutSuffix(final); temporary && isBackup {
 			err = errors.Join(err, d.Remove(ctx, name))
 		}
 	}

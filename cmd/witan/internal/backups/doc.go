@@ -1,3 +1,4 @@
 // Package backups keeps a member's scheduled backups in a directory or in S3. It decides when to
-// make one, names it, deletes old ones and opens them for reading. It does not know their format.
+// make one, names and encrypts it, deletes old ones and opens them for reading. It does not know
+// their format.
 package backups

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // suggestedBackups is how many backups the error lists when an S3 URL names only a prefix.
@@ -21,8 +22,53 @@ const suggestedBackups = 10
 // timeStamp finds the time in a backup's name.
 var timeStamp = regexp.MustCompile(`\d{8}T\d{6}Z`)
 
-// Open opens a backup for reading. from is a path, an S3 URL, or "-" for standard input.
-func Open(ctx context.Context, from string) (io.ReadCloser, error) {
+// Open opens a backup for reading. from is a path, an S3 URL, or "-" for standard input. An encrypted
+// backup is decrypted with an identity from one of the files. A regular file that is not encrypted
+// is returned as an *os.File at offset 0, so that a snapshot of etcd can be read in place.
+func Open(ctx context.Context, from string, identityFiles ...string) (io.ReadCloser, error) {
+	raw, err := openRaw(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	content, wasEncrypted, err := agefile.Decrypt(raw, identityFiles)
+	if err != nil {
+		_ = raw.Close() // it was only read
+		return nil, err
+	}
+	if !wasEncrypted && rewind(raw) {
+		return raw, nil
+	}
+	return stream{content, raw, wasEncrypted}, nil
+}
+
+// stream is a backup that can be read only once.
+type stream struct {
+	io.Reader
+	io.Closer
+	wasEncrypted bool
+}
+
+// WasEncrypted reports whether Open has decrypted r.
+func WasEncrypted(r io.Reader) bool {
+	s, ok := r.(stream)
+	return ok && s.wasEncrypted
+}
+
+// rewind reports whether r is a regular file, and then puts it back to its beginning.
+func rewind(r io.Reader) bool {
+	f, ok := r.(*os.File)
+	if !ok {
+		return false
+	}
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	_, err := f.Seek(0, io.SeekStart)
+	return err == nil
+}
+
+// openRaw opens a backup as it is stored.
+func openRaw(ctx context.Context, from string) (io.ReadCloser, error) {
 	if from == "-" {
 		return io.NopCloser(os.Stdin), nil
 	}
@@ -54,8 +100,9 @@ func newestBackups(names []string, now time.Time, url func(name string) string) 
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(stamp(b), stamp(a)) })
 	var past, future []string
 	for _, name := range names {
+		_, isBackup := cutSuffix(name)
 		switch created, _ := time.Parse(timeLayout, stamp(name)); {
-		case !strings.HasSuffix(name, suffix):
+		case !isBackup:
 		case created.After(now):
 			future = append(future, url(name)+" (dated in the future)")
 		default:

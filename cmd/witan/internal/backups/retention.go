@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // The name of a backup consists of the member's name, the cluster ID, the index, the time, and the
@@ -15,7 +17,7 @@ import (
 //	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
 //	infra1-7e27652122e8b2ae-00000000000000004711-20260103T150405Z-r815.wbk
 //
-// A backup gets this name only when it is complete.
+// The name of an encrypted backup ends in .wbk.age. A backup gets its name only when it is complete.
 const (
 	suffix       = ".wbk"
 	timeLayout   = "20060102T150405Z"
@@ -41,12 +43,17 @@ func newStored(prefix string, index uint64, revision int64, created time.Time) s
 	return b
 }
 
+// cutSuffix returns name without the suffix of a plain or an encrypted backup, and whether it has one.
+func cutSuffix(name string) (string, bool) {
+	return strings.CutSuffix(strings.TrimSuffix(name, agefile.Suffix), suffix)
+}
+
 // parseNames returns the backups among names that consist of prefix, an index, a time and perhaps a
 // revision.
 func parseNames(prefix string, names []string) (all []stored) {
 	for _, name := range names {
 		rest, ok := strings.CutPrefix(name, prefix)
-		rest, whole := strings.CutSuffix(rest, suffix)
+		rest, whole := cutSuffix(rest)
 		rest, marked, _ := strings.Cut(rest, revisionMark)
 		revision, revisionErr := strconv.ParseInt(cmp.Or(marked, "0"), 10, 64)
 		digits, stamp, _ := strings.Cut(rest, "-")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // retryInterval is the longest wait after a failed backup.
@@ -32,29 +33,31 @@ type Target interface {
 
 // Config holds the settings of a Scheduler.
 type Config struct {
-	Target   Target
-	Member   string        // the member's name, with which the names of its backups begin
-	Interval time.Duration // between two backups; must be positive
-	Keep     int           // older backups beyond this number are deleted
-	Observer *observe.Observer
-	Logger   zerolog.Logger
+	Target     Target
+	Member     string             // the member's name, with which the names of its backups begin
+	Interval   time.Duration      // between two backups; must be positive
+	Keep       int                // older backups beyond this number are deleted
+	Recipients agefile.Recipients // to which backups are encrypted; none for plain backups
+	Observer   *observe.Observer
+	Logger     zerolog.Logger
 }
 
 // Scheduler makes the periodic backups of one member.
 type Scheduler struct {
-	target   Target
-	prefix   string // of the names of this member's backups
-	interval time.Duration
-	keep     int
-	node     *cluster.Node
-	log      zerolog.Logger
-	metrics  backupMetrics
+	target     Target
+	prefix     string // of the names of this member's backups
+	interval   time.Duration
+	keep       int
+	recipients agefile.Recipients
+	node       *cluster.Node
+	log        zerolog.Logger
+	metrics    backupMetrics
 }
 
 // NewScheduler returns a Scheduler for node and registers its metrics. Run starts it.
 func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 	s := &Scheduler{
-		target: c.Target, interval: c.Interval, keep: c.Keep, node: node, log: c.Logger,
+		target: c.Target, interval: c.Interval, keep: c.Keep, recipients: c.Recipients, node: node, log: c.Logger,
 		// A member's name may contain characters that a file name may not.
 		prefix: url.PathEscape(c.Member) + "-" + strconv.FormatUint(node.ClusterID(), 16) + "-",
 	}
@@ -147,5 +150,8 @@ func (s *Scheduler) save(ctx context.Context) (stored, error) {
 	}
 	defer source.Close()
 	made := newStored(s.prefix, source.Info().Index, source.Info().Revision, source.Info().Time)
-	return made, s.target.Save(ctx, made.name, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
+	made.name += s.recipients.Suffix()
+	return made, s.target.Save(ctx, made.name, func(file io.Writer) error {
+		return s.recipients.Encrypt(file, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ import (
 const prefix = "a-1f-"
 
 // parse turns "7@-2" into the backup at index 7 that is dated two hours before now. "7r5@-2" has
-// the revision 5 too.
+// the revision 5 too. A backup with ".age" at the end is encrypted.
 func parse(t *testing.T, now time.Time, text string) (all []stored) {
 	t.Helper()
 	for field := range strings.FieldsSeq(text) {
@@ -27,7 +28,9 @@ func parse(t *testing.T, now time.Time, text string) (all []stored) {
 		if _, err := fmt.Sscanf(field, "%dr%d@%d", &index, &revision, &hours); err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, newStored(prefix, index, revision, now.Add(time.Duration(hours)*time.Hour)))
+		b := newStored(prefix, index, revision, now.Add(time.Duration(hours)*time.Hour))
+		b.name += path.Ext(field)
+		all = append(all, b)
 	}
 	return all
 }
@@ -40,6 +43,8 @@ func TestDueAndAge(t *testing.T) {
 	}{
 		{"none", "", 0, math.Inf(1)},
 		{"recent", "7@-25 8@-1", 23, 1},
+		{"encrypted since", "7@-25 8r2@-1.age", 23, 1},
+		{"no longer encrypted", "7@-25.age 8@-1", 23, 1},
 		{"overdue", "7@-25", 0, 25},
 		{"only one in the future", "7@9000", 0, math.Inf(1)},
 		{"future and recent", "7@9000 8@-1", 23, 1},
@@ -50,7 +55,7 @@ func TestDueAndAge(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir, now := Dir{Root: t.TempDir()}, time.Now()
-				names := []string{newStored(prefix, 9, 1, now).name + ".tmp", newStored("b-1f-", 9, 1, now).name}
+				names := []string{newStored(prefix, 9, 1, now).name + ".tmp", newStored(prefix, 9, 1, now).name + ".age.tmp", newStored("b-1f-", 9, 1, now).name}
 				for _, b := range parse(t, now, tt.backups) {
 					names = append(names, b.name)
 				}
@@ -82,6 +87,7 @@ func TestSurplus(t *testing.T) {
 	}{
 		{"room left", "7@-1", 3, "", ""},
 		{"right clock", "6@-3 7@-2 8@-1", 2, "6@-3 7@-2", ""},
+		{"some are encrypted", "6@-3.age 7@-2 8@-1.age", 2, "6@-3.age 7@-2", ""},
 		{"no writes", "9@-1 9@-2", 2, "9@-2", ""},
 		{"one in the future", "8@9000", 1, "8@9000", ""},
 		{"one in the future, no writes", "9@9000", 1, "9@9000", ""},
@@ -101,7 +107,7 @@ func TestSurplus(t *testing.T) {
 }
 
 func TestNewestBackupsMarksTheFuture(t *testing.T) {
-	names := []string{"a-1-7-20990101T000000Z.wbk", "a-1-8-20260101T000000Z.wbk", "b-1-9-20260102T000000Z-r12.wbk", "notes.txt"}
+	names := []string{"a-1-7-20990101T000000Z.wbk", "a-1-8-20260101T000000Z.wbk", "b-1-9-20260102T000000Z-r12.wbk.age", "notes.txt.age"}
 	want := []string{"/" + names[2], "/" + names[1], "/" + names[0] + " (dated in the future)"}
 	got := newestBackups(names, time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC), func(name string) string { return "/" + name })
 	if !slices.Equal(got, want) {

@@ -1,0 +1,61 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/agefile"
+)
+
+// PublicKeys is a flag value like List, but repeating the flag adds to it: a key that is dropped
+// would be missed only when a backup is needed.
+type PublicKeys []string
+
+// String implements flag.Value.
+func (k *PublicKeys) String() string { return strings.Join(*k, ",") }
+
+// Set implements flag.Value. cleanValue leaves such a value alone, because an SSH key may contain
+// "//"; package agefile cuts off comments.
+func (k *PublicKeys) Set(s string) error {
+	var more List
+	err := more.Set(s)
+	*k = append(*k, more...)
+	return err
+}
+
+// readRecipients checks the keys to which scheduled backups are encrypted, and sets Recipients.
+func (c *Config) readRecipients() (err error) {
+	var keys, files []string
+	for _, key := range c.BackupRecipient {
+		keys = append(keys, strings.Trim(key, `"'`)) // docker run --env-file keeps quotes
+	}
+	if c.BackupRecipientsFile != "" {
+		files = []string{c.BackupRecipientsFile}
+	}
+	if c.Recipients, err = agefile.ReadRecipients(keys, files); err != nil {
+		return fmt.Errorf("%s: %w", c.recipientFlags(), err)
+	}
+	if len(c.Recipients) == 0 && c.recipientFlags() != "" {
+		return errors.New(c.recipientFlags() + ": no key is given; leave the setting out for backups without encryption")
+	}
+	return nil
+}
+
+// recipientFlags names those flags for recipients that are set.
+func (c *Config) recipientFlags() string {
+	var set []string
+	for _, name := range []string{"backup-recipient", "backup-recipients-file"} {
+		if c.IsSet(name) {
+			set = append(set, "--"+name)
+		}
+	}
+	return strings.Join(set, " and ")
+}
+
+func (c *Config) recipientWarnings() []string {
+	if c.recipientFlags() == "" || c.BackupDir != "" || c.BackupTo != "" {
+		return nil
+	}
+	return []string{c.recipientFlags() + ": no effect without --backup-dir or --backup-to; only scheduled backups are encrypted"}
+}
