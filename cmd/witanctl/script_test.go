@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/witan-kv/witan/internal/poll"
@@ -74,6 +75,7 @@ func testEnv(endpoints ...string) []string {
 //	capture NAME REGEXP         sets $NAME to the first group of a match in stdout
 //	await REGEXP FILE           waits until the file matches
 //	eventually PROGRAM ARG...   repeats a program until it succeeds
+//	newkey FILE NAME            writes a private key of age to the file, and sets $NAME to its public key
 func scriptParams(endpoints ...string) testscript.Params {
 	return testscript.Params{
 		UpdateScripts: *rewrite,
@@ -83,8 +85,16 @@ func scriptParams(endpoints ...string) testscript.Params {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": scriptExits, "capture": scriptCapture, "await": scriptAwait, "eventually": scriptEventually,
+			"newkey": scriptNewKey,
 		},
 	}
+}
+
+func scriptNewKey(ts *testscript.TestScript, _ bool, args []string) {
+	id, err := age.GenerateX25519Identity()
+	ts.Check(err)
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(id.String()), 0o600))
+	ts.Setenv(args[1], id.Recipient().String())
 }
 
 func scriptExits(ts *testscript.TestScript, _ bool, args []string) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -25,6 +26,7 @@ const stallTimeout = time.Minute
 
 func backupCommand(app *cli.App) *cobra.Command {
 	var dir string
+	var keys, keyFiles []string
 	cmd := &cobra.Command{
 		Use:   "backup [FILE]",
 		Short: "Download and verify a backup of the cluster",
@@ -32,27 +34,39 @@ func backupCommand(app *cli.App) *cobra.Command {
 its name only when it is complete and its checksum is right; "-" is standard
 output. By default it is named after the cluster, the index and the v3 revision.
 
+With recipients, the backup is encrypted with age before it is written, and the
+default name ends in .wbk.age. The private key of any recipient decrypts it.
+
 Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 --wal-dir, --backup-wal-dir and --with-v3 are accepted with a warning.`,
-		Example: "  witanctl backup nightly.wbk\n  witanctl backup --backup-dir /var/backups/witan",
+		Example: "  witanctl backup nightly.wbk\n  witanctl backup --backup-dir /var/backups/witan\n  witanctl backup --recipients-file recipients.txt nightly.wbk.age",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+			recipients, err := agefile.ReadRecipients(keys, keyFiles)
+			if err != nil {
+				return err
+			}
 			file := cli.Arg(args, 0, "")
+			if len(recipients) == 0 && filepath.Ext(file) == agefile.Suffix {
+				app.Warnf("the backup is not encrypted without --recipient or --recipients-file.")
+			}
 			switch stat, err := os.Stat(file); {
 			case file != "" && dir != "":
 				return errors.New("give either FILE or --backup-dir")
 			case file == "-" && cli.IsTerminal(app.Stdout):
 				return errors.New("a backup is binary; redirect the output or name a file")
 			case file == "-":
-				_, err := download(ctx, app, c, app.Stdout)
+				_, err := downloadFor(ctx, app, c, recipients, app.Stdout)
 				return err
 			case err == nil && !stat.Mode().IsRegular():
 				return fmt.Errorf("%s is not a regular file; use --backup-dir for a directory and - for a pipe", file)
 			}
-			return saveBackup(ctx, app, c, cmp.Or(dir, filepath.Dir(file)), file)
+			return saveBackup(ctx, app, c, recipients, cmp.Or(dir, filepath.Dir(file)), file)
 		}),
 	}
 	cmd.Flags().StringVar(&dir, "backup-dir", "", "write into this `directory`")
+	cmd.Flags().StringArrayVar(&keys, "recipient", nil, "encrypt to this public `key` of age or SSH; may be repeated")
+	cmd.Flags().StringArrayVar(&keyFiles, "recipients-file", nil, "encrypt to the public keys in this `file`; may be repeated")
 	cmd.Flags().Bool("with-v3", false, "")
 	for _, name := range []string{"data-dir", "wal-dir", "backup-wal-dir"} {
 		cmd.Flags().String(name, "", "")
@@ -72,7 +86,7 @@ Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 }
 
 // saveBackup writes a backup to file, which is in dir, or gets the default name there if it is "".
-func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file string) error {
+func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
@@ -81,11 +95,11 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file s
 		return err
 	}
 	defer temp.Discard()
-	info, err := download(ctx, app, c, temp)
+	info, err := downloadFor(ctx, app, c, recipients, temp)
 	if err != nil {
 		return err
 	}
-	file = cmp.Or(file, filepath.Join(dir, info.FileName()))
+	file = cmp.Or(file, filepath.Join(dir, info.FileName()+recipients.Suffix()))
 	if err := temp.Commit(file); err != nil {
 		return err
 	}
@@ -108,6 +122,15 @@ type arrivals func()
 func (a arrivals) Write(p []byte) (int, error) {
 	a()
 	return len(p), nil
+}
+
+// downloadFor is download with encryption, if there are recipients.
+func downloadFor(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, out io.Writer) (info treefile.BackupInfo, err error) {
+	err = recipients.Encrypt(out, func(w io.Writer) (err error) {
+		info, err = download(ctx, app, c, w)
+		return err
+	})
+	return info, err
 }
 
 // download copies a backup to out and verifies it on the way.
