@@ -142,7 +142,7 @@ func (m *member) startBackups() {
 	}
 	scheduler := backups.NewScheduler(m.node, backups.Config{
 		Target: target, Member: m.cfg.Name, Interval: m.cfg.BackupInterval, Keep: m.cfg.BackupKeep,
-		Observer: m.observer, Logger: m.log,
+		Recipients: m.cfg.Recipients, Observer: m.observer, Logger: m.log,
 	})
 	ctx, stop := context.WithCancel(context.Background())
 	m.stopBackups = stop

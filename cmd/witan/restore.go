@@ -25,6 +25,7 @@ That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
 usage: witan restore --from FILE [--index-bump N] [--name=value …]
 
   --from                         the backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input
+  --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
   --index-bump                   the least distance of new indexes and revisions from the backup's
                                  (default 1000000000, or none if those came from a clock)
 
@@ -41,7 +42,7 @@ cluster raises both to the time in microseconds. Check the members' clocks.
 
 // runRestore is `witan restore`.
 func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
-	from, bump, rest, err := restoreFlags(args)
+	from, bump, identityFiles, rest, err := restoreFlags(args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, restoreHelp)
 		return exitOK
@@ -70,17 +71,17 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 	if !c.IsSet("groups") {
 		cfg.Groups = 0
 	}
-	if err := restoreFrom(ctx, from, bump, cfg.Offline(), stdout); err != nil {
+	if err := restoreFrom(ctx, from, bump, cfg.Offline(), stdout, identityFiles...); err != nil {
 		return reportError(stderr, err)
 	}
 	return exitOK
 }
 
-func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer) (err error) {
+func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer, identityFiles ...string) (err error) {
 	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
 		return fmt.Errorf("--from: %w", cmp.Or(config.RejectEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from)))
 	}
-	in, err := backups.Open(ctx, from)
+	in, err := backups.Open(ctx, from, identityFiles...)
 	if err != nil {
 		return err
 	}
@@ -123,28 +124,30 @@ func otherMembers(c *offline.Config) string {
 }
 
 // restoreFlags separates the flags of `witan restore` from the member's settings in rest.
-func restoreFlags(args []string) (from string, bump uint64, rest []string, err error) {
+func restoreFlags(args []string) (from string, bump uint64, identityFiles, rest []string, err error) {
 	bump = offline.DefaultIndexBump
 	for len(args) > 0 {
 		name, value, inline := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(args[0], "-"), "-"), "=")
-		own := strings.HasPrefix(args[0], "-") && (name == "from" || name == "index-bump")
+		own := strings.HasPrefix(args[0], "-") && (name == "from" || name == "index-bump" || name == "identity")
 		switch {
 		case args[0] == "-h" || args[0] == "--help" || args[0] == "-help":
-			return "", 0, nil, flag.ErrHelp
+			return "", 0, nil, nil, flag.ErrHelp
 		case !own:
 			rest, args = append(rest, args[0]), args[1:]
 			continue
 		case !inline && len(args) < 2:
-			return "", 0, nil, &config.UsageError{Err: fmt.Errorf("flag needs an argument: -%s", name)}
+			return "", 0, nil, nil, &config.UsageError{Err: fmt.Errorf("flag needs an argument: -%s", name)}
 		case !inline:
 			value, args = args[1], args[1:]
 		}
 		args = args[1:]
 		if name == "from" {
 			from = value
+		} else if name == "identity" {
+			identityFiles = append(identityFiles, value)
 		} else if bump, err = strconv.ParseUint(value, 10, 64); err != nil {
-			return "", 0, nil, &config.UsageError{Err: fmt.Errorf("invalid value %q for flag -index-bump: it is not a whole number, 0 or more", value)}
+			return "", 0, nil, nil, &config.UsageError{Err: fmt.Errorf("invalid value %q for flag -index-bump: it is not a whole number, 0 or more", value)}
 		}
 	}
-	return from, bump, rest, nil
+	return from, bump, identityFiles, rest, nil
 }

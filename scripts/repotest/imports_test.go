@@ -20,12 +20,12 @@ const module = "github.com/witan-kv/witan/"
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline loneauth shell buildinfo durable writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
-	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
+	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... keyrange loneauth doctor internal/service servicelist store/backup durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
@@ -137,6 +137,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/loglimit", "", "it only counts"},
 	{"internal/writable", "shell", "it knows only permissions"},
 	{"internal/dirglob", "", "it knows only file names"},
+	{"internal/agefile", "", "it knows only keys and streams"},
 	{"internal/pemfile", "", "it knows only the formats"},
 	{"internal/tlserror", "", "it only explains"},
 	{"internal/simtest", "memnet freeport", "it knows nothing of witan"},

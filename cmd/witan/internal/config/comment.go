@@ -7,12 +7,17 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // cleanValue removes a carriage return, a trailing comment and surrounding quotes from the value of
 // a setting. They come from environment files that were saved on Windows, or written as if a shell
 // read them. what names the flag or variable in the warnings.
 func cleanValue(what string, spec flagSpec, raw string) (value string, warnings []string) {
+	if _, isKeys := spec.field.(*PublicKeys); isKeys || agefile.HoldsPrivateKey(raw) { // a warning would quote it
+		return strings.TrimRight(raw, "\r"), nil
+	}
 	value, comment := cutComment(cutCarriageReturn(raw, spec), spec.holdsPath())
 	if comment != "" {
 		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a comment and cut off; its value is %q", what, comment, maskPassword(value)))

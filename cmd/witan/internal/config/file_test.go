@@ -215,7 +215,7 @@ func TestEveryFlagCanBeInAFile(t *testing.T) {
 		if c.sources[k.name] != "witan.yml:1" {
 			t.Errorf("%s: from %q", k.name, c.sources[k.name])
 		}
-		if len(warnings) > 0 && k.name != "replace-lost-self" && !strings.HasPrefix(k.name, "dns-") && !strings.Contains(warnings[0], "has no https URL") {
+		if len(warnings) > 0 && k.name != "replace-lost-self" && !strings.HasPrefix(k.name, "dns-") && !strings.HasPrefix(k.name, "backup-recipient") && !strings.Contains(warnings[0], "has no https URL") {
 			t.Errorf("%s: warnings %q", k.name, warnings)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // Config holds every setting, and its struct tags are the table of all flags. The command line, the
@@ -97,6 +98,9 @@ type Config struct {
 
 	_ section `title:"Beyond etcd" env:"WITAN"`
 
+	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these public keys of age or SSH; may be repeated"`
+	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one a line"`
+
 	EtcdVersion     string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
 	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
 	BackupTo        string        `flag:"backup-to" path:"true" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
@@ -137,6 +141,8 @@ type Config struct {
 	Help        bool `flag:"help" help:"print this help"`
 
 	Legacy legacyFlags
+
+	Recipients agefile.Recipients // BackupRecipient and BackupRecipientsFile, set by ValidateStart
 
 	// Parsed forms of flags, set by Validate.
 	Peers       []cluster.Peer // InitialCluster

@@ -32,7 +32,7 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 	case err != nil:
 		return c, warnings, err
 	case len(rest) > 0:
-		return c, warnings, fmt.Errorf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", rest[0])
+		return c, warnings, fmt.Errorf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", maskPassword(rest[0]))
 	case c.Help:
 		return c, nil, nil
 	case c.Version:
@@ -131,5 +131,6 @@ func (p *parser) apply(name, value, from string) error {
 // takesList reports whether the flag's value may be a YAML sequence.
 func (p *parser) takesList(spec flagSpec) bool {
 	_, isList := p.set.Lookup(spec.name).Value.(*List)
-	return isList || spec.warning != ""
+	_, isKeys := spec.field.(*PublicKeys)
+	return isList || isKeys || spec.warning != ""
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // WriteYAML writes the settings as a configuration file, each with its source in a comment. It
@@ -45,8 +47,13 @@ func (c *Config) WriteYAML(w io.Writer) error {
 // urlPassword finds the password in a URL, such as that of --discovery-proxy.
 var urlPassword = regexp.MustCompile(`(^[^:/@]*|//[^:/@]*):[^/]*@`)
 
-// maskPassword prepares a value for output.
-func maskPassword(value string) string { return urlPassword.ReplaceAllString(value, "$1:xxxxx@") }
+// maskPassword prepares a value for output. It also hides a private key.
+func maskPassword(value string) string {
+	if agefile.HoldsPrivateKey(value) {
+		return "xxxxx"
+	}
+	return urlPassword.ReplaceAllString(value, "$1:xxxxx@")
+}
 
 // yamlValue returns a flag's value with the type it has in YAML. Lists are
 // text with commas, as etcd takes them. Passwords are masked.

@@ -56,7 +56,7 @@ func (c *Config) Validate() error {
 
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
-	warnings := slices.Concat(c.tlsWarnings(), c.GRPC.warnings(), c.dnsWarnings())
+	warnings := slices.Concat(c.tlsWarnings(), c.GRPC.warnings(), c.dnsWarnings(), c.recipientWarnings())
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -160,6 +161,8 @@ func chooseSyntax(in io.Reader, o Options) (all io.Reader, isJSON bool, _ error)
 	switch extension := strings.ToLower(filepath.Ext(o.Name)); {
 	case bytes.HasPrefix(start, []byte(backup.Magic)):
 		return nil, false, errors.New("it is a backup; use 'witanctl restore'")
+	case agefile.IsEncrypted(start):
+		return nil, false, errors.New("it is encrypted with age; for a backup use 'witanctl restore --identity', and pipe any other file from age -d")
 	case bytes.IndexByte(start, 0) >= 0:
 		return nil, false, errors.New("not text in UTF-8, or in UTF-16 with a byte order mark")
 	case o.Syntax != "":

@@ -10,10 +10,12 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 func restoreCommand(app *cli.App) *cobra.Command {
 	r := review{app: app}
+	var identityFiles []string
 	cmd := &cobra.Command{
 		Use:   "restore FILE [DIR]",
 		Short: "Write keys from a backup into the running cluster",
@@ -31,6 +33,9 @@ indexes, run "witan restore" on each member.`,
 			root := rootArg(s, args, 1)
 			var info treefile.BackupInfo
 			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (tree *treefile.Tree, err error) {
+				if in, _, err = agefile.Decrypt(in, identityFiles); err != nil {
+					return nil, err
+				}
 				tree, info, err = treefile.ParseBackup(in, s.Layout(), root)
 				return tree, err
 			})
@@ -49,6 +54,7 @@ indexes, run "witan restore" on each member.`,
 	}
 	r.bind(cmd)
 	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
+	cmd.Flags().StringArrayVar(&identityFiles, "identity", nil, "decrypt with the private key in this `file`; may be repeated")
 	return cmd
 }
 

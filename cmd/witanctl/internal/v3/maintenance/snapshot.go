@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+	"github.com/witan-kv/witan/internal/agefile"
 )
 
 // SnapshotCommands returns the command snapshot. A snapshot of witan is a backup, with the padding
@@ -41,7 +42,8 @@ func (s *summary) Write(p []byte) (int, error) {
 }
 
 func snapshotStatusCommand(app *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var identityFiles []string
+	cmd := &cobra.Command{
 		Use:   "status FILE",
 		Short: "Verify a snapshot or a backup of witan, and describe it",
 		Long: `Verify a snapshot or a backup of witan, and print the CRC-32C of the file, the
@@ -53,7 +55,7 @@ also reads snapshots of etcd.`,
 			if err := output.Reject(app, cli.FormatProtobuf); err != nil {
 				return err
 			}
-			s, err := cli.ParseInput(cmd.Context(), app, args[0], summarize)
+			s, err := cli.ParseInput(cmd.Context(), app, args[0], func(file io.Reader) (*summary, error) { return summarize(file, identityFiles) })
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
@@ -63,9 +65,15 @@ also reads snapshots of etcd.`,
 			return output.Print(cmd.Context(), app, s.result())
 		},
 	}
+	cmd.Flags().StringArrayVar(&identityFiles, "identity", nil, "decrypt with the private key in this `file`; may be repeated")
+	return cmd
 }
 
-func summarize(file io.Reader) (*summary, error) {
+func summarize(file io.Reader, identityFiles []string) (*summary, error) {
+	file, _, err := agefile.Decrypt(file, identityFiles)
+	if err != nil {
+		return nil, err
+	}
 	var s summary
 	in := io.TeeReader(file, &s)
 	info, err := treefile.ReadBackup(in, func(treefile.Layout, treefile.Node) {})
