@@ -23,9 +23,10 @@ revisions, leases, users and roles of the v3 API.
 
 usage: witan export --from BACKUP-OR-DIRECTORY --to FILE
 
-  --from   a backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input;
-           or the data directory of a stopped member, which is not changed
-  --to     the snapshot; it must not exist, and gets its name when it is complete
+  --from       a backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input;
+               or the data directory of a stopped member, which is not changed
+  --to         the snapshot; it must not exist, and gets its name when it is complete
+  --identity   a file with the private key for a backup that is encrypted with age; may be repeated
 
 It says what etcd cannot take. The snapshot carries that too, so witan restore
 brings all back. The disk of FILE needs room for twice the size of the keys, and
@@ -46,6 +47,8 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	flags := flag.NewFlagSet("export", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	from, to := flags.String("from", "", ""), flags.String("to", "", "")
+	var identityFiles []string
+	flags.Func("identity", "", func(file string) error { identityFiles = append(identityFiles, file); return nil })
 	err := flags.Parse(args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -56,7 +59,7 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	case *from == "" || *to == "" || flags.NArg() > 0:
 		err = &config.UsageError{Err: errors.New("write witan export --from BACKUP-OR-DIRECTORY --to FILE")}
 	default:
-		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) { return exportFrom(ctx, *from, f, stderr) })
+		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) { return exportFrom(ctx, *from, identityFiles, f, stderr) })
 	}
 	if err != nil {
 		return reportError(stderr, err)
@@ -89,14 +92,14 @@ func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Expor
 	return nil
 }
 
-func exportFrom(ctx context.Context, from string, to *os.File, stderr io.Writer) (offline.Exported, error) {
+func exportFrom(ctx context.Context, from string, identityFiles []string, to *os.File, stderr io.Writer) (offline.Exported, error) {
 	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
 		if err := config.RejectEtcdData(from); err != nil {
 			return offline.Exported{}, err
 		}
 		return offline.ExportDir(ctx, offline.Config{DataDir: from, MemoryLimit: exportMemory, Logger: newLogger(stderr, "error")}, to, version)
 	}
-	in, err := backups.Open(ctx, from)
+	in, err := backups.Open(ctx, from, identityFiles...)
 	if err != nil {
 		return offline.Exported{}, err
 	}
@@ -117,7 +120,7 @@ func printExported(w io.Writer, x *offline.Exported) {
 		{x.Undecided.Count > 0, fmt.Sprintf("not exported: %d changes that this member does not know to be committed, such as %q; witan recover compares the members' directories",
 			x.Undecided.Count, x.Undecided.Keys)},
 		{x.Leases > 0, "etcd cannot take the time that a lease has left: each begins anew"},
-		{x.Nodes > 0, fmt.Sprintf("etcd cannot take the keys and directories of v2: %d, which include the locks, queues and services of /v2; witanctl mirror copies them into etcd 3.4 or 3.5", x.Nodes)},
+		{x.Nodes > 0, fmt.Sprintf("etcd cannot take the keys and directories of v2: %d; witanctl mirror copies them into etcd 3.4 or 3.5", x.Nodes)},
 		{x.TreeUsers.Users > 0, fmt.Sprintf("etcd cannot take the users of v2: %d, and their roles: %d", x.TreeUsers.Users, x.TreeUsers.Roles)},
 		{x.TreeUsers.Enabled && !x.FlatUsers.Enabled, "only v2 has auth enabled, so etcd will serve the v3 keys to everybody; enable auth there"},
 		{x.LargestKey >= etcdRequestBytes, fmt.Sprintf("the largest key has %d bytes with its value; to write it again, etcd needs a higher --max-request-bytes", x.LargestKey)},

@@ -39,7 +39,7 @@ func TestE2EExport(t *testing.T) {
 	ofBackup, ofDir := filepath.Join(files, "backup.db"), filepath.Join(files, "dir.db")
 	for from, to := range map[string]string{backup: ofBackup, dataDir: ofDir} {
 		wantSubcommand(t, []string{"export", "--from", from, "--to", to}, 0, "v3 keys exported: 1000, leases: 10",
-			"v3 users exported: 3", "cannot take the keys and directories of v2: 1,", "cannot take the users of v2: 1,")
+			"v3 users exported: 3", "cannot take the keys and directories of v2: 1;", "cannot take the users of v2: 1,")
 	}
 	wantSubcommand(t, []string{"export", "--from", backup, "--to", ofDir}, 1, "exists")
 	old := startProcess(t, dataDir, flags...).url
