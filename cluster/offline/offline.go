@@ -41,6 +41,12 @@ type Config struct {
 	Groups         int // 0 means as many as the backup's cluster had
 	// MaxClusterVersion is the newest cluster version with which it may begin; 0 means any.
 	MaxClusterVersion int
+	// RevisionBump is etcdutl's --bump-revision. Unlike the bump of Restore, it is always added.
+	RevisionBump uint64
+
+	// What Restore demands of a snapshot of etcd. By default its SHA-256 may be missing, but not wrong.
+	RequireHash   bool // it must have one
+	SkipHashCheck bool // it may be missing or wrong, whatever RequireHash says
 }
 
 // stores describes the stores of the member id.

@@ -63,7 +63,7 @@ type Restored struct {
 // member starts from it. Temporary files are on its disk.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
 	existing, missing := splitMissing(c.DataDir)
-	in, err := openSource(ctx, r, existing)
+	in, err := c.openChecked(ctx, r, existing)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -131,6 +131,19 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}, nil
 }
 
+// openChecked is openSource with the demands of c.
+func (c *Config) openChecked(ctx context.Context, r io.Reader, tempDir string) (source, error) {
+	in, err := openSource(ctx, r, tempDir, c.SkipHashCheck)
+	if err != nil {
+		return nil, err
+	}
+	if etcd := etcdReport(in); etcd != nil && !etcd.Checksummed && c.RequireHash && !c.SkipHashCheck {
+		in.Close()
+		return nil, errors.New("the snapshot of etcd has no SHA-256 at its end; for a copy of member/snap/db, add --skip-hash-check")
+	}
+	return in, nil
+}
+
 // start is where the numbers of a restored cluster begin.
 type start struct {
 	index    uint64
@@ -146,13 +159,13 @@ func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
 	if info.FlatAuth != "" || version == formats.ClusterContinuity { // users can be there before the v3 key space is
 		revision = max(revision, 1)
 	}
-	if newest := max(info.Index, revision); newest > maxFirstIndex || bump > maxFirstIndex || newest+bump > maxFirstIndex {
-		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, bump)
+	if newest, most := max(info.Index, revision), max(bump, c.RevisionBump); newest > maxFirstIndex || most > maxFirstIndex-newest {
+		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, most)
 	}
 	if bump == DefaultIndexBump && version == formats.ClusterContinuity && startindex.FromClock(max(info.Index, revision)) {
 		bump = 0 // it would run ahead of the clock, and the next restore would begin lower
 	}
-	bump = max(bump, uint64(2*len(c.InitialCluster)+1))
+	bump = max(bump, c.RevisionBump, uint64(2*len(c.InitialCluster)+1))
 	switch held := version == formats.ClusterInitial; {
 	case held && (info.HasFlat || info.FlatAuth != ""):
 		return start{}, fmt.Errorf("cluster: restore: the backup has keys, leases or users of the v3 API, which need cluster version %d; remove --max-cluster-version",

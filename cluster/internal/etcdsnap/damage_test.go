@@ -61,6 +61,9 @@ func TestDamage(t *testing.T) {
 		if _, err := read(t, bytes.NewReader(tc.file), t.TempDir()); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v does not say %q", name, err, tc.want)
 		}
+		if _, err := etcdsnap.ReadStatus(t.Context(), bytes.NewReader(tc.file), t.TempDir()); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: the status: %v does not say %q", name, err, tc.want)
+		}
 	}
 }
 

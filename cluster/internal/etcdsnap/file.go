@@ -1,7 +1,6 @@
 package etcdsnap
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -76,32 +75,29 @@ func (r interruptible) Read(p []byte) (int, error) {
 	return r.Reader.Read(p)
 }
 
-// checkLength returns the SHA-256 of the database in f, and whether the file ends with that. Only the length
-// tells whether it should: a database consists of whole pages.
-func checkLength(ctx context.Context, f *os.File, m meta) (sum []byte, checksummed bool, err error) {
+// checkLength returns the SHA-256 of the database in f, and the one at the end of the file, if any. Only the
+// length tells whether there is one: a database consists of whole pages.
+func checkLength(ctx context.Context, f *os.File, m meta) (sum, stated []byte, err error) {
 	stat, err := f.Stat()
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	size := uint64(stat.Size())
 	extra := size % m.pageSize
 	switch {
 	case size/m.pageSize < m.pages:
-		return nil, false, fmt.Errorf("%w after %d of %d bytes; it was not written or copied to its end", ErrTruncated, size, m.pages*m.pageSize)
+		return nil, nil, fmt.Errorf("%w after %d of %d bytes; it was not written or copied to its end", ErrTruncated, size, m.pages*m.pageSize)
 	case extra != 0 && extra < sha256.Size:
-		return nil, false, fmt.Errorf("%w in the SHA-256 at its end, or was altered: bytes beyond its last page: %d", ErrTruncated, extra)
+		return nil, nil, fmt.Errorf("%w in the SHA-256 at its end, or was altered: bytes beyond its last page: %d", ErrTruncated, extra)
 	case extra > sha256.Size:
-		return nil, false, damaged("it has %d bytes beyond its last page; was it copied as text?", extra)
+		return nil, nil, damaged("it has %d bytes beyond its last page; was it copied as text?", extra)
 	}
 	hash, end := sha256.New(), make([]byte, extra)
 	if _, err := io.Copy(hash, interruptible{ctx, io.NewSectionReader(f, 0, int64(size-extra))}); err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	if _, err := f.ReadAt(end, int64(size-extra)); err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
-	if sum = hash.Sum(nil); extra != 0 && !bytes.Equal(sum, end) {
-		return nil, false, damaged("its SHA-256 is %x, its end says %x", sum, end)
-	}
-	return sum, extra != 0, nil
+	return hash.Sum(nil), end, nil
 }

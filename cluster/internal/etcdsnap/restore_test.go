@@ -42,6 +42,30 @@ func TestInitialMembersGetTheSameState(t *testing.T) {
 	}
 }
 
+func TestHashSettings(t *testing.T) {
+	t.Parallel()
+	bare := emptyDatabase().file(t)
+	wrong := append(bytes.Clone(bare), make([]byte, 32)...)
+	for _, tc := range []struct {
+		file          []byte
+		require, skip bool
+		want          string // in the error; the settings are bad, so "local name" means that the file has passed
+	}{
+		{bare, false, false, "local name"},
+		{bare, true, false, "add --skip-hash-check"},
+		{bare, true, true, "local name"},
+		{withChecksum(bare), true, false, "local name"},
+		{wrong, false, false, "its SHA-256 is"},
+		{wrong, true, true, "local name"},
+		{wrong[:pageSize*2], false, true, "cut off"},
+	} {
+		c := offline.Config{DataDir: t.TempDir(), RequireHash: tc.require, SkipHashCheck: tc.skip}
+		if _, err := offline.Restore(t.Context(), c, bytes.NewReader(tc.file), 0); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%d bytes, require %t, skip %t: %v does not say %q", len(tc.file), tc.require, tc.skip, err, tc.want)
+		}
+	}
+}
+
 func TestFailedRestoreLeavesNothing(t *testing.T) {
 	t.Parallel()
 	d := filledDatabase()

@@ -1,6 +1,7 @@
 package etcdsnap
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -41,42 +42,63 @@ type Snapshot struct {
 // *os.File, it must be a regular file, and is read from its beginning. Temporary files go to tempDir. The caller
 // must close the Snapshot.
 func Open(ctx context.Context, r io.Reader, tempDir string) (*Snapshot, error) {
-	f, err := mappable(ctx, r, tempDir)
+	return open(ctx, r, tempDir, false)
+}
+
+// OpenSkippingHash is Open for a file that may end with a wrong SHA-256. Its pages are still checked.
+func OpenSkippingHash(ctx context.Context, r io.Reader, tempDir string) (*Snapshot, error) {
+	return open(ctx, r, tempDir, true)
+}
+
+// Close releases the file. It does not close the reader that Open got.
+func (s *Snapshot) Close() { _ = s.db.file.Close() } // it is only read
+
+func open(ctx context.Context, r io.Reader, tempDir string, skipHash bool) (*Snapshot, error) {
+	s, _, err := openFile(ctx, r, tempDir, skipHash)
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{db: database{f}, tempDir: tempDir}
-	if err := s.open(ctx); err != nil {
+	if err = s.db.view(s.readRevision); err == nil {
+		s.Users, err = readUsers(ctx, s.db)
+	}
+	if err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
 }
 
-// Close releases the file. It does not close the reader that Open got.
-func (s *Snapshot) Close() { _ = s.db.file.Close() } // it is only read
+// openFile returns a Snapshot whose database is safe to read, and of which nothing has been read.
+func openFile(ctx context.Context, r io.Reader, tempDir string, skipHash bool) (*Snapshot, meta, error) {
+	f, err := mappable(ctx, r, tempDir)
+	if err != nil {
+		return nil, meta{}, err
+	}
+	s := &Snapshot{db: database{f}, tempDir: tempDir}
+	m, err := currentMeta(f)
+	if err == nil {
+		err = s.check(ctx, m, skipHash)
+	}
+	if err != nil {
+		s.Close()
+		return nil, meta{}, err
+	}
+	return s, m, nil
+}
 
-func (s *Snapshot) open(ctx context.Context) error {
-	m, err := currentMeta(s.db.file)
+func (s *Snapshot) check(ctx context.Context, m meta, skipHash bool) error {
+	sum, stated, err := checkLength(ctx, s.db.file, m)
 	if err != nil {
 		return err
 	}
-	sum, checksummed, err := checkLength(ctx, s.db.file, m)
-	if err != nil {
-		return err
+	s.SHA256, s.Checksummed = hex.EncodeToString(sum), bytes.Equal(sum, stated)
+	if len(stated) > 0 && !s.Checksummed && !skipHash {
+		return damaged("its SHA-256 is %x, its end says %x", sum, stated)
 	}
-	s.SHA256, s.Checksummed = hex.EncodeToString(sum), checksummed
 	if err := checkPages(ctx, s.db.file, m); err != nil {
 		return err
 	}
-	if err := s.db.view(checkSchema); err != nil {
-		return err
-	}
-	if err := s.db.view(s.readRevision); err != nil {
-		return err
-	}
-	s.Users, err = readUsers(ctx, s.db)
-	return err
+	return s.db.view(checkSchema)
 }
 
 // checkSchema returns an error unless the database is that of a known release of etcd.
@@ -89,10 +111,15 @@ func checkSchema(tx *bbolt.Tx) error {
 			return damaged("it lacks the bucket %q, or is not etcd's", name)
 		}
 	}
-	if version := tx.Bucket([]byte(metaBucket)).Get([]byte("storageVersion")); etcdversion.AtLeast(string(version), 3, 8) {
+	if version := storageVersion(tx); etcdversion.AtLeast(version, 3, 8) {
 		return fmt.Errorf("the snapshot is of etcd %.32q, and this version reads those of 3.4 to 3.7; copy the keys with witanctl migrate", version)
 	}
 	return nil
+}
+
+// storageVersion returns "" for a database of etcd 3.5 or earlier.
+func storageVersion(tx *bbolt.Tx) string {
+	return string(tx.Bucket([]byte(metaBucket)).Get([]byte("storageVersion")))
 }
 
 // readRevision finds the current revision. If the last changes were deletions, a compaction may have
