@@ -9,6 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -59,6 +61,9 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 
 // forcedIdentity does step 1 of a recovery, and returns the identity for step 2. id may be nil.
 func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (*datadir.Identity, error) {
+	if id != nil && !id.Started && hasInitialState(id) {
+		return unstartedIdentity(c, id)
+	}
 	if id == nil || !id.Started {
 		return nil, fmt.Errorf("%s holds no member that has been in a cluster; there is nothing to go on with", c.DataDir)
 	}
@@ -75,6 +80,29 @@ func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *
 	}
 	if err != nil {
 		return nil, fmt.Errorf("this directory cannot be gone on with: %w; choose another survivor, or restore a backup", err)
+	}
+	return m.soleIdentity(c)
+}
+
+// hasInitialState reports whether a member got its data from a restore or a recovery, and so has the keys
+// without having met its cluster.
+func hasInitialState(id *datadir.Identity) bool { return id.Lineage != "" && !id.Joined }
+
+// unstartedIdentity is forcedIdentity for such a member before its first start. It has no log to apply.
+func unstartedIdentity(c *Config, id *datadir.Identity) (_ *datadir.Identity, err error) {
+	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
+	defer func() { err = errors.Join(err, m.close()) }()
+	for _, r := range id.StoreReplicas() {
+		o := m.storeCfg.Options(r.Entry)
+		o.MustExist = true
+		g, err := openGroup(r, o)
+		if err != nil {
+			return nil, fmt.Errorf("group %s: %w", r.Name(), err)
+		}
+		m.groups = append(m.groups, g)
+		if g.store.Lineage() != r.Lineage { // the new lineage would hide that
+			return nil, fmt.Errorf("group %s: %w; restore the backup again", r.Name(), raftgroup.ErrOtherLineage)
+		}
 	}
 	return m.soleIdentity(c)
 }
