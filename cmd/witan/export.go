@@ -48,7 +48,7 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	flags.SetOutput(io.Discard)
 	from, to := flags.String("from", "", ""), flags.String("to", "", "")
 	var identityFiles []string
-	flags.Func("identity", "", func(file string) error { identityFiles = append(identityFiles, file); return nil })
+	flags.Func("identity", "", appendTo(&identityFiles))
 	err := flags.Parse(args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):

@@ -3,6 +3,9 @@ package main
 import (
 	"context"
 	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
@@ -20,7 +23,13 @@ func main() {
 	timerslack.Widen()
 	captureGRPCLog()
 	ctx, release := catchSignals(context.Background())
-	status := run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
+	var status int
+	if filepath.Base(os.Args[0]) == "etcdutl" {
+		cobra.EnablePrefixMatching = true // etcdutl takes "snap stat"
+		status = runEtcdutl(ctx, "etcdutl", os.Args[1:], os.Stdout, os.Stderr)
+	} else {
+		status = run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
+	}
 	release()
 	endAsSignalled(ctx) // returns only if no signal stopped us
 	os.Exit(status)

@@ -12,7 +12,7 @@ import (
 // TestMain lets this test binary stand in for the command: anything that runs
 // "witan" in these tests runs main, coverage and race detector included.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"witan": main, "stubborn": stubborn})
+	testscript.Main(m, map[string]func(){"witan": main, "etcdutl": main, "stubborn": stubborn})
 }
 
 // stubborn is a program that keeps running after the first signal.

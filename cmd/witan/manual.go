@@ -26,6 +26,7 @@ func subcommands() []subcommand {
 		{name: "health", help: healthHelp},
 		{name: "restore", help: restoreHelp, settings: true},
 		{name: "export", help: exportHelp},
+		{name: "snapshot", help: snapshotHelp},
 		{name: "recover", help: recoverHelp},
 		{name: "verify", help: verifyHelp},
 		{name: "completion", help: completionHelp},
@@ -53,6 +54,7 @@ an ETCD_ variable, the YAML file that \fB\-\-config\-file\fR names.
 
 const manualTail = `.SH EXIT STATUS
 0 for success, 2 for a command line that cannot be read, 1 for any other failure.
+The command snapshot has those of etcdutl: 128 for wrong arguments, 4 for an unknown output format, and else 1.
 .SH FILES
 .TP
 .I /etc/witan/witan.conf

@@ -22,12 +22,17 @@ const restoreHelp = `witan restore makes the data directory of a member of a new
 That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
 3.4 to 3.7.
 
-usage: witan restore --from FILE [--index-bump N] [--name=value …]
+usage: witan restore FILE [--name=value …]
 
-  --from                         the backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input
+FILE can also be s3://BUCKET/NAME[?endpoint=URL], or - for standard input.
+
+  --from                         another way to give FILE
   --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
   --index-bump                   the least distance of new indexes and revisions from the backup's
                                  (default 1000000000, or none if those came from a clock)
+  --bump-revision                the same in etcd's words, and added to any number (default 0)
+  --mark-compacted               has no effect: older revisions always count as compacted
+  --skip-hash-check              take a snapshot of etcd whose SHA-256 is wrong
 
 The other settings are those the member will be started with, by flags, variables
 or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
@@ -40,56 +45,112 @@ seen higher indexes and revisions than it holds. So at its first start the new
 cluster raises both to the time in microseconds. Check the members' clocks.
 `
 
+// restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
+type restoration struct {
+	from                    string
+	identityFiles           []string
+	indexBump, revisionBump uint64
+	requireHash, skipHash   bool // see offline.Config
+}
+
+// flags returns those of `witan restore`. restoreHelp describes them.
+func (r *restoration) flags() *flag.FlagSet {
+	set := flag.NewFlagSet("restore", flag.ContinueOnError)
+	set.StringVar(&r.from, "from", "", "")
+	set.Func("identity", "", appendTo(&r.identityFiles))
+	set.Func("index-bump", "", wholeNumber(&r.indexBump))
+	set.Func("bump-revision", "", wholeNumber(&r.revisionBump))
+	set.Bool("mark-compacted", false, "") // every restore does that
+	set.BoolVar(&r.skipHash, "skip-hash-check", false, "")
+	return set
+}
+
+// appendTo returns the parser of a flag that may be repeated.
+func appendTo(all *[]string) func(string) error {
+	return func(value string) error {
+		*all = append(*all, value)
+		return nil
+	}
+}
+
+// wholeNumber returns the parser of a flag that is always decimal.
+func wholeNumber(n *uint64) func(string) error {
+	return func(text string) (err error) {
+		if *n, err = strconv.ParseUint(text, 10, 64); err != nil {
+			return errors.New("it is not a whole number, 0 or more")
+		}
+		return nil
+	}
+}
+
 // runRestore is `witan restore`.
 func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
-	from, bump, identityFiles, rest, err := restoreFlags(args)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, restoreHelp)
-		return exitOK
-	}
+	r := restoration{indexBump: offline.DefaultIndexBump}
+	settings, files, err := config.SplitArgs(r.flags(), args)
 	if err != nil {
 		return reportError(stderr, err)
 	}
-	c, warnings, err := config.Parse(rest, env)
+	if r.from != "" {
+		files = append(files, r.from)
+	}
+	c, warnings, err := config.Parse(settings, env)
 	printWarnings(stderr, warnings)
-	if err == nil && c.Help {
+	switch {
+	case err != nil:
+	case c.Help:
 		fmt.Fprint(stdout, restoreHelp)
-		return exitOK
-	}
-	if err == nil {
-		err = c.Validate()
-	}
-	if err == nil && from == "" {
-		err = errors.New("--from: no backup given; write --from FILE")
+	case len(files) == 0:
+		err = errors.New("no backup given; write witan restore FILE")
+	case len(files) > 1:
+		err = fmt.Errorf("restore takes one backup, and got %q; settings are written --name=value or --name value", files)
+	default:
+		r.from = files[0]
+		err = r.run(ctx, &c, stdout, stderr)
 	}
 	if err != nil {
-		return reportError(stderr, err)
-	}
-	memory := memlimit.Find(c.MemoryBytes)
-	defer memory.LimitHeap(c.Groups)()
-	cfg := nodeConfig(&c, memory, newLogger(stderr, "warn"))
-	if !c.IsSet("groups") {
-		cfg.Groups = 0
-	}
-	if err := restoreFrom(ctx, from, bump, cfg.Offline(), stdout, identityFiles...); err != nil {
 		return reportError(stderr, err)
 	}
 	return exitOK
 }
 
-func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer, identityFiles ...string) (err error) {
-	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
-		return fmt.Errorf("--from: %w", cmp.Or(config.RejectEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from)))
+// run creates the data directory of the member that c describes, and writes what it holds to report.
+func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr io.Writer) error {
+	if err := c.Validate(); err != nil {
+		return err
 	}
-	in, err := backups.Open(ctx, from, identityFiles...)
+	memory := memlimit.Find(c.MemoryBytes)
+	defer memory.LimitHeap(c.Groups)()
+	node := nodeConfig(c, memory, newLogger(stderr, "warn"))
+	cfg := node.Offline()
+	if !c.IsSet("groups") {
+		cfg.Groups = 0
+	}
+	cfg.RevisionBump, cfg.RequireHash, cfg.SkipHashCheck = r.revisionBump, r.requireHash, r.skipHash
+	in, err := openBackup(ctx, r.from, r.identityFiles...)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // it was only read
-	r, err := offline.Restore(ctx, cfg, in, bump)
+	restored, err := offline.Restore(ctx, cfg, in, r.indexBump)
 	if err != nil {
 		return err
 	}
+	if r.skipHash && restored.Etcd != nil && !restored.Etcd.Checksummed {
+		printWarnings(stderr, []string{"--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed"})
+	}
+	printRestored(report, r.from, &cfg, &restored)
+	return nil
+}
+
+// openBackup is backups.Open with advice for a directory.
+func openBackup(ctx context.Context, from string, identityFiles ...string) (io.ReadCloser, error) {
+	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
+		return nil, cmp.Or(config.RejectEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from))
+	}
+	return backups.Open(ctx, from, identityFiles...)
+}
+
+func printRestored(stdout io.Writer, from string, cfg *offline.Config, r *offline.Restored) {
 	if r.Etcd != nil {
 		printEtcdSnapshot(stdout, from, r.Etcd)
 	}
@@ -107,9 +168,8 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Conf
 	printDetached(stdout, r.Etcd)
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
 	if len(cfg.InitialCluster) > 1 {
-		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(&cfg))
+		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(cfg))
 	}
-	return nil
 }
 
 // otherMembers returns the names of the other members of the new cluster.
@@ -121,33 +181,4 @@ func otherMembers(c *offline.Config) string {
 		}
 	}
 	return strings.Join(names, ", ")
-}
-
-// restoreFlags separates the flags of `witan restore` from the member's settings in rest.
-func restoreFlags(args []string) (from string, bump uint64, identityFiles, rest []string, err error) {
-	bump = offline.DefaultIndexBump
-	for len(args) > 0 {
-		name, value, inline := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(args[0], "-"), "-"), "=")
-		own := strings.HasPrefix(args[0], "-") && (name == "from" || name == "index-bump" || name == "identity")
-		switch {
-		case args[0] == "-h" || args[0] == "--help" || args[0] == "-help":
-			return "", 0, nil, nil, flag.ErrHelp
-		case !own:
-			rest, args = append(rest, args[0]), args[1:]
-			continue
-		case !inline && len(args) < 2:
-			return "", 0, nil, nil, &config.UsageError{Err: fmt.Errorf("flag needs an argument: -%s", name)}
-		case !inline:
-			value, args = args[1], args[1:]
-		}
-		args = args[1:]
-		if name == "from" {
-			from = value
-		} else if name == "identity" {
-			identityFiles = append(identityFiles, value)
-		} else if bump, err = strconv.ParseUint(value, 10, 64); err != nil {
-			return "", 0, nil, nil, &config.UsageError{Err: fmt.Errorf("invalid value %q for flag -index-bump: it is not a whole number, 0 or more", value)}
-		}
-	}
-	return from, bump, identityFiles, rest, nil
 }

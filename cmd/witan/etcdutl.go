@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/etcdversion"
+)
+
+const snapshotHelp = `witan snapshot restores and describes a backup of witan or a snapshot of etcd, with
+the flags, defaults, output and exit statuses of etcdutl. Called by the name
+etcdutl, witan has these commands too.
+
+usage: witan snapshot restore FILE [--name=value …]
+       witan snapshot status FILE [-w simple|json|table|fields]
+
+restore is "witan restore" without variables, --config-file and witan's own flags:
+  --data-dir                     the directory to create (default NAME.etcd)
+  --name                         the member's name (default "default")
+  --initial-cluster              all members of the new cluster (default default=http://localhost:2380)
+  --initial-advertise-peer-urls  this member's peer URLs (default http://localhost:2380)
+  --initial-cluster-token        tells the new cluster from others (default etcd-cluster)
+  --bump-revision                the least distance of new revisions from the file's; needs --mark-compacted
+  --mark-compacted               older revisions count as compacted, as after every restore
+  --skip-hash-check              take a snapshot of etcd whose SHA-256 is missing or wrong
+  --wal-dir                      has no effect
+  --initial-memory-map-size      has no effect
+
+status prints hash, revision, number of v3 keys, size and etcd's storage version:
+  --write-out                    or -w: simple, json, table or fields (default simple)
+
+FILE can also be an s3:// URL, or - for standard input.
+`
+
+// The exit statuses that etcdutl has beside exitOK and exitFailed.
+const (
+	exitBadFormat = 4
+	exitBadArgs   = 128
+)
+
+// exitError is an error with one of those statuses.
+type exitError struct {
+	error
+	status int
+}
+
+// runEtcdutl is the program when it is called etcdutl, and `witan snapshot`. It parses with cobra, as etcdutl
+// does, because Kubernetes' manual puts a command's flags before the command.
+func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr io.Writer) int {
+	root := &cobra.Command{Use: name, SilenceErrors: true, SilenceUsage: true}
+	format := root.PersistentFlags().StringP("write-out", "w", "simple", "the format of snapshot status")
+	root.PersistentFlags().Duration("timeout", 0, "has no effect")
+	snapshot := &cobra.Command{Use: "snapshot", RunE: func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return fmt.Errorf("snapshot has the commands restore and status, not %q; etcdctl saves a snapshot", args[0])
+		}
+		return cmd.Help()
+	}}
+	snapshot.AddCommand(snapshotRestoreCommand(), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
+		return printSnapshotStatus(ctx, args[0], *format, stdout)
+	}})
+	root.AddCommand(snapshot, &cobra.Command{Use: "version", Run: func(*cobra.Command, []string) {
+		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", etcdversion.V3, etcdversion.Series(etcdversion.V3), version)
+	}})
+	root.AddCommand(missingCommands()...)
+	root.SetHelpFunc(func(*cobra.Command, []string) { fmt.Fprint(stdout, snapshotHelp) })
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	root.SetArgs(append([]string{}, args...)) // with nil, cobra reads os.Args
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return exitOK
+	}
+	fmt.Fprintln(stderr, "Error:", err)
+	if exit, ok := errors.AsType[exitError](err); ok {
+		return exit.status
+	}
+	return exitFailed
+}
+
+func oneFile(cmd *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return exitError{fmt.Errorf("snapshot %s needs the name of one file, and got %d arguments", cmd.Name(), len(args)), exitBadArgs}
+	}
+	return nil
+}
+
+// snapshotRestoreCommand reads no variables: a script for etcdutl must not restore into $ETCD_DATA_DIR. Its
+// report goes to standard error, where etcdutl logs.
+func snapshotRestoreCommand() *cobra.Command {
+	const peerURL = "http://localhost:2380"
+	member := pflag.NewFlagSet("member", pflag.ContinueOnError)
+	for name, value := range map[string]string{
+		"data-dir": "", "wal-dir": "", "name": "default",
+		"initial-cluster": "default=" + peerURL, "initial-advertise-peer-urls": peerURL, "initial-cluster-token": "etcd-cluster",
+	} {
+		member.String(name, value, "")
+	}
+	r := restoration{indexBump: offline.DefaultIndexBump, requireHash: true}
+	cmd := &cobra.Command{Use: "restore", Args: oneFile}
+	cmd.Flags().AddFlagSet(member)
+	cmd.Flags().Uint64Var(&r.revisionBump, "bump-revision", 0, "")
+	cmd.Flags().BoolVar(&r.skipHash, "skip-hash-check", false, "")
+	cmd.Flags().Uint64("initial-memory-map-size", 0, "")
+	compacted := cmd.Flags().Bool("mark-compacted", false, "")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *compacted != (r.revisionBump > 0) {
+			return exitError{errors.New("--bump-revision and --mark-compacted go together; give both or neither"), exitBadArgs}
+		}
+		var settings []string
+		member.VisitAll(func(f *pflag.Flag) {
+			if f.Value.String() != "" {
+				settings = append(settings, "--"+f.Name+"="+f.Value.String())
+			}
+		})
+		stderr := cmd.ErrOrStderr()
+		c, warnings, err := config.Parse(settings, nil)
+		if printWarnings(stderr, warnings); err != nil {
+			return err
+		}
+		r.from = args[0]
+		return r.run(cmd.Context(), &c, stderr, stderr)
+	}
+	return cmd
+}
+
+// missingCommands returns the commands of etcdutl 3.5 to 3.7 that work on etcd's data directory. Each fails with
+// what does its work for witan.
+func missingCommands() (commands []*cobra.Command) {
+	for name, instead := range map[string]string{
+		"backup":  `"etcdctl snapshot save FILE" copies the data of a running member`,
+		"defrag":  "witan frees disk space by itself",
+		"hashkv":  `"etcdctl endpoint hashkv" asks running members, and "witan verify DIR" prints the hashes of a stopped member`,
+		"migrate": "witan upgrades its data by itself, and --max-cluster-version keeps the way back open",
+	} {
+		commands = append(commands, &cobra.Command{Use: name, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error {
+			return fmt.Errorf("this etcdutl is witan, which has no command %s: %s", name, instead)
+		}})
+	}
+	return commands
+}
