@@ -55,10 +55,12 @@ func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 	}
 }
 
+// readV3 gives each key the whole TTL of its lease. A lease that was granted for the time left would be renewed
+// for only that long, ever after.
 func readV3(in *backup.Reader, visit func(Layout, Node)) error {
 	ttls := map[int64]int64{}
 	return in.ReadFlat(func(l *backup.Lease) error {
-		ttls[l.ID] = secondsLeft(l.Left)
+		ttls[l.ID] = l.TTL
 		return nil
 	}, func(k *backup.FlatKey) error {
 		visit(V3, Node{Key: k.Key, Value: k.Value, TTL: ttls[k.Lease], Lease: k.Lease})

@@ -21,9 +21,9 @@ func restoreCommand(app *cli.App) *cobra.Command {
 		Short: "Write keys from a backup into the running cluster",
 		Long: `Write the keys of a backup, or only those at and below DIR, into the running
 cluster, in the same way as load. They get new indexes, and watchers see them.
-Only the keys of the chosen API are restored, those of v3 with their leases, and
-no users or roles. To make a new cluster from a backup, with all of that and its
-indexes, run "witan restore" on each member.`,
+Only the keys of the chosen API are restored, and no users or roles. In v3, a lease
+that has ended is granted again with its id and its full TTL. To make a new cluster
+from a backup, with all of that and its indexes, run "witan restore" on each member.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
