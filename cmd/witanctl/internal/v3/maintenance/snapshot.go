@@ -1,14 +1,20 @@
 package maintenance
 
 import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"os"
 	"strconv"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
@@ -19,8 +25,8 @@ import (
 // SnapshotCommands returns the command snapshot. A snapshot of witan is a backup, with the padding
 // and the checksum that etcd's clients expect.
 func SnapshotCommands(app *cli.App) []*cobra.Command {
-	cmd := &cobra.Command{Use: "snapshot", Short: "Save and check snapshots, as etcdctl v3 does"}
-	cmd.AddCommand(saveCommand(app), snapshotStatusCommand(app), restoreCommand())
+	cmd := &cobra.Command{Use: "snapshot", Short: "Save, check and restore snapshots, as etcdctl v3 does"}
+	cmd.AddCommand(saveCommand(app), snapshotStatusCommand(app), restoreCommand(app))
 	return []*cobra.Command{cmd}
 }
 
@@ -30,6 +36,7 @@ type summary struct {
 	Revision int64  `json:"revision"`
 	Keys     int    `json:"totalKey"`
 	Size     int64  `json:"totalSize"`
+	Version  string `json:"version,omitempty"` // of etcd's storage format
 
 	v2Nodes int
 }
@@ -45,17 +52,25 @@ func snapshotStatusCommand(app *cli.App) *cobra.Command {
 	var identityFiles []string
 	cmd := &cobra.Command{
 		Use:   "status FILE",
-		Short: "Verify a snapshot or a backup of witan, and describe it",
-		Long: `Verify a snapshot or a backup of witan, and print the CRC-32C of the file, the
-revision, the number of v3's keys and the size. "witan verify" says more, and
-also reads snapshots of etcd.`,
+		Short: "Verify a snapshot or a backup, and describe it",
+		Long: `Verify a snapshot or a backup, and print its hash, the revision, the number of
+v3's keys and the size. "witan verify" says more. A file in etcd's format gets the
+numbers of etcdutl 3.7, and needs the server's program beside witanctl or on PATH.`,
 		Example: "  witanctl snapshot status -w table snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := output.Reject(app, cli.FormatProtobuf); err != nil {
 				return err
 			}
-			s, err := cli.ParseInput(cmd.Context(), app, args[0], func(file io.Reader) (*summary, error) { return summarize(file, identityFiles) })
+			s, err := cli.ParseInput(cmd.Context(), app, args[0], func(file io.Reader) (*summary, error) {
+				plain, wasEncrypted, err := agefile.Decrypt(file, identityFiles)
+				if err != nil {
+					return nil, err
+				} else if wasEncrypted {
+					return summarize(cmd.Context(), app, "-", plain)
+				}
+				return summarize(cmd.Context(), app, args[0], plain)
+			})
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
@@ -69,16 +84,33 @@ also reads snapshots of etcd.`,
 	return cmd
 }
 
-func summarize(file io.Reader, identityFiles []string) (*summary, error) {
-	file, _, err := agefile.Decrypt(file, identityFiles)
-	if err != nil {
+// etcdMagic is in the first page of etcd's database, at etcdMagicAt.
+const etcdMagic, etcdMagicAt = "\xed\xda\x0c\xed", 16
+
+// summarize describes the open file name, of either format.
+func summarize(ctx context.Context, app *cli.App, name string, file io.Reader) (*summary, error) {
+	in := bufio.NewReader(file)
+	if head, _ := in.Peek(etcdMagicAt + len(etcdMagic)); string(head[min(etcdMagicAt, len(head)):]) != etcdMagic {
+		return summarizeBackup(in)
+	}
+	var stdin io.Reader
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.Mode().IsRegular() { // it cannot be read again
+		name, stdin = "-", in
+	}
+	var out bytes.Buffer
+	if err := witanSnapshot(ctx, app, stdin, &out, "status", "--write-out=json", "--", name); err != nil {
 		return nil, err
 	}
+	var s summary
+	return &s, json.Unmarshal(out.Bytes(), &s)
+}
+
+func summarizeBackup(file io.Reader) (*summary, error) {
 	var s summary
 	in := io.TeeReader(file, &s)
 	info, err := treefile.ReadBackup(in, func(treefile.Layout, treefile.Node) {})
 	if errors.Is(err, treefile.ErrNoBackup) {
-		return nil, errors.New("not a snapshot of witan; 'witan verify' also reads those of etcd")
+		return nil, errors.New("not a snapshot of witan or of etcd; 'witan verify' may say what it is")
 	} else if err != nil {
 		return nil, err
 	}
@@ -101,17 +133,38 @@ func (s *summary) result() output.Result {
 	}
 }
 
-func restoreCommand() *cobra.Command {
+// restoreCommand has the flags of etcdctl 3.5. witan checks them.
+func restoreCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "restore FILE",
-		Short:   `Say how to restore a snapshot with "witan restore"`,
-		Long:    `A data directory is written by the server's program: run "witan restore" on each member, with the same flags.`,
-		Example: "  witan restore --from snapshot.db --data-dir /var/lib/witan",
-		RunE: func(_ *cobra.Command, args []string) error {
-			return cli.Usagef("the server's program restores a snapshot; run on each member, with its --name, --data-dir and --initial-* flags: witan restore --from %s",
-				cli.ShellQuote(cli.Arg(args, 0, "FILE")))
-		},
+		Use:   "restore FILE",
+		Short: "Make a member's data directory of a snapshot or a backup",
+		Long: `Make the data directory of a member of a new cluster of a backup of witan or a
+snapshot of etcd. Run it for each member, with the same file and --initial-cluster.
+It runs "witan snapshot restore", so the server's program must be beside witanctl
+or on PATH.`,
+		Example: "  witanctl snapshot restore snapshot.db --data-dir /var/lib/witan/data",
+		PreRunE: cli.V3Args(1, 1),
 	}
-	cmd.FParseErrWhitelist.UnknownFlags = true
+	flags := pflag.NewFlagSet("restore", pflag.ContinueOnError)
+	flags.String("data-dir", "", "the directory to create (default NAME.etcd)")
+	flags.String("name", "default", "the member's name")
+	flags.String("initial-cluster", "default=http://localhost:2380", "all members of the new cluster")
+	flags.String("initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs")
+	flags.String("initial-cluster-token", "etcd-cluster", "tells the new cluster from others")
+	flags.Uint64("bump-revision", 0, "the least distance of new revisions from the file's; needs --mark-compacted")
+	flags.Bool("mark-compacted", false, "older revisions count as compacted, as after every restore")
+	flags.Bool("skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is missing or wrong")
+	flags.String("wal-dir", "", "has no effect")
+	flags.Uint64("initial-memory-map-size", 0, "has no effect")
+	cmd.Flags().AddFlagSet(flags)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		line := []string{"restore"}
+		flags.VisitAll(func(f *pflag.Flag) {
+			if f.Changed {
+				line = append(line, "--"+f.Name+"="+f.Value.String())
+			}
+		})
+		return witanSnapshot(cmd.Context(), app, app.Stdin, app.Stdout, append(line, "--", args[0])...)
+	}
 	return cmd
 }
