@@ -9,7 +9,7 @@ maintainer: The witan maintainers <witan-kv@users.noreply.github.com>
 homepage: https://github.com/witan-kv/witan
 license: Apache-2.0
 description: |-
-  the commands etcd and etcdctl as links to witan and witanctl
+  the commands etcd, etcdctl and etcdutl as links to witan and witanctl
   For scripts and test suites that call etcd by its name.
 depends: [witan]
 conflicts: [etcd, etcd-server, etcd-client]
@@ -17,8 +17,10 @@ conflicts: [etcd, etcd-server, etcd-client]
 contents:
   - {src: witan, dst: /usr/bin/etcd, type: symlink}
   - {src: witanctl, dst: /usr/bin/etcdctl, type: symlink}
+  - {src: witan, dst: /usr/bin/etcdutl, type: symlink}
   - {src: witan.1.gz, dst: /usr/share/man/man1/etcd.1.gz, type: symlink}
   - {src: witanctl.1.gz, dst: /usr/share/man/man1/etcdctl.1.gz, type: symlink}
+  - {src: witan.1.gz, dst: /usr/share/man/man1/etcdutl.1.gz, type: symlink}
 
 rpm:
   buildhost: witan # not the machine's name, so that builds are reproducible

@@ -156,11 +156,12 @@ func (s *system) installLinks(t *testing.T) {
 	}
 	s.sh(t, "dpkg --remove --force-depends etcd etcd-server etcd-client; "+install)
 	wantText(t, s.sh(t, "etcd --version; etcdctl --timeout=1m --total-timeout=1m get /key0"), "Witan Version", "key0")
+	wantText(t, s.sh(t, "etcdutl version; zcat /usr/share/man/man1/etcdutl.1.gz"), "etcdutl version: 3.", ".SS snapshot")
 }
 
 func (s *system) remove(t *testing.T) {
 	s.stop(t)
-	s.sh(t, "dpkg --remove witan-etcd witan; test ! -e /usr/bin/witan; test ! -L /usr/bin/etcd; ls /etc/witan/witan.conf")
+	s.sh(t, "dpkg --remove witan-etcd witan; test ! -e /usr/bin/witan; test ! -L /usr/bin/etcd; test ! -L /usr/bin/etcdutl; ls /etc/witan/witan.conf")
 	s.sh(t, "dpkg --purge witan; test ! -e /etc/witan; ls /var/lib/witan/data/identity.json")
 }
 
