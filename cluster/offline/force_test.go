@@ -9,7 +9,6 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
@@ -18,7 +17,9 @@ import (
 // A member that was restored as one of three goes on alone with its keys and users, whether or not it has
 // waited for the others before.
 func TestForceRestoredMember(t *testing.T) {
-	launch.SkipIfShort(t)
+	if testing.Short() {
+		t.Skip("it restores and recovers two members, and -short is set")
+	}
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		old := clustertest.Start(t, clustertest.Options{})
