@@ -88,7 +88,7 @@ func (e *etcdSource) Close() {
 // EtcdReport has what is special about a snapshot of etcd. Of backup.Info, a file that is not FromWitan has no
 // ClusterID, Index, Time or Version.
 type EtcdReport struct {
-	// Checksummed says that the file ends with a SHA-256. Without one, an altered value goes unnoticed.
+	// Checksummed says that the file ends with its right SHA-256. Without one, an altered value goes unnoticed.
 	Checksummed bool
 	// Detached counts the keys whose lease is not in the file. They have none after a restore.
 	Detached uint64

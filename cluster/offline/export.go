@@ -47,7 +47,7 @@ func ExportTemp(ctx context.Context, r io.Reader, dir string, checkSpace func() 
 
 func export(ctx context.Context, r io.Reader, to *os.File, checkSpace func() error) (x Exported, err error) {
 	dir := filepath.Dir(to.Name())
-	in, err := openSource(ctx, r, dir)
+	in, err := openSource(ctx, r, dir, false)
 	if err != nil {
 		return x, err
 	}

@@ -55,10 +55,10 @@ func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Ex
 // openForExport opens a copy of a directory, and applies its log.
 func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (m *member, undecided Changes, err error) {
 	switch {
-	case !id.Started && id.Lineage == "":
+	case !id.Started && !hasInitialState(id):
 		return nil, undecided, errors.New("the member has never run, and has no keys")
-	case !id.Started: // restored or recovered: the stores have all, and there is no log
-		m, err = openStores(c, id, nil)
+	case !id.Started: // the stores have all, and there is no log
+		m, err = openUnstarted(c, id)
 		return m, undecided, err
 	}
 	if m, _, err = openForRecovery(ctx, c, id, lock); err != nil {
@@ -82,14 +82,10 @@ func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *d
 
 // pin returns a backup of all that the stores have.
 func (m *member) pin(program string) (*store.Backup, error) {
-	v2Users, v3Users, claimsV3 := m.id.Auth, m.id.V3Auth, m.id.ClaimsV3
-	if m.id.Started {
-		t := m.meta.Table()
-		v2Users, v3Users, claimsV3 = t.Auth, t.V3Auth, t.ClaimsV3
-	}
+	v2Users, v3Users := m.users()
 	info := backup.Info{
 		ClusterID: m.id.ClusterID, Groups: m.id.Groups, Time: time.Now(), Version: fmt.Sprintf("%.64s", program),
-		Unified: isUnified(v3Users), FoundedWithV3: claimsV3,
+		Unified: isUnified(v3Users), FoundedWithV3: m.meta.ClaimsV3(),
 	}
 	info.Auth, info.FlatAuth = encodeUsers(v2Users, v3Users)
 	for _, st := range m.stores {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
-	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -90,19 +89,24 @@ func hasInitialState(id *datadir.Identity) bool { return id.Lineage != "" && !id
 
 // unstartedIdentity is forcedIdentity for such a member before its first start. It has no log to apply.
 func unstartedIdentity(c *Config, id *datadir.Identity) (_ *datadir.Identity, err error) {
-	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
+	m, err := openUnstarted(c, id)
+	if err != nil {
+		return nil, err
+	}
 	defer func() { err = errors.Join(err, m.close()) }()
-	for _, r := range id.StoreReplicas() {
-		o := m.storeCfg.Options(r.Entry)
-		o.MustExist = true
-		g, err := openGroup(r, o)
-		if err != nil {
-			return nil, fmt.Errorf("group %s: %w", r.Name(), err)
-		}
-		m.groups = append(m.groups, g)
-		if g.store.Lineage() != r.Lineage { // the new lineage would hide that
-			return nil, fmt.Errorf("group %s: %w; restore the backup again", r.Name(), raftgroup.ErrOtherLineage)
+	return m.soleIdentity(c)
+}
+
+// openUnstarted opens the stores of a member that hasInitialState, before its first start.
+func openUnstarted(c *Config, id *datadir.Identity) (*member, error) {
+	m, err := openStores(c, id, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range m.groups {
+		if g.store.Lineage() != g.Lineage { // a store that is missing has just been created
+			return nil, errors.Join(fmt.Errorf("group %s: %w; restore the backup again", g.Name(), raftgroup.ErrOtherLineage), m.close())
 		}
 	}
-	return m.soleIdentity(c)
+	return m, nil
 }

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -124,7 +125,7 @@ func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity
 func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	id, t := m.id, m.meta.Table()
 	self, known := t.Members[id.MemberID]
-	if !known || !self.Started() {
+	if !known || !self.Started() && !hasInitialState(id) {
 		return nil, errors.New("this member had not caught up with its cluster and does not have its data; choose another survivor")
 	}
 	if self.Leaving {
@@ -141,9 +142,10 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 		}
 	}
 	next := *id
-	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
+	next.Members = []datadir.Member{{ID: id.MemberID, Name: cmp.Or(self.Name, c.Name), PeerURLs: self.PeerURLs}}
 	next.Removed, next.Lineage = removed, hex.EncodeToString(random)
-	next.Auth, next.V3Auth, next.FirstVersion, next.ClaimsV3 = t.Auth, t.V3Auth, t.Version, t.ClaimsV3
+	next.Auth, next.V3Auth = m.users()
+	next.FirstVersion, next.ClaimsV3 = t.Version, t.ClaimsV3
 	next.BootstrapID, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.bootstrapID()) // the new log gives a new id
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	next.Added, next.Inherited = nil, nil

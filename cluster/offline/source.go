@@ -28,7 +28,7 @@ type source interface {
 const headBytes = 512
 
 // openSource opens a backup of witan or a snapshot of etcd. The latter may need temporary files in tempDir.
-func openSource(ctx context.Context, r io.Reader, tempDir string) (source, error) {
+func openSource(ctx context.Context, r io.Reader, tempDir string, skipHash bool) (source, error) {
 	inPlace := isWholeFile(r)
 	head, err := io.ReadAll(io.LimitReader(r, headBytes))
 	if err != nil {
@@ -44,7 +44,11 @@ func openSource(ctx context.Context, r io.Reader, tempDir string) (source, error
 	if inPlace {
 		whole = r
 	}
-	s, err := etcdsnap.Open(ctx, whole, tempDir)
+	open := etcdsnap.Open
+	if skipHash {
+		open = etcdsnap.OpenSkippingHash
+	}
+	s, err := open(ctx, whole, tempDir)
 	if err != nil {
 		return nil, err
 	}

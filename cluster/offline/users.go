@@ -1,6 +1,8 @@
 package offline
 
 import (
+	"cmp"
+
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
@@ -20,6 +22,12 @@ func userReports(v2 *auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
 		flat = UserReport{Users: len(v3.Users), Roles: len(v3.Roles), Enabled: v3.Enabled}
 	}
 	return tree, flat
+}
+
+// users returns the tables of both APIs, which may be nil. Restored users may not be in the log yet.
+func (m *member) users() (*auth.Table, *v3auth.Table) {
+	t := m.meta.Table()
+	return cmp.Or(t.Auth, m.id.Auth), cmp.Or(t.V3Auth, m.id.V3Auth)
 }
 
 func isUnified(v3 *v3auth.Table) bool { return v3 != nil && v3.Unified }

@@ -30,7 +30,7 @@ func VerifyBackup(r io.Reader) (BackupReport, error) {
 
 // VerifyBackupContext is VerifyBackup with a context, which stops the work on a snapshot of etcd.
 func VerifyBackupContext(ctx context.Context, r io.Reader) (BackupReport, error) {
-	in, err := openSource(ctx, r, os.TempDir())
+	in, err := openSource(ctx, r, os.TempDir(), false)
 	if err != nil {
 		return BackupReport{}, err
 	}

@@ -31,7 +31,8 @@ usage: witan [--name=value …]
        witan health [--endpoints URL,URL]            ask whether members are ready
        witan completion bash|zsh|fish                print a completion script
        witan man                                     print the manual page
-       witan restore --from FILE [--name=value …]    a member's data of a backup
+       witan restore FILE [--name=value …]           a member's data of a backup
+       witan snapshot restore|status FILE            the commands of etcdutl
        witan recover [--apply] DIR...                go on after a quorum is lost for good
        witan export --from PATH --to FILE            a snapshot that etcd restores
        witan verify PATH                             check a backup or data directory

@@ -32,6 +32,8 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return runRestore(ctx, args[1:], env, stdout, stderr)
 		case "export":
 			return runExport(ctx, args[1:], stdout, stderr)
+		case "snapshot":
+			return runEtcdutl(ctx, "witan", args, stdout, stderr)
 		case "verify":
 			return runVerify(ctx, args[1:], stdout, stderr)
 		case "recover":
