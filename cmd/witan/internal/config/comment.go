@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // cleanValue removes a carriage return, a trailing comment and surrounding quotes from the value of
@@ -71,14 +72,29 @@ func beginsComment(before, text, marker string, path bool) bool {
 	switch {
 	case before != "" && unicode.IsSpace(last):
 		return true
-	case last == ':' && marker == "//": // http://
+	case marker == "//" && (last == ':' || strings.HasSuffix(before, ":/")): // http:// and unix:///
 		return false
 	case len(text) > len(marker) && unicode.IsSpace(next):
 		return true
 	case before == "":
 		return marker == "#"
 	}
-	return !path || isCommentInPath(before, marker, text[len(marker):])
+	after := text[len(marker):]
+	if start, ok := pathInList(before); ok && !path {
+		before, path = start, true
+		after, _, _ = strings.Cut(after, ",")
+	}
+	return !path || isCommentInPath(before, marker, after)
+}
+
+// pathInList returns the path at the end of a list whose last item is a socket's URL or NAME=/PATH.
+func pathInList(list string) (path string, ok bool) {
+	item := strings.TrimLeft(list[strings.LastIndexAny(list, ",=")+1:], ` "'`)
+	if strings.HasPrefix(item, "/") && strings.HasSuffix(list, "="+item) {
+		return item, true
+	}
+	_, path, _ = strings.Cut(item, ":")
+	return strings.TrimPrefix(path, "//"), unixsocket.HasScheme(item)
 }
 
 // isCommentInPath decides for a marker in a path that has no space on either side. Both readings
