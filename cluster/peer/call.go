@@ -31,7 +31,7 @@ func (t *Transport) call(ctx context.Context, raw string, to uint64, method, req
 	}
 	c := &call{conn: conn, transcript: transcript{cluster: t.cfg.Cluster, from: t.cfg.Self, to: to, request: request}}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	err = t.handshake(c, method, u.Host, h)
+	err = t.handshake(c, method, hostOf(u), h)
 	if !stop() {
 		err = context.Cause(ctx)
 	}

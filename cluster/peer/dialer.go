@@ -5,10 +5,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // TLS encrypts and authenticates the connections of https peer URLs.
@@ -32,45 +35,66 @@ var ErrNoTLS = errors.New("https needs TLS settings")
 // ErrScheme means that a peer URL says http where the port serves https, or the reverse.
 var ErrScheme = errors.New("wrong scheme")
 
-// Dialer connects to peer ports. The zero Dialer reaches http URLs only.
+// Dialer connects to peer ports. The zero Dialer reaches only URLs without TLS.
 type Dialer struct {
 	TLS     TLS
 	Network Network // nil is the system's
 }
 
-func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
+func (d Dialer) connect(ctx context.Context, u *url.URL) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	if d.Network != nil {
+	network, address := unixsocket.Address(u)
+	if d.Network != nil && !unixsocket.Is(u) {
 		return d.Network.Dial(ctx, address)
 	}
-	return (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext(ctx, "tcp", address)
+	return (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext(ctx, network, address)
 }
 
 func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
-	secure := u.Scheme == "https"
+	secure := unixsocket.Secure(u)
 	if secure && d.TLS == nil {
 		return nil, ErrNoTLS
 	}
-	conn, err := d.connect(ctx, u.Host)
+	conn, err := d.connect(ctx, u)
 	if err != nil || !secure {
 		return conn, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	conn, err = d.TLS.Client(ctx, conn, u.Hostname())
+	conn, err = d.TLS.Client(ctx, conn, unixsocket.Hostname(u))
 	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && string(record.RecordHeader[:]) == "HTTP/" {
 		return nil, fmt.Errorf("%w: the URL is https, but the port serves only http", ErrScheme)
 	}
 	return conn, err
 }
 
-// do sends a request. With https it follows no redirect, which could lead to http.
-func (d Dialer) do(req *http.Request) (*http.Response, error) {
-	if req.URL.Scheme != "https" && d.Network == nil {
+// hostOf returns the Host header for a peer URL.
+func hostOf(u *url.URL) string {
+	if unixsocket.Is(u) {
+		return "localhost"
+	}
+	return u.Host
+}
+
+// do sends a request, with a body of JSON or none, to the peer port at a URL. Only with http does it follow a
+// redirect, which could lead to http.
+func (d Dialer) do(ctx context.Context, method, peerURL, path string, body io.Reader) (*http.Response, error) {
+	u, err := url.Parse(peerURL)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+hostOf(u)+path, body)
+	if err != nil {
+		return nil, err
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	if u.Scheme == "http" && d.Network == nil {
 		return http.DefaultClient.Do(req)
 	}
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, req.URL) }
-	once := &http.Transport{DisableKeepAlives: true, DialContext: dial, DialTLSContext: dial}
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, u) }
+	once := &http.Transport{DisableKeepAlives: true, DialContext: dial} // dial adds TLS
 	return once.RoundTrip(req)
 }

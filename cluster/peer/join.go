@@ -77,12 +77,7 @@ func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinRe
 	if err != nil {
 		return JoinResponse{}, fmt.Errorf("peer: %w", err)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, peerURL+"/join", bytes.NewReader(body))
-	if err != nil {
-		return JoinResponse{}, fmt.Errorf("peer: %w", err)
-	}
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := d.do(req)
+	resp, err := d.do(ctx, http.MethodPost, peerURL, "/join", bytes.NewReader(body))
 	if err != nil {
 		return JoinResponse{}, fmt.Errorf("peer: %w", err)
 	}

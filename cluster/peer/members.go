@@ -99,11 +99,7 @@ func (d Dialer) Identify(ctx context.Context, peerURL string) (cluster, member s
 }
 
 func (d Dialer) getMembers(ctx context.Context, peerURL string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, peerURL+"/members", nil)
-	if err != nil {
-		return nil, fmt.Errorf("peer: %w", err)
-	}
-	resp, err := d.do(req)
+	resp, err := d.do(ctx, http.MethodGet, peerURL, "/members", nil)
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}

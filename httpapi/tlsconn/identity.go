@@ -28,6 +28,9 @@ func (c *Config) checkPeer(ctx context.Context, cert *x509.Certificate, remote n
 	if err := c.checkPeerKind(cert); err != nil {
 		return err
 	}
+	if remote.Network() == "unix" {
+		return nil // the peer has no address that its certificate could name
+	}
 	if tcp, ok := remote.(*net.TCPAddr); c.SkipAddressCheck || ok && coversAddress(ctx, cert, tcp.IP) {
 		return nil
 	}
