@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const (
@@ -115,12 +117,12 @@ func (c *channels) add(member url.URL, d *dialing) {
 func (c *channels) connect(member url.URL) (*http.ClientConn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.config.DialTimeout+handshakeTime)
 	defer cancel()
-	address, greeting := net.JoinHostPort(member.Hostname(), cmp.Or(member.Port(), member.Scheme)), make(chan error, 1)
+	greeting := make(chan error, 1)
 	t := &http.Transport{
 		Protocols: new(http.Protocols), DisableCompression: true, IdleConnTimeout: upstreamIdle,
 		HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: int(min(max(c.config.MemoryLimit/memoryPerWindow, minWindow), maxWindow))},
 		DialContext: func(context.Context, string, string) (net.Conn, error) {
-			conn, err := c.dial(ctx, member, address)
+			conn, err := c.dial(ctx, member)
 			if err != nil {
 				return nil, err
 			}
@@ -128,7 +130,7 @@ func (c *channels) connect(member url.URL) (*http.ClientConn, error) {
 		},
 	}
 	t.Protocols.SetUnencryptedHTTP2(true) // dial adds TLS
-	conn, err := t.NewClientConn(ctx, "http", address)
+	conn, err := t.NewClientConn(ctx, "http", authority(member))
 	if err != nil {
 		return nil, err
 	}
@@ -144,22 +146,39 @@ func (c *channels) connect(member url.URL) (*http.ClientConn, error) {
 	return conn, nil
 }
 
-func (c *channels) dial(ctx context.Context, member url.URL, address string) (net.Conn, error) {
-	conn, err := c.config.dial(ctx, address)
-	if err != nil || member.Scheme != "https" {
+// authority returns the HOST:PORT of a member. For a socket it only fills the header of a call.
+func authority(member url.URL) string {
+	switch {
+	case unixsocket.Is(&member):
+		return "localhost:80"
+	case member.Port() != "":
+		return member.Host
+	case member.Scheme == "https":
+		return member.Host + ":443"
+	}
+	return member.Host + ":80"
+}
+
+func (c *channels) dial(ctx context.Context, member url.URL) (net.Conn, error) {
+	network, address := unixsocket.Address(&member)
+	if !unixsocket.Is(&member) {
+		address = authority(member)
+	}
+	conn, err := c.config.dial(ctx, network, address)
+	if err != nil || !unixsocket.Secure(&member) {
 		return conn, err
 	}
 	if c.config.ClientTLS == nil {
 		ctx, cancel := c.config.withDialTimeout(ctx)
 		defer cancel()
-		secure := tls.Client(conn, &tls.Config{ServerName: member.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}})
+		secure := tls.Client(conn, &tls.Config{ServerName: unixsocket.Hostname(&member), MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}})
 		if err := secure.HandshakeContext(ctx); err != nil {
 			_ = conn.Close() // it has failed already
 			return nil, err
 		}
 		return secure, nil
 	}
-	conn, err = c.config.ClientTLS.ClientHTTP2(ctx, conn, member.Hostname())
+	conn, err = c.config.ClientTLS.ClientHTTP2(ctx, conn, unixsocket.Hostname(&member))
 	return conn, cmp.Or(certificateError(err), err)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // errNoEndpoints means that no member is known yet.
@@ -145,7 +146,8 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 	f.inflight.add(e)
 	out := req.WithContext(ctx)
 	target := *req.URL
-	target.Scheme, target.Host = member.Scheme, member.Host
+	target.Scheme = member.Scheme
+	_, target.Host = unixsocket.Address(&member)
 	out.URL = &target
 	if req.GetBody != nil {
 		if out.Body, err = req.GetBody(); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // Config configures a Gateway.
@@ -93,7 +94,7 @@ type Gateway struct {
 	inflight     *inflight
 	members      *memberPoller
 	healthWanted chan struct{} // triggers an early health check
-	transport    *http.Transport
+	transport    *unixsocket.Transport
 	client       *http.Client // for health checks
 
 	drainer   httpserver.Drainer

@@ -131,7 +131,7 @@ func (c *call) attempt(member url.URL) result {
 	}
 	body := c.newBody()
 	resp, err := conn.RoundTrip((&http.Request{
-		Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: member.Host, Path: c.Method},
+		Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: authority(member), Path: c.Method},
 		Header: headerOf(ctx, c.md), Body: body, ContentLength: int64(len(c.request)),
 	}).WithContext(ctx))
 	sent := err == nil || !body.withhold()

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const (
@@ -119,8 +121,7 @@ func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]h
 func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
 	defer cancel()
-	member.Path = "/health"
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, member.String(), nil)
+	req, err := unixsocket.NewGet(ctx, &member, "/health")
 	if err != nil {
 		return err
 	}

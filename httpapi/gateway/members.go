@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const (
@@ -119,7 +121,11 @@ type memberURLs struct {
 func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, peer+"/members", nil)
+	u, err := url.Parse(peer)
+	if err != nil {
+		return memberURLs{}, err
+	}
+	req, err := unixsocket.NewGet(ctx, u, "/members")
 	if err != nil {
 		return memberURLs{}, err
 	}
@@ -139,21 +145,29 @@ func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, erro
 }
 
 // collectURLs extracts the usable URLs from a member list. A member without client URLs
-// has not started.
+// has not started. Sockets are used only if there is nothing else: a member on another machine means its
+// own socket, and a socket of that name here may belong to anybody.
 func collectURLs(peer string, members []member) (memberURLs, error) {
 	var l memberURLs
+	var sockets []url.URL
 	for _, m := range members {
 		l.peers = append(l.peers, m.PeerURLs...)
 		l.partial = l.partial || len(m.ClientURLs) == 0
 		for _, raw := range m.ClientURLs {
 			u, err := url.Parse(raw)
+			if err == nil && unixsocket.Is(u) && unixsocket.Check(u) == nil && !slices.Contains(sockets, *u) {
+				sockets = append(sockets, *u)
+			}
 			if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-				continue // for example a Unix socket
+				continue
 			}
 			if c := (url.URL{Scheme: u.Scheme, Host: u.Host}); !slices.Contains(l.clients, c) {
 				l.clients = append(l.clients, c)
 			}
 		}
+	}
+	if len(l.clients) == 0 {
+		l.clients = sockets
 	}
 	if len(l.clients) == 0 || len(l.peers) == 0 {
 		return l, fmt.Errorf("%s/members: no member has told its client URLs yet", peer)

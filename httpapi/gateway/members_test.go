@@ -56,7 +56,7 @@ func TestFollow(t *testing.T) {
 		g.Follow([]string{unreachableURL(t), peer.URL})
 
 		asked := peer.asked.Load()
-		for _, nothing := range []string{"[]", "nonsense", `{"a":1}`, "[" + memberJSON(peer.URL, "") + "]", `[{"clientURLs":["http://x:1"]}]`, "[" + memberJSON(peer.URL, "unix://x") + "]"} {
+		for _, nothing := range []string{"[]", "nonsense", `{"a":1}`, "[" + memberJSON(peer.URL, "") + "]", `[{"clientURLs":["http://x:1"]}]`, "[" + memberJSON(peer.URL, "unix://") + "]"} {
 			list.Store(nothing)
 			asked = peer.asked.Load()
 			poll.Until(t, "a look at "+nothing, func() bool { return peer.asked.Load() > asked+1 })

@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 func (g *Gateway) registerMetrics() {
@@ -22,7 +23,8 @@ func (g *Gateway) registerMetrics() {
 // setLogLevel changes the gateway's own log level. A gateway cannot check
 // credentials, so it obeys only clients on its own machine.
 func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
-	if client, err := netip.ParseAddrPort(r.RemoteAddr); err != nil || !client.Addr().IsLoopback() {
+	client, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero address is not loopback
+	if !client.Addr().IsLoopback() && !unixsocket.IsClient(r.RemoteAddr) {
 		httpserver.WriteMessage(w, http.StatusForbidden, "the log level of a gateway can only be changed from a loopback address")
 		return
 	}

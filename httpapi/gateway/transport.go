@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const (
@@ -29,20 +30,20 @@ func (c *Config) withDialTimeout(ctx context.Context) (context.Context, context.
 }
 
 // dial connects to a member within DialTimeout.
-func (c *Config) dial(ctx context.Context, address string) (net.Conn, error) {
+func (c *Config) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := c.withDialTimeout(ctx)
 	defer cancel()
-	if c.Dial != nil {
+	if c.Dial != nil && network != "unix" {
 		return c.Dial(ctx, address)
 	}
 	// A watch can be idle for hours. TCP keep-alive detects a dead member within 30 s.
 	dialer := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}}
-	return dialer.DialContext(ctx, "tcp", address)
+	return dialer.DialContext(ctx, network, address)
 }
 
 // newTransport returns a transport for connections to members. It does not ask for compression and
 // ignores HTTP_PROXY.
-func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
+func newTransport(c Config, credentials *tlsconn.Credentials) *unixsocket.Transport {
 	timed := func(conn net.Conn, err error) (net.Conn, error) {
 		if err != nil || c.ReadTimeout == 0 && c.WriteTimeout == 0 {
 			return conn, err
@@ -50,20 +51,23 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 		return &timedConn{Conn: conn, read: c.ReadTimeout, write: c.WriteTimeout}, nil
 	}
 	t := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: upstreamIdle}
-	t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
-		return timed(c.dial(ctx, address))
+	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return timed(c.dial(ctx, network, address))
 	}
 	if credentials != nil {
-		t.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
-			conn, err := c.dial(ctx, address)
+		t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := c.dial(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
-			host, _, _ := net.SplitHostPort(address) // valid, since the dial succeeded
+			host, _, _ := net.SplitHostPort(address) // valid for TCP, since the dial succeeded
+			if network == "unix" {
+				host = unixsocket.ServerName(address)
+			}
 			return timed(credentials.Client(ctx, conn, host))
 		}
 	}
-	return t
+	return unixsocket.NewTransport(t)
 }
 
 // certificateError returns err with advice if a certificate was rejected on the way to a client
