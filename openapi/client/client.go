@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
@@ -33,12 +34,14 @@ const (
 type Config struct {
 	// Endpoints are client URLs of members or gateways, tried in this order.
 	// The scheme defaults to http, or to https if TLS is set.
+	// unix:///PATH and unixs:///PATH name a Unix socket.
 	Endpoints []string
 	// Username and Password are sent by basic authentication, if there is a Username.
 	Username, Password string
 	// TLS configures https endpoints. It is not used if Transport is set.
 	TLS *tls.Config
 	// Transport sends the requests. It must not repeat writes by itself.
+	// For a socket it gets URLs of that scheme, with the path of the socket as their host.
 	Transport http.RoundTripper
 	// Timeout is how long one endpoint may be silent before or in its response; 10 s by
 	// default. It does not limit how long a watch waits. A request that takes a member
@@ -71,14 +74,14 @@ func New(config Config) (*Client, error) {
 		config.Endpoints = []string{defaultEndpoint}
 	}
 	if config.Transport == nil {
-		config.Transport = &http.Transport{
+		config.Transport = unixsocket.NewTransport(&http.Transport{
 			Proxy:               http.ProxyFromEnvironment,
 			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
 			TLSClientConfig:     config.TLS,
 			TLSHandshakeTimeout: config.Timeout,
 			IdleConnTimeout:     idleTimeout,
 			MaxIdleConnsPerHost: maxIdleConns,
-		}
+		})
 	}
 	c := &Client{config: config, monitors: monitors{byEndpoint: map[*url.URL]*monitor{}}}
 	if err := c.SetEndpoints(config.Endpoints); err != nil {
@@ -138,15 +141,19 @@ func (c *Client) SetEndpoints(endpoints []string) error {
 	}
 	var parsed []*url.URL
 	for _, endpoint := range endpoints {
-		if !strings.Contains(endpoint, "://") {
+		if !strings.Contains(endpoint, ":/") {
 			endpoint = scheme + endpoint
 		}
 		u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		switch {
+		case err != nil || !unixsocket.Is(u) && (u.Host == "" || u.Scheme != "http" && u.Scheme != "https"):
 			return fmt.Errorf("endpoint %q is not of the form http://HOST:PORT or https://HOST:PORT", endpoint)
-		}
-		if u.User != nil {
+		case u.User != nil:
 			return fmt.Errorf("endpoint %s contains a user; give the user and the password separately", u.Redacted())
+		case unixsocket.Is(u):
+			if err := unixsocket.Check(u); err != nil {
+				return fmt.Errorf("endpoint %q: %w", endpoint, err)
+			}
 		}
 		parsed = append(parsed, u)
 	}

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strconv"
 	"sync/atomic"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const headerIndex = "X-Etcd-Index"
@@ -109,7 +111,8 @@ func (c *Client) address(ctx context.Context, req *http.Request, endpoint *url.U
 	out = req.Clone(ctx)
 	out.Host = ""
 	// Without RawPath, the slashes that generated calls escape are slashes again.
-	out.URL = &url.URL{Scheme: endpoint.Scheme, Host: endpoint.Host, Path: endpoint.Path + req.URL.Path, RawQuery: req.URL.RawQuery}
+	out.URL = unixsocket.RequestURL(endpoint, req.URL.Path)
+	out.URL.RawQuery = req.URL.RawQuery
 	if c.config.Username != "" {
 		out.SetBasicAuth(c.config.Username, c.config.Password)
 	}

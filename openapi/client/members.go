@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
@@ -56,17 +57,18 @@ func (c *Client) RemoveMember(ctx context.Context, id string) error {
 
 // Sync replaces the endpoints by the client URLs that the members advertise.
 // The endpoint in use stays in use if it is among them. A client that uses
-// https takes no http URLs. Do not call Sync behind a gateway or a load balancer.
+// TLS takes no http URLs. The client keeps its Unix sockets and takes no others,
+// which may be on other machines. Do not call Sync behind a gateway or a load balancer.
 func (c *Client) Sync(ctx context.Context) error {
 	members, err := c.Members(ctx)
 	if err != nil {
 		return err
 	}
 	current := c.endpointURLs()[0]
-	var urls []string
+	urls := slices.DeleteFunc(c.Endpoints(), func(u string) bool { return !unixsocket.HasScheme(u) })
 	for _, m := range members {
 		for _, u := range m.ClientURLs {
-			if strings.HasPrefix(u, "https://") || strings.HasPrefix(u, current.Scheme+"://") {
+			if strings.HasPrefix(u, "https://") || strings.HasPrefix(u, "http://") && !unixsocket.Secure(current) {
 				urls = append(urls, u)
 			}
 		}

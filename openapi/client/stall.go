@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // A member that is frozen, or cut off by the network, keeps its connections
@@ -31,7 +33,7 @@ const ProbeUserAgent = "witan-client-probe"
 
 // probe returns the status with which an endpoint responds at a public path.
 func (c *Client) probe(ctx context.Context, endpoint *url.URL, path string) (status int, _ error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint.String()+path, nil)
+	req, err := unixsocket.NewGet(ctx, endpoint, path)
 	if err != nil {
 		return 0, err
 	}

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -137,10 +138,10 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 }
 
 func (c Connection) transport(app *App, config *tls.Config) http.RoundTripper {
-	transport := explainingTransport{&http.Transport{
+	transport := explainingTransport{unixsocket.NewTransport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: c.Timeout}).DialContext,
 		TLSClientConfig: config, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: maxIdleConns,
-	}}
+	}), config}
 	if c.Debug {
 		return curlTransport{next: transport, out: app.Stderr}
 	}
@@ -148,7 +149,8 @@ func (c Connection) transport(app *App, config *tls.Config) http.RoundTripper {
 }
 
 // sync returns the given endpoints, followed by the advertised ones. Keeping the
-// given ones makes gateways, tunnels and mapped ports work without --no-sync.
+// given ones makes gateways, tunnels and mapped ports work without --no-sync. Advertised
+// sockets are left out: they may be on other machines.
 func (c Connection) sync(ctx context.Context, app *App, config client.Config) ([]string, error) {
 	given, err := client.New(config)
 	if err != nil {
@@ -163,7 +165,7 @@ func (c Connection) sync(ctx context.Context, app *App, config client.Config) ([
 		return nil, Failf(ExitConnection, "%w", err)
 	}
 	endpoints := given.Endpoints()
-	secure := strings.HasPrefix(endpoints[0], "https://")
+	secure := strings.HasPrefix(endpoints[0], "https://") || strings.HasPrefix(endpoints[0], "unixs:")
 	for _, m := range members {
 		for _, u := range m.ClientURLs {
 			usable := strings.HasPrefix(u, "https://") || !secure && strings.HasPrefix(u, "http://")

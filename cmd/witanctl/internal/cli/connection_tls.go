@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // loadTLS returns nil if no flag asks for TLS.
@@ -54,16 +55,19 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 }
 
 // explainingTransport says in its errors which certificate was rejected.
-type explainingTransport struct{ *http.Transport }
+type explainingTransport struct {
+	*unixsocket.Transport
+	config *tls.Config
+}
 
 func (t explainingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := t.Transport.RoundTrip(req)
-	if err == nil || req.URL.Scheme != "https" {
+	if err == nil || !unixsocket.Secure(req.URL) {
 		return resp, err
 	}
 	var own *x509.Certificate
-	if config := t.TLSClientConfig; config != nil && config.GetClientCertificate != nil {
-		if pair, err := config.GetClientCertificate(nil); err == nil {
+	if t.config != nil && t.config.GetClientCertificate != nil {
+		if pair, err := t.config.GetClientCertificate(nil); err == nil {
 			own = pair.Leaf
 		}
 	}

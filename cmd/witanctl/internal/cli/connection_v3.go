@@ -18,6 +18,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const defaultV3Endpoint = "127.0.0.1:2379"
@@ -173,10 +175,6 @@ func (d *V3Dialer) await(ctx context.Context, conn *grpc.ClientConn, endpoints [
 func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 	var errs []error
 	for _, endpoint := range endpoints {
-		if isSocket(endpoint) {
-			errs = append(errs, fmt.Errorf("cannot connect to %s", endpoint))
-			continue
-		}
 		response, err := d.Probe(ctx, endpoint, "/version")
 		if err != nil {
 			err = unreachableError{err}
@@ -194,20 +192,23 @@ func (d *V3Dialer) Probe(ctx context.Context, endpoint, path string) (ProbeRespo
 	return d.app.prober(d.connection, d.config.TLS).Probe(ctx, d.URL(endpoint), path)
 }
 
-func isSocket(endpoint string) bool {
-	return strings.HasPrefix(endpoint, "unix:") || strings.HasPrefix(endpoint, "unixs:")
-}
-
 // unreachableError is why an endpoint of the v3 API cannot be connected.
 type unreachableError struct{ error }
 
 func (e unreachableError) Unwrap() error { return e.error }
 
 // URL adds the scheme that an endpoint without one has in v3: https if any flag asks for TLS.
+// As in etcd's client, such a flag also turns unix into unixs.
 func (d *V3Dialer) URL(endpoint string) string { return withScheme(endpoint, d.config.TLS) }
 
 func withScheme(endpoint string, config *tls.Config) string {
 	switch {
+	case unixsocket.HasScheme(endpoint):
+		scheme, path, _ := strings.Cut(endpoint, ":")
+		if config != nil {
+			scheme = "unixs"
+		}
+		return scheme + "://" + strings.TrimPrefix(path, "//")
 	case strings.Contains(endpoint, "://"):
 		return endpoint
 	case config != nil:

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"regexp"
+	"strings"
 
+	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -23,7 +26,7 @@ func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.UserAgent() == client.ProbeUserAgent {
 		return t.next.RoundTrip(r)
 	}
-	line := "cURL Command: curl -X " + r.Method + " " + ShellQuote(r.URL.Redacted())
+	line := "cURL Command: curl -X " + r.Method + " " + curlTarget(*r.URL)
 	if user, _, ok := r.BasicAuth(); ok {
 		line += " -u " + ShellQuote(user)
 	}
@@ -37,6 +40,16 @@ func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	fmt.Fprintln(t.out, line)
 	return t.next.RoundTrip(r)
+}
+
+// curlTarget returns the arguments with which curl reaches a URL.
+func curlTarget(u url.URL) string {
+	if !unixsocket.Is(&u) {
+		return ShellQuote(u.Redacted())
+	}
+	socket := u.Host
+	u.Scheme, u.Host = strings.Replace(u.Scheme, "unix", "http", 1), unixsocket.ServerName(socket)
+	return "--unix-socket " + ShellQuote(socket) + " " + ShellQuote(u.Redacted())
 }
 
 func requestBody(r *http.Request) string {
