@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 const healthHelp = `witan health asks members or gateways whether they are ready to serve.
@@ -34,7 +35,7 @@ usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
 It prints one line for each endpoint, and ends with status 1 unless all are healthy.
 The local member is found by the WITAN_* and ETCD_* variables and the configuration
 file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
-If that is https, the member's own certificate files are used.
+If that is https or unixs, the member's own certificate files are used.
 `
 
 const (
@@ -109,8 +110,8 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 		return nil, &config.UsageError{Err: errors.New("--timeout must be more than 0")}
 	}
 	for _, endpoint := range o.endpoints {
-		if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return nil, &config.UsageError{Err: fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT", endpoint)}
+		if u, err := url.Parse(endpoint); err != nil || !isEndpoint(u) {
+			return nil, &config.UsageError{Err: fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT or unix:///PATH", endpoint)}
 		}
 	}
 	if len(o.endpoints) > 0 {
@@ -124,6 +125,13 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	return o, err
 }
 
+func isEndpoint(u *url.URL) bool {
+	if unixsocket.Is(u) {
+		return unixsocket.Check(u) == nil
+	}
+	return u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+}
+
 // localEndpoint returns where a member started with env serves health checks.
 // A container's health check has the environment of its main process.
 func localEndpoint(env []string) (string, error) {
@@ -131,15 +139,15 @@ func localEndpoint(env []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	urls := slices.Concat(c.ListenMetrics, c.ListenClient)
+	urls := slices.DeleteFunc(slices.Concat(c.ListenMetrics, c.ListenClient), config.HasPortZero)
 	if len(urls) == 0 {
-		return "", errors.New("the settings name no URL to listen on; use --endpoints")
+		return "", errors.New("the settings name no URL to listen on, other than with port 0; use --endpoints")
 	}
 	u, err := url.Parse(urls[0])
 	if err != nil {
 		return "", err
 	}
-	if host := u.Hostname(); host == "" || net.ParseIP(host).IsUnspecified() {
+	if host := u.Hostname(); !unixsocket.Is(u) && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		u.Host = net.JoinHostPort("127.0.0.1", u.Port())
 	}
 	return u.String(), nil
@@ -152,7 +160,7 @@ func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint
 		path = "/livez"
 	}
 	for deadline := time.Now().Add(o.wait); ; {
-		err := askHealth(ctx, client, strings.TrimSuffix(endpoint, "/")+path)
+		err := askHealth(ctx, client, endpoint, path)
 		if err == nil || !time.Now().Before(deadline) {
 			return err
 		}
@@ -165,8 +173,12 @@ func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint
 }
 
 // askHealth returns nil for status 200, and otherwise the server's reasons on one line.
-func askHealth(ctx context.Context, client *http.Client, target string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+func askHealth(ctx context.Context, client *http.Client, endpoint, path string) error {
+	u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
+	if err != nil {
+		return err
+	}
+	req, err := unixsocket.NewGet(ctx, u, path)
 	if err != nil {
 		return err
 	}

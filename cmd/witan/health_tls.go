@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
@@ -35,7 +36,8 @@ func (o *healthOptions) client() (_ *http.Client, err error) {
 		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
 		o.own = cert.Leaf
 	}
-	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, nil
+	transport := unixsocket.NewTransport(&http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true})
+	return &http.Client{Timeout: o.timeout, Transport: transport}, nil
 }
 
 // explain adds the certificate to an error of TLS, and what to do if ours was rejected.

@@ -6,6 +6,9 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -13,10 +16,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
-// port is a TCP listener with the schemes that are served on it.
+// port is a listener with the schemes that are served on it.
 type port struct {
 	net.Listener
 	cluster.Port
@@ -32,12 +37,30 @@ func (p port) withTLS(l net.Listener, cr *credentials) net.Listener {
 
 // announce logs the URLs that the port serves.
 func (p port) announce(log zerolog.Logger) {
-	if p.HTTPS {
-		log.Info().Msgf("ready to serve client requests on https://%s", p.Addr())
+	for _, u := range p.URLs(p.Addr()) {
+		log.Info().Msgf("ready to serve client requests on %s", u)
 	}
-	if p.HTTP {
-		log.Info().Msgf("ready to serve client requests on http://%s", p.Addr())
+}
+
+// withChosenPorts returns the advertised URLs with the port that the system has chosen in place of 0. Of the
+// listeners on port 0 with a URL's scheme it takes the one with the same host, or else the first.
+func withChosenPorts(advertised []string, listeners []port) []string {
+	urls := slices.Clone(advertised)
+	for i, raw := range urls {
+		u, err := url.Parse(raw)
+		if err != nil || !config.HasPortZero(raw) {
+			continue
+		}
+		fitting := slices.DeleteFunc(slices.Clone(listeners), func(l port) bool {
+			return !config.HasPortZero(l.URL) || u.Scheme == "https" && !l.HTTPS || u.Scheme == "http" && !l.HTTP
+		})
+		if len(fitting) > 0 {
+			l := fitting[max(0, slices.IndexFunc(fitting, func(l port) bool { return l.Address == u.Host }))]
+			u.Host = net.JoinHostPort(u.Hostname(), strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
+			urls[i] = u.String()
+		}
 	}
+	return urls
 }
 
 // listen opens a listener for each address that a flag lists. It closes those it has opened when a
@@ -49,21 +72,28 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 			listeners = nil
 		}
 	}()
-	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 30 * time.Second}}
-	lc.Control = limitUnsent
-	lc.SetMultipathTCP(false) // Go's default on Linux, where connections of such a socket do not inherit the limit
 	ports, err := cluster.Ports(urls)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range ports {
-		l, err := lc.Listen(ctx, "tcp", p.Address)
+		l, err := listenOn(ctx, p)
 		if err != nil {
 			return listeners, fmt.Errorf("--%s: %s: %w", flag, p.URL, err)
 		}
 		listeners = append(listeners, port{l, p})
 	}
 	return listeners, nil
+}
+
+func listenOn(ctx context.Context, p cluster.Port) (net.Listener, error) {
+	if p.Socket {
+		return unixsocket.Listen(p.Address) // its send buffer is about as small as maxUnsent
+	}
+	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 30 * time.Second}}
+	lc.Control = limitUnsent
+	lc.SetMultipathTCP(false) // Go's default on Linux, where connections of such a socket do not inherit the limit
+	return lc.Listen(ctx, "tcp", p.Address)
 }
 
 // maxUnsent is how much of a response may wait in the kernel without having been sent. By default that is
@@ -98,12 +128,18 @@ func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop fu
 		ErrorLog: log.New(s.log, "", 0), // keeps plain text out of the JSON log
 	}
 	for _, l := range listeners {
+		for _, u := range l.URLs(l.Addr()) {
+			s.log.Info().Msgf("serving metrics on %s", u)
+		}
 		// A failed metrics listener is no reason to stop the member.
 		go func() {
 			_ = server.Serve(l.withTLS(make(fdlimit.Slots, maxMetricsConnections).Listen(l), s.credentials))
 		}()
 	}
-	return func() { _ = server.Close() }, nil
+	return func() {
+		_ = server.Close()
+		closeAll(listeners) // the server does not know a listener before its goroutine has run
+	}, nil
 }
 
 // clientSlots returns the slots for client connections: as many as there are file descriptors

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -89,5 +90,18 @@ func TestPortInUse(t *testing.T) {
 	}
 	if want := "--listen-client-urls: " + p.url + ": "; !bytes.Contains(out, []byte(want)) {
 		t.Errorf("the address is not named:\n%s", out)
+	}
+}
+
+func TestChosenPortsAreAdvertised(t *testing.T) {
+	ports, err := listen(t.Context(), "listen-client-urls", []string{freeURL(t), "https://127.0.0.1:0", "http://localhost:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeAll(ports)
+	got := withChosenPorts([]string{"http://127.0.0.1:0", "https://127.0.0.1:0", "http://h:1", "unix://localhost:0"}, ports)
+	want := []string{"http://" + ports[2].Addr().String(), "https://" + ports[1].Addr().String(), "http://h:1", "unix://localhost:0"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -9,24 +9,32 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // urlUse is the purpose of a URL, which decides the rules for it.
 type urlUse int
 
 const (
-	toListen    urlUse = iota // any address of this machine, ":0" included
-	toAdvertise               // others connect to it
+	toListen    urlUse = iota // any address of this machine
+	toAdvertise               // others are told it; they may never connect, so the port may be 0
+	toConnect                 // this process or another member connects to it
 )
 
-// checkURL checks that raw is exactly http://HOST:PORT or https://HOST:PORT (docs/internals/v2-contract.md §4.1).
+// checkURL checks that raw names a socket, or is exactly http://HOST:PORT or https://HOST:PORT (docs/internals/v2-contract.md §4.1).
 func checkURL(raw string, what urlUse) error {
 	u, err := url.Parse(raw)
 	if err != nil {
 		return fmt.Errorf("%q is not a URL; write http://HOST:PORT", raw)
 	}
+	if unixsocket.Is(u) {
+		if err := unixsocket.Check(u); err != nil {
+			return fmt.Errorf("%s: %w", raw, err)
+		}
+		return nil
+	}
 	if u.Scheme != "http" && u.Scheme != "https" {
-		return fmt.Errorf("%s: only http and https are served; write http://HOST:PORT", raw)
+		return fmt.Errorf("%s: only http, https, unix and unixs are served; write http://HOST:PORT", raw)
 	}
 	if u.Path != "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
 		return fmt.Errorf("%s: there must be nothing but http://HOST:PORT", raw)
@@ -37,24 +45,48 @@ func checkURL(raw string, what urlUse) error {
 	if _, err := net.LookupPort("tcp", u.Port()); err != nil {
 		return fmt.Errorf("%s: %s is not a port; ports go from 1 to 65535", raw, u.Port())
 	}
-	if what == toAdvertise {
-		return checkReachable(u, raw)
+	if what != toListen {
+		return checkReachable(u, raw, what)
 	}
 	return nil
 }
 
 // checkReachable returns an error if other machines cannot connect to the URL.
-func checkReachable(u *url.URL, raw string) error {
-	switch port, _ := net.LookupPort("tcp", u.Port()); {
+func checkReachable(u *url.URL, raw string, what urlUse) error {
+	switch {
 	case u.Hostname() == "":
 		return fmt.Errorf("%s: others need to know the host; write http://HOST:PORT", raw)
 	case strings.Contains(u.Hostname(), "%"):
 		// An IPv6 zone names a network interface of this machine.
 		return fmt.Errorf("%s: the zone of an address means nothing on other machines; use an address without one", raw)
-	case port == 0:
+	case what == toConnect && HasPortZero(raw):
 		return fmt.Errorf("%s: others cannot connect to port 0; write the port this member listens on", raw)
 	}
 	return nil
+}
+
+// HasPortZero reports whether a URL leaves the choice of the port to the system.
+func HasPortZero(raw string) bool {
+	u, err := url.Parse(raw)
+	return err == nil && !unixsocket.Is(u) && u.Port() != "" && strings.Trim(u.Port(), "0") == ""
+}
+
+// peerURLUse returns the rules for advertised peer URLs. Nobody connects to a member that is alone.
+func (c *Config) peerURLUse() urlUse {
+	if peers, _ := c.parsePeers(); len(peers) == 1 && c.ClusterState != string(cluster.JoinExisting) {
+		return toAdvertise
+	}
+	return toConnect
+}
+
+// discoveryURLErrors reports the peer URLs that discovery cannot pass on.
+func (c *Config) discoveryURLErrors() (errs []error) {
+	for _, u := range c.AdvertisePeer {
+		if unixsocket.HasScheme(u) {
+			errs = append(errs, fmt.Errorf("--initial-advertise-peer-urls: %s: discovery cannot pass on a socket; write http://HOST:PORT", u))
+		}
+	}
+	return errs
 }
 
 // parsePeers reads --initial-cluster. A member that joins may list others without a name, because etcdctl
@@ -137,22 +169,27 @@ func isUnspecified(host string) bool {
 	return err == nil && addr.IsUnspecified()
 }
 
-// IsHTTPS reports whether a URL has the scheme https.
-func IsHTTPS(raw string) bool { return strings.HasPrefix(strings.ToLower(raw), "https:") }
+// IsHTTPS reports whether a URL has the scheme https or unixs.
+func IsHTTPS(raw string) bool {
+	scheme, _, _ := strings.Cut(raw, ":")
+	return unixsocket.Secure(&url.URL{Scheme: strings.ToLower(scheme)})
+}
 
 func hasHTTPS(urls []string) bool { return slices.ContainsFunc(urls, IsHTTPS) }
 
 // isLoopback reports whether only this machine can reach a URL.
 func isLoopback(raw string) bool {
 	u, err := url.Parse(raw)
-	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+	return err == nil && (unixsocket.Is(u) || u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
 // PeerURLs returns the URLs of all peers, and an error for each URL that cannot be connected to.
-func PeerURLs(peers []cluster.Peer) (urls []string, errs []error) {
+func PeerURLs(peers []cluster.Peer) (urls []string, errs []error) { return peerURLs(peers, toConnect) }
+
+func peerURLs(peers []cluster.Peer, what urlUse) (urls []string, errs []error) {
 	for _, p := range peers {
 		for _, u := range p.URLs {
-			if err := checkURL(u, toAdvertise); err != nil {
+			if err := checkURL(u, what); err != nil {
 				errs = append(errs, fmt.Errorf("--initial-cluster: %w", err))
 			}
 			urls = append(urls, u)

@@ -98,19 +98,25 @@ func (c *limitedConn) SyscallConn() (syscall.RawConn, error) {
 	return sc.SyscallConn()
 }
 
+// halfCloser is a connection of TCP or of a Unix socket.
+type halfCloser interface {
+	CloseRead() error
+	CloseWrite() error
+}
+
 // CloseWrite half-closes the connection, so that a client that is still sending gets the whole
 // response.
 func (c *limitedConn) CloseWrite() error {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		return tcp.CloseWrite()
+	if half, ok := c.Conn.(halfCloser); ok {
+		return half.CloseWrite()
 	}
 	return errors.ErrUnsupported
 }
 
 // closeRead makes reads return EOF.
 func (c *limitedConn) closeRead() {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		_ = tcp.CloseRead() // fails if the connection is closed
+	if half, ok := c.Conn.(halfCloser); ok {
+		_ = half.CloseRead() // fails if the connection is closed
 	}
 }
 
