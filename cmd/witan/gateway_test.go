@@ -319,7 +319,7 @@ func TestGatewayMistakes(t *testing.T) {
 	broken := t.TempDir()
 	touch(t, filepath.Join(broken, "proxy", "cluster"))
 	for flags, want := range map[string]string{
-		"--initial-cluster a=unix://h:1":   "only http and https are served",
+		"--initial-cluster a=tcp://h:1":    "only http, https, unix and unixs are served",
 		"--initial-cluster a=h:1":          "--initial-cluster: ",
 		"--listen-client-urls " + busy.url: "--listen-client-urls: " + busy.url,
 		"--data-dir " + broken:             "is not a list of peer URLs",

@@ -66,6 +66,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
 		return m, err
 	}
+	s.cfg.AdvertiseClient = withChosenPorts(s.cfg.AdvertiseClient, m.clients)
 	if m.dns, err = s.listenDNS(ctx); err != nil {
 		return m, err
 	}

@@ -188,7 +188,7 @@ func amendMember(x *exchange) (amendment, bool) {
 		return amendment{}, false
 	}
 	ours := []string{
-		"members talk to each other by http or https, ", "URL must have a host and a port ", "URL must not have an IPv6 zone, ",
+		"members are added and updated with http or https, ", "URL must have a host and a port ", "URL must not have an IPv6 zone, ",
 		"URL must be http://HOST:PORT and no more: ", "the body is longer than ", "a member has at most ", "URL must have a host of at most ",
 	}
 	if !slices.ContainsFunc(ours, func(start string) bool { return strings.HasPrefix(messageOf(r), start) }) {

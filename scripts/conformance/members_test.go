@@ -98,7 +98,7 @@ func TestExplainsMembers(t *testing.T) {
 func TestAmendMember(t *testing.T) {
 	amend := find(t, "peer-urls-of-use").amend
 	added := jsonReply(201, `{"id":"abc","name":"","peerURLs":["unix://x:1"],"clientURLs":[]}`+"\n")
-	unix := jsonReply(400, `{"message":"members talk to each other by http or https, not by unix: unix://x:1"}`)
+	unix := jsonReply(400, `{"message":"members are added and updated with http or https, not with unix: unix://x:1"}`)
 	a, ok := amend(fakeExchange("POST", "/v2/members", added, unix))
 	if !ok || !a.skip || len(a.repair[left]) != 1 || a.repair[left][0].target != "/v2/members/abc" || a.repair[right] != nil {
 		t.Errorf("%t %+v", ok, a)

@@ -144,6 +144,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/memnet", "", "it knows only connections"},
 	{"internal/poll", "", "it only waits"},
 	{"internal/launch", "poll", "it knows only processes"},
+	{"internal/unixsocket", "", "it knows only sockets and their URLs"},
 	{"internal/freeport", "", "it knows only sockets"},
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},
@@ -159,7 +160,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/formats internal/etcdversion"
+const anyLayer = "internal/formats internal/etcdversion internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

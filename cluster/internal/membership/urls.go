@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // MaxPeerURLs is how many peer URLs a member may have. They are stored by all members, tried in
@@ -59,7 +61,7 @@ func parsePeerURL(raw string) (*url.URL, error) {
 		return nil, fmt.Errorf("URL must not contain a path: %s", raw)
 	}
 	if u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("members talk to each other by http or https, not by %s: %s", u.Scheme, raw)
+		return nil, fmt.Errorf("members are added and updated with http or https, not with %s: %s", u.Scheme, raw)
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" {
 		return nil, fmt.Errorf("URL must have a host and a port from 1 to 65535: %s", raw)
@@ -92,7 +94,7 @@ func resolved(urls []string) []string {
 	for i, raw := range urls {
 		addrs[i] = raw
 		u, err := url.Parse(raw)
-		if err != nil {
+		if err != nil || unixsocket.Is(u) {
 			continue
 		}
 		if tcp, err := net.ResolveTCPAddr("tcp", u.Host); err == nil {

@@ -36,6 +36,8 @@ func (c *Config) ValidateStart() error {
 	}
 	if c.Discovery == "" && c.DiscoverySRV == "" {
 		errs = append(errs, c.initialClusterErrors()...)
+	} else {
+		errs = append(errs, c.discoveryURLErrors()...)
 	}
 	return errors.Join(errs...)
 }
@@ -62,7 +64,7 @@ func (c *Config) hasProxyData() bool {
 
 // initialClusterErrors checks the URLs of --initial-cluster, and that it lists this member.
 func (c *Config) initialClusterErrors() []error {
-	all, errs := PeerURLs(c.Peers)
+	all, errs := peerURLs(c.Peers, c.peerURLUse())
 	var own []string
 	for _, p := range c.Peers {
 		if p.Name == c.Name {

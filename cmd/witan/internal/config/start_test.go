@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,14 @@ func TestStartWithData(t *testing.T) {
 		if err := c.ValidateStart(); err != nil {
 			t.Errorf("%s: %v", args, err)
 		}
+	}
+}
+
+func TestSingleMemberAdvertisesPortZero(t *testing.T) {
+	t.Chdir(t.TempDir())
+	c, _ := parse(t, strings.Fields("--advertise-client-urls http://h:0 --initial-advertise-peer-urls http://h:0"), nil)
+	if err := errors.Join(c.Validate(), c.ValidateStart()); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // Peer returns the TLS settings for peers.
@@ -79,8 +80,8 @@ func ownHosts(urls []string) []string {
 // hostsOf returns the hosts of urls as a certificate has them.
 func hostsOf(urls []string) (hosts []string) {
 	for _, raw := range urls {
-		if u, err := url.Parse(raw); err == nil && u.Hostname() != "" && !isUnspecified(u.Hostname()) {
-			host, _, _ := strings.Cut(u.Hostname(), "%") // certificates have no zones
+		if u, err := url.Parse(raw); err == nil && u.Scheme != "unix" && unixsocket.Hostname(u) != "" && !isUnspecified(u.Hostname()) {
+			host, _, _ := strings.Cut(unixsocket.Hostname(u), "%") // certificates have no zones
 			hosts = append(hosts, strings.TrimSuffix(host, "."))
 		}
 	}

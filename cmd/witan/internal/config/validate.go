@@ -41,7 +41,7 @@ func (c *Config) Validate() error {
 	if len(c.ListenMetrics) > 0 {
 		errs = append(errs, checkURLs("listen-metrics-urls", c.ListenMetrics, toListen)...)
 	}
-	errs = append(errs, checkURLs("initial-advertise-peer-urls", c.AdvertisePeer, toAdvertise)...)
+	errs = append(errs, checkURLs("initial-advertise-peer-urls", c.AdvertisePeer, c.peerURLUse())...)
 	errs = append(errs, checkURLs("advertise-client-urls", c.AdvertiseClient, toAdvertise)...)
 	errs = append(errs, c.tlsErrors()...)
 	errs = append(errs, c.legacyErrors()...)

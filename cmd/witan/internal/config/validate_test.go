@@ -38,7 +38,19 @@ func TestValidationErrors(t *testing.T) {
 		{"https", "--listen-peer-urls https://h:1", []string{
 			"listening on https needs a certificate; set --peer-cert-file and --peer-key-file, or --peer-auto-tls",
 		}},
-		{"unix", "--listen-peer-urls unix://h:1", []string{"--listen-peer-urls: unix://h:1: only http and https are served; write http://HOST:PORT"}},
+		{"scheme", "--listen-peer-urls tcp://h:1", []string{"--listen-peer-urls: tcp://h:1: only http, https, unix and unixs are served; write http://HOST:PORT"}},
+		{"socket", "--listen-metrics-urls unix://,unix:///run/,unix:///a?b", []string{
+			"--listen-metrics-urls: unix://: the name of the socket is missing; write unix:///PATH",
+			"--listen-metrics-urls: unix:///run/: the name of the socket is missing; write unix:///PATH",
+			"--listen-metrics-urls: unix:///a?b: there must be nothing but unix:///PATH; write ? in a path as %3F, and # as %23",
+		}},
+		{"unixs", "--listen-metrics-urls unixs:///a", []string{"listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls"}},
+		{"another socket", "--initial-cluster default=unix:///a --initial-advertise-peer-urls unix:///b", []string{
+			"--initial-cluster must include default=unix:///b given --initial-advertise-peer-urls=unix:///b",
+		}},
+		{"discovery of a socket", "--discovery http://d:1/x --initial-advertise-peer-urls unix://h:1", []string{
+			"--initial-advertise-peer-urls: unix://h:1: discovery cannot pass on a socket; write http://HOST:PORT",
+		}},
 		{"no scheme", "--listen-peer-urls 127.0.0.1:1", []string{`--listen-peer-urls: "127.0.0.1:1" is not a URL; write http://HOST:PORT`}},
 		{"path", "--listen-peer-urls http://h:1/", []string{"--listen-peer-urls: http://h:1/: there must be nothing but http://HOST:PORT"}},
 		{"no port", "--listen-peer-urls http://h", []string{"--listen-peer-urls: http://h: the port is missing; write http://HOST:PORT"}},
@@ -62,8 +74,8 @@ func TestValidationErrors(t *testing.T) {
 		{"duplicate in cluster", "--name a --initial-cluster a=http://h:1,b=http://h:1 --initial-advertise-peer-urls http://h:1", []string{
 			"--initial-cluster: duplicate URL http://h:1; every member needs its own",
 		}},
-		{"URL in cluster", "--name a --initial-cluster a=http://h:1,b=unix://h:2 --initial-advertise-peer-urls http://h:1", []string{
-			"--initial-cluster: unix://h:2: only http and https are served; write http://HOST:PORT",
+		{"URL in cluster", "--name a --initial-cluster a=http://h:1,b=tcp://h:2 --initial-advertise-peer-urls http://h:1", []string{
+			"--initial-cluster: tcp://h:2: only http, https, unix and unixs are served; write http://HOST:PORT",
 		}},
 		{"two ways to start", "--discovery http://d:1/x --initial-cluster default=http://localhost:2380", []string{
 			"--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them",
@@ -78,8 +90,9 @@ func TestValidationErrors(t *testing.T) {
 		{"short backup interval", "--backup-interval 5ms", []string{"--backup-interval: 5ms is too short; the least is 1s, and 0 is for none"}},
 		{"backup interval before now", "--backup-interval -1h", []string{"--backup-interval: -1h0m0s is too short; the least is 1s, and 0 is for none"}},
 		{"keeping no backup", "--backup-keep 0", []string{"--backup-keep: 0 is too small; the least is 1"}},
-		{"port 0", "--advertise-client-urls http://h:0", []string{
-			"--advertise-client-urls: http://h:0: others cannot connect to port 0; write the port this member listens on",
+		{"port 0", "--initial-advertise-peer-urls http://h:0 --initial-cluster default=http://h:0,b=http://h:1", []string{
+			"--initial-advertise-peer-urls: http://h:0: others cannot connect to port 0; write the port this member listens on",
+			"--initial-cluster: http://h:0: others cannot connect to port 0; write the port this member listens on",
 		}},
 		{"zone", "--advertise-client-urls http://[fe80::1%25eth0]:1", []string{
 			"--advertise-client-urls: http://[fe80::1%25eth0]:1: the zone of an address means nothing on other machines; use an address without one",
@@ -157,6 +170,11 @@ func TestURLsOfEveryFamily(t *testing.T) {
 		{"http://[::1]:2379", "[::1]:2379"},
 		{"http://[::]:0", "[::]:0"},
 		{"http://:2379", ":2379"},
+		{"unix://localhost:2379", "localhost:2379"},
+		{"unixs:///run/a%20b.sock", "/run/a b.sock"},
+		{"unix:/run/a.sock", "/run/a.sock"},
+		{"unix://run/a.sock", "run/a.sock"},
+		{"unix:a.sock", "a.sock"},
 		{"http://[fe80::1%25eth0]:2379", "[fe80::1%eth0]:2379"},
 		{"http://node-1.example.com:2379", "node-1.example.com:2379"},
 	} {
