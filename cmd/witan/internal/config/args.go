@@ -22,7 +22,10 @@ func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 	} else if err != nil {
 		return nil, warnings, &UsageError{err}
 	}
-	p.set.Visit(func(f *flag.Flag) { p.sources[f.Name] = fromFlag })
+	p.set.Visit(func(f *flag.Flag) {
+		spec, _ := p.lookup(f.Name)
+		p.sources[spec.setting()] = fromFlag
+	})
 	return p.set.Args(), warnings, nil
 }
 

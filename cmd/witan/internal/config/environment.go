@@ -22,7 +22,7 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 		for _, variable := range spec.variables() {
 			raw, ok := values[variable]
 			delete(values, variable)
-			if !ok || p.sources[spec.name] != "" {
+			if !ok || p.sources[spec.setting()] != "" {
 				continue
 			}
 			value, more := cleanValue("environment variable "+variable, spec, raw)
@@ -30,7 +30,7 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 			if value == "" {
 				continue
 			}
-			if err := p.apply(spec.name, value, variable); err != nil {
+			if err := p.apply(spec.setting(), value, variable); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", variable, err))
 			}
 		}

@@ -2,28 +2,26 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
-// configFile reads a configuration file: YAML or JSON, with flag names as keys. A null value leaves
-// the setting unchanged, as in etcd's sample file.
+// configFile reads a configuration file: YAML or JSON, with flag names and fileKeys as keys. A null
+// value leaves the setting unchanged, as in etcd's sample file.
 type configFile struct {
 	parser   *parser
 	path     string
-	lines    map[string]int // line number by flag name
+	entries  []fileEntry // one for each setting
 	warnings []string
 	errs     []error
 }
@@ -31,18 +29,26 @@ type configFile struct {
 // applyFile sets the flags that are not yet set from the file. It reports all errors with their
 // line numbers, and warns of settings that a variable overrides.
 func (p *parser) applyFile(path string) (warnings []string, err error) {
-	f := &configFile{parser: p, path: path, lines: map[string]int{}}
+	f := &configFile{parser: p, path: path}
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.origin(), err)
 	}
 	root, err := f.parse(text)
 	if root != nil {
-		f.settings(root)
+		f.collectTop(root)
+		for _, e := range f.entries {
+			f.apply(e)
+		}
 		err = errors.Join(f.errs...)
 	}
-	if err != nil && strings.EqualFold(filepath.Ext(path), ".json") {
-		err = cmp.Or(f.jsonError(text), err) // what YAML makes of broken JSON misleads
+	if (err != nil || len(f.warnings) > 0) && strings.EqualFold(filepath.Ext(path), ".json") {
+		// What YAML makes of broken JSON misleads.
+		if notJSON := f.jsonError(text); notJSON != nil && err != nil {
+			err = notJSON
+		} else if notJSON != nil {
+			f.warnings = append(f.warnings, notJSON.Error())
+		}
 	}
 	return f.warnings, err
 }
@@ -57,20 +63,17 @@ func (f *configFile) jsonError(text []byte) error {
 	return fmt.Errorf("%s:%d: this is not JSON: %w", f.path, 1+bytes.Count(text[:max(syntax.Offset-1, 0)], []byte("\n")), syntax)
 }
 
-// parse returns the top-level mapping of the file, or nil if the file is empty.
+// parse returns the top-level mapping of the file, or nil if the file is empty. As in etcd, only the
+// first document counts.
 func (f *configFile) parse(text []byte) (*yaml.Node, error) {
-	var document, second yaml.Node
+	var document yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	if err := dec.Decode(&document); errors.Is(err, io.EOF) {
 		return nil, nil //nolint:nilnil // the file is empty
 	} else if err != nil {
 		return nil, f.syntaxError(err)
 	}
-	if err := dec.Decode(&second); err == nil {
-		return nil, fmt.Errorf("%s:%d: there is a second document; a configuration file has one", f.path, second.Line)
-	} else if !errors.Is(err, io.EOF) {
-		return nil, f.syntaxError(err)
-	}
+	f.warnOfRest(dec)
 	root := document.Content[0]
 	if isNull(root) {
 		return nil, nil //nolint:nilnil // the file is empty
@@ -79,6 +82,23 @@ func (f *configFile) parse(text []byte) (*yaml.Node, error) {
 		return nil, fmt.Errorf("%s:%d: there are no settings; write NAME: VALUE, one a line", f.path, root.Line)
 	}
 	return root, nil
+}
+
+// warnOfRest warns if more than empty documents follow the first document.
+func (f *configFile) warnOfRest(dec *yaml.Decoder) {
+	for {
+		var next yaml.Node
+		switch err := dec.Decode(&next); {
+		case errors.Is(err, io.EOF):
+			return
+		case err != nil:
+			f.warnings = append(f.warnings, f.syntaxError(err).Error()+"; the rest of the file has no effect")
+			return
+		case !isNull(next.Content[0]):
+			f.warnf(&next, "a second document begins here; the rest of the file has no effect")
+			return
+		}
+	}
 }
 
 // syntaxError adds the path and line number to an error of the YAML parser.
@@ -98,68 +118,19 @@ func (f *configFile) origin() string {
 	return "--config-file"
 }
 
-// settings applies the top-level keys.
-func (f *configFile) settings(root *yaml.Node) {
-	blocks := f.parser.blocks()
-	known := slices.Sorted(maps.Keys(blocks))
-	for _, spec := range f.parser.known {
-		if spec.inFile() && spec.warning == "" {
-			known = append(known, spec.name)
-		}
-	}
-	for key, value := range entries(root) {
-		switch spec, ok := f.parser.lookupOrAccept(key.Value); {
-		case blocks[key.Value] != nil:
-			f.block(key.Value, blocks[key.Value], value)
-		case key.Value == "config-file" || ok && spec.isAction():
-			f.errorf(key, "%s cannot be set in a file", key.Value)
-		case !ok:
-			f.errorf(key, "no setting is called %q%s", key.Value, didYouMean(nearest(key.Value, known)))
-		default:
-			f.setting(spec, key, value)
-		}
-	}
-}
-
-// block applies a nested block of TLS settings. flags maps its keys to flag names.
-func (f *configFile) block(name string, flags map[string]string, block *yaml.Node) {
-	if isNull(block) {
-		return
-	}
-	if block.Kind != yaml.MappingNode {
-		f.errorf(block, "%s is a block of settings; write them below it, one a line", name)
-		return
-	}
-	for key, value := range entries(block) {
-		// etcd's sample of 3.3 has peer-client-cert-auth in the block of peers.
-		flag := flags[strings.TrimPrefix(key.Value, "peer-")]
-		spec, ok := f.parser.lookupOrAccept(flag)
-		if flag == "" || !ok {
-			f.errorf(key, "no setting of %s is called %q%s", name, key.Value, didYouMean(nearest(key.Value, slices.Sorted(maps.Keys(flags)))))
-			continue
-		}
-		f.setting(spec, key, value)
-	}
-}
-
-// setting applies one entry.
-func (f *configFile) setting(spec flagSpec, key, value *yaml.Node) {
-	if first, ok := f.lines[spec.name]; ok {
-		f.errorf(key, "%s is set twice; the first time in line %d", key.Value, first)
-		return
-	}
-	f.lines[spec.name] = key.Line
-	if isNull(value) {
-		return
-	}
-	text, err := f.text(spec, value)
-	at := fmt.Sprintf("%s:%d", f.path, key.Line)
+// apply sets the flag of an entry.
+func (f *configFile) apply(e fileEntry) {
+	text, err := f.text(e.spec, e.value)
+	at := fmt.Sprintf("%s:%d", f.path, e.key.Line)
 	if err == nil {
-		f.warnIfOverridden(spec.name, text, at)
-		err = f.parser.apply(spec.name, text, at)
+		f.warnIfOverridden(e.spec.setting(), text, at)
+		err = f.parser.apply(e.spec.setting(), text, at)
 	}
 	if err != nil {
-		f.errorf(key, "%s: %w", key.Value, err)
+		f.errorf(e.key, "%s: %w", e.key.Value, err)
+	}
+	if d, ok := nanoseconds(e.spec, e.value); ok && d > 0 && d < time.Millisecond {
+		f.warnf(e.key, "%s is %v, because a number counts nanoseconds; for seconds, write %ds", e.key.Value, d, int64(d))
 	}
 }
 
@@ -187,6 +158,8 @@ func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
 	switch {
 	case value.Kind == yaml.ScalarNode:
 		return scalarText(spec, value), nil
+	case spec.warning != "" && !isPlainList(value):
+		return "…", nil // an ignored flag takes anything, and this is not its default
 	case value.Kind != yaml.SequenceNode:
 		return "", errors.New("there is a block of settings where a value should be")
 	case !f.parser.takesList(spec):
@@ -195,10 +168,14 @@ func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
 	var items []string
 	for _, item := range value.Content {
 		item = resolveAlias(item)
-		if item.Kind != yaml.ScalarNode || isNull(item) {
+		switch {
+		case item.Kind == yaml.MappingNode && strings.HasSuffix(spec.name, "-urls"):
+			items = append(items, urlText(item))
+		case isPlain(item):
+			items = append(items, item.Value)
+		default:
 			return "", fmt.Errorf("the item in line %d is not a single value", item.Line)
 		}
-		items = append(items, item.Value)
 	}
 	return strings.Join(items, ","), nil
 }
@@ -207,16 +184,6 @@ func (f *configFile) errorf(at *yaml.Node, format string, args ...any) {
 	f.errs = append(f.errs, fmt.Errorf("%s:%d: "+format, append([]any{f.path, at.Line}, args...)...))
 }
 
-// blocks returns the blocks that a file may contain. Each maps its keys to the names of flags.
-func (p *parser) blocks() map[string]map[string]string {
-	blocks := map[string]map[string]string{}
-	for _, spec := range p.known {
-		if key := spec.tag.Get("key"); key != "" {
-			if blocks[spec.block] == nil {
-				blocks[spec.block] = map[string]string{}
-			}
-			blocks[spec.block][key] = spec.name
-		}
-	}
-	return blocks
+func (f *configFile) warnf(at *yaml.Node, format string, args ...any) {
+	f.warnings = append(f.warnings, fmt.Sprintf("%s:%d: ", f.path, at.Line)+fmt.Sprintf(format, args...))
 }

@@ -39,7 +39,7 @@ type Config struct {
 	ListenMetrics   List   `flag:"listen-metrics-urls" help:"URLs to serve /metrics, /health, /livez, /readyz and /version on, and nothing else"`
 	MetricsUser     string `flag:"metrics-user" help:"user whose permissions decide which queues and topics /metrics shows while auth is enabled; empty means guests"`
 	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to serve the other members on"`
-	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" validate:"min=1" help:"log entries between two snapshots"`
+	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"log entries between two snapshots"`
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
 	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election"`
 	CORS            List   `flag:"cors" help:"origins that browsers may call from, * for all (default none)"`
@@ -49,7 +49,7 @@ type Config struct {
 	InitialCluster List   `flag:"initial-cluster" help:"all first members: NAME=URL,NAME=URL (default this one alone)"`
 	AdvertisePeer  List   `flag:"initial-advertise-peer-urls" default:"http://localhost:2380" help:"peer URLs told to others"`
 	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new; existing to join a running cluster; auto to join if there is one"`
-	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" validate:"required" help:"keeps clusters apart: the same on all members"`
+	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" help:"keeps clusters apart: the same on all members"`
 
 	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
 
@@ -73,7 +73,7 @@ type Config struct {
 
 	Proxy             string `flag:"proxy" default:"off" validate:"oneof=off on readonly" help:"on or readonly: keep no data, forward requests to the members"`
 	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long a failed member is skipped"`
-	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" validate:"min=1" help:"time between two refreshes of the member list"`
+	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" help:"time between two refreshes of the member list"`
 	ProxyDialTimeout  uint   `flag:"proxy-dial-timeout" default:"1000" help:"limit for connecting, 0 for none"`
 	ProxyWriteTimeout uint   `flag:"proxy-write-timeout" default:"5000" help:"limit for sending a request, 0 for none"`
 	ProxyReadTimeout  uint   `flag:"proxy-read-timeout" help:"limit for reading an answer, 0 for none (watches need that)"`
@@ -81,7 +81,7 @@ type Config struct {
 	_ section `title:"Access" env:"WITAN ETCD"`
 
 	HostWhitelist List `flag:"host-whitelist" help:"host names that requests without TLS may be sent to (default all)"`
-	BcryptCost    int  `flag:"bcrypt-cost" default:"10" validate:"min=4,max=31" help:"cost of new password hashes; one more takes twice as long"`
+	BcryptCost    int  `flag:"bcrypt-cost" default:"10" help:"cost of new password hashes; one more takes twice as long"`
 	EnablePprof   bool `flag:"enable-pprof" help:"serve /debug/pprof/; only to root while auth is enabled"`
 
 	AuthToken    string `flag:"auth-token" default:"simple" help:"tokens of the v3 API: simple, or jwt,sign-method=METHOD,priv-key=FILE[,pub-key=FILE][,ttl=TIME]"`
@@ -189,7 +189,7 @@ type TLS struct {
 	MinVersion   string `flag:"tls-min-version" default:"TLS1.2" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3"`
 	MaxVersion   string `flag:"tls-max-version" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3 (default the newest)"`
 	CipherSuites List   `flag:"cipher-suites" help:"cipher suites of TLS 1.2, by their IANA names"`
-	AutoYears    uint   `flag:"self-signed-cert-validity" default:"1" validate:"min=1,max=100" help:"years that a self-signed certificate lasts"`
+	AutoYears    uint   `flag:"self-signed-cert-validity" default:"1" help:"years that a self-signed certificate lasts"`
 }
 
 // TLSSide holds the TLS settings that exist once for clients and once for peers. Its tags are the
@@ -207,7 +207,7 @@ type TLSSide struct {
 	CertAuth         bool   `flag:"client-cert-auth" key:"client-cert-auth" help:"require a certificate; its common name is the user"`
 	Auto             bool   `flag:"auto-tls" key:"auto-tls" help:"make and renew a self-signed certificate"`
 	AllowedHosts     List   `flag:"client-cert-allowed-hostname" key:"allowed-hostname" help:"admit only certificates for one of these hosts"`
-	AllowedCNs       List   // no flag for clients
+	AllowedCNs       List   `flag:"client-cert-allowed-cn" key:"allowed-cn" help:"admit only certificates with one of these common names"`
 	SkipAddressCheck bool   // no flag for clients
 }
 
@@ -246,7 +246,7 @@ type legacyFlags struct {
 
 	Peers              string `flag:"peers" refuse:"is no longer supported; use --initial-cluster"`
 	PeersFile          string `flag:"peers-file" refuse:"is no longer supported; use --initial-cluster"`
-	DiscoveryEndpoints string `flag:"discovery-endpoints" refuse:"asks for a discovery service of etcd 3, which witan cannot use; use --discovery with a URL"`
+	DiscoveryEndpoints List   `flag:"discovery-endpoints" refuse:"asks for a discovery service of etcd 3, which witan cannot use; use --discovery with a URL"`
 	DiscoveryToken     string `flag:"discovery-token" refuse:"asks for a discovery service of etcd 3, which witan cannot use; use --discovery with a URL"`
 }
 
@@ -262,7 +262,7 @@ func ignoredFlags() []ignoredGroup {
 	return []ignoredGroup{
 		{"metric-", "--listen-metrics-urls uses the TLS settings for clients"},
 		{"wal-dir", "the log is kept inside --data-dir"},
-		{"max-snapshots max-wals snapshot-catchup-", noDisk},
+		{"max-snapshots max-wals snapshot-catchup- snapshot-catch-up-", noDisk},
 		{"pre-vote", "it is always on"},
 		{"v2-", "the v2 API is always on"},
 		{"log-package-levels", "--log-level sets the level of all parts"},

@@ -21,7 +21,7 @@ type GRPC struct {
 	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"shortest time between two pings of a client, 0 for any"`
 	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"silence after which a client is pinged, 0 for never"`
 	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"time for the answer to that ping, 0 for no pings"`
-	SlowCall     time.Duration `flag:"warning-unary-request-duration" alias:"experimental-warning-unary-request-duration" default:"300ms" validate:"min=0" help:"log a request that takes longer, 0 for none"`
+	SlowCall     time.Duration `flag:"warning-unary-request-duration" alias:"experimental-warning-unary-request-duration" default:"300ms" help:"log a request that takes longer, 0 for none"`
 	JSON         bool          `flag:"enable-grpc-gateway" default:"true" help:"serve the v3 API as JSON too"`
 }
 

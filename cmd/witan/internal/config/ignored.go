@@ -1,8 +1,11 @@
 package config
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/internal/spelling"
 )
@@ -34,11 +37,15 @@ func matchesPattern(name, known string) bool {
 	return name == known || strings.HasSuffix(known, "-") && strings.HasPrefix(name, known) || name == known+"s"
 }
 
+// flagName is the form of a flag's name. A key in a file can be any text: package flag panics for
+// "=", and control characters must not reach a terminal.
+var flagName = regexp.MustCompile(`^[!-<>-~]+$`)
+
 // acceptIgnored registers an ignored flag of etcd. It returns false if no group matches the name,
 // or if the name is probably a misspelling of a real flag. bare means that no value follows.
 func (p *parser) acceptIgnored(name string, bare bool) (flagSpec, bool) {
 	f, ok := ignoredGroupOf(name)
-	if !ok || p.isTypo(name) || strings.Contains(name, "=") { // a key in a file may contain "=", for which package flag panics
+	if !ok || p.isTypo(name) || !flagName.MatchString(name) {
 		return flagSpec{}, false
 	}
 	warning := "flag --" + name + " is accepted but has no effect"
@@ -91,6 +98,7 @@ func etcdDefaults() map[string]string {
 		"pre-vote":                          "true",
 		"raft-read-timeout":                 "5s",
 		"raft-write-timeout":                "5s",
+		"snapshot-catch-up-entries":         "5000",
 		"snapshot-catchup-entries":          "5000",
 		"txn-mode-write-with-shared-buffer": "true",
 		"v2-deprecation":                    "not-yet write-only",
@@ -107,7 +115,10 @@ func isEtcdDefault(name, value string) bool {
 		return true
 	}
 	defaults := etcdDefaults()[strings.ToLower(strings.TrimPrefix(name, "experimental-"))]
-	return slices.Contains(strings.Fields(defaults), value)
+	return slices.ContainsFunc(strings.Fields(defaults), func(known string) bool {
+		d, err := time.ParseDuration(known) // a file has it in nanoseconds
+		return value == known || err == nil && value == strconv.FormatInt(int64(d), 10)
+	})
 }
 
 // ignoredValue is a flag that may have any value, or none.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 )
 
 // UsageError is a malformed command line. The command prints its usage line and exits with status
@@ -50,7 +51,9 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		return c, warnings, err
 	}
 	c.sources = p.sources
+	warnings = append(warnings, p.tolerate(&c)...)
 	c.derive()
+	warnings = slices.Concat(warnings, c.tolerateBootstrap(), c.tolerateTLS())
 	return c, append(warnings, c.warnings()...), nil
 }
 
@@ -80,6 +83,11 @@ func defaultDataDir(name string) string { return name + ".etcd" }
 
 // IsSet reports whether the command line, a variable or the file has set the named flag.
 func (c *Config) IsSet(name string) bool { return c.sources[name] != "" }
+
+// isFromFile reports whether the configuration file has set the named flag.
+func (c *Config) isFromFile(name string) bool {
+	return strings.HasPrefix(c.sources[name], c.ConfigFile+":")
+}
 
 // parser fills a Config from its sources. They are applied in order of precedence, and the first
 // one that sets a flag wins.

@@ -70,6 +70,13 @@ func TestShownSettingsCanBeReadBack(t *testing.T) {
 			}
 			args = append(args, fmt.Sprintf("--%s=%v", k.name, value))
 		}
+		c, _, _ := Parse(args, nil)
+		parsed := newParser(&c)
+		for _, k := range parsed.known {
+			if k.needsText() && parsed.set.Lookup(k.name).Value.String() == "" { // invalid as a flag, and the default in a file
+				args = append(args, "--"+k.name+"="+k.tag.Get("default"))
+			}
+		}
 		c, _, err := Parse(args, nil)
 		if err != nil {
 			t.Fatal(err)

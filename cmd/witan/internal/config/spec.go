@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"reflect"
@@ -22,6 +23,7 @@ type section struct{}
 // flagSpec is one row of the flag table, or an ignored flag of etcd that the user has set.
 type flagSpec struct {
 	name        string
+	aliasOf     string            // for an alias: the flag's main name
 	field       any               // pointer to the field of Config; nil for an ignored flag
 	tag         reflect.StructTag // of that field
 	section     string            // heading in --help; "" for a hidden flag
@@ -68,7 +70,7 @@ func (c *Config) specs() []flagSpec {
 				hidden = append(hidden, spec)
 			}
 			if alias := spec.tag.Get("alias"); alias != "" {
-				hidden = append(hidden, flagSpec{name: alias, field: spec.field, envPrefixes: spec.envPrefixes})
+				hidden = append(hidden, flagSpec{name: alias, aliasOf: spec.name, field: spec.field, envPrefixes: spec.envPrefixes})
 			}
 		}
 		slices.SortFunc(visible[start:], func(a, b flagSpec) int { return strings.Compare(a.name, b.name) })
@@ -98,6 +100,20 @@ func (spec flagSpec) define(s *flag.FlagSet) {
 	default:
 		panic(fmt.Sprintf("flag --%s has the unsupported type %T", spec.name, p))
 	}
+}
+
+// setting returns the name under which the flag's source is recorded. An alias shares it with the
+// main name, so that the order of precedence holds between the two.
+func (spec flagSpec) setting() string { return cmp.Or(spec.aliasOf, spec.name) }
+
+// isEtcds reports whether the flag is in a section of etcd's settings.
+func (spec flagSpec) isEtcds() bool { return slices.Contains(spec.envPrefixes, "ETCD") }
+
+// needsText reports whether the flag has a default and an empty text is not a valid value.
+func (spec flagSpec) needsText() bool {
+	_, isList := spec.field.(*List)
+	rules := spec.tag.Get("validate")
+	return spec.tag.Get("default") != "" && (isList || strings.HasPrefix(rules, "required") || strings.HasPrefix(rules, "oneof"))
 }
 
 // isAction reports whether the flag asks for output, like --version, and is not a setting.

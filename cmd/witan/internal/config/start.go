@@ -27,7 +27,7 @@ func (c *Config) ValidateStart() error {
 	if c.IsGateway() && !hasData {
 		return errors.Join(errs...)
 	}
-	if c.IsSet("listen-client-urls") && !c.IsSet("advertise-client-urls") {
+	if c.lacksAdvertiseClient() && !c.mayLackAdvertiseClient() {
 		errs = append(errs, errors.New("--advertise-client-urls is required when --listen-client-urls is set: "+
 			"clients must be told how to reach this member"))
 	}

@@ -29,12 +29,21 @@ func (f *TLS) DialsAsClient() bool {
 
 // ClientTLS returns the TLS configuration of the client and metrics ports. c must be valid.
 func (c *Config) ClientTLS(log zerolog.Logger) tlsconn.Config {
-	cfg := c.tlsConfig(&c.TLS.Client, "client", slices.Concat(c.ListenClient, c.ListenMetrics), c.AdvertiseClient, log)
+	cfg := c.tlsConfig(c.clientSide(c.IsGateway()), "client", slices.Concat(c.ListenClient, c.ListenMetrics), c.AdvertiseClient, log)
 	cfg.HandshakeTimeout = c.Limits.HandshakeTimeout
 	if c.IsGateway() { // it advertises nothing
 		cfg.Hosts, cfg.Dials = nil, c.TLS.DialsAsClient()
 	}
 	return cfg
+}
+
+// clientSide returns the TLS settings for clients, or none if no connection would use them. etcd then
+// starts even if their files are missing.
+func (c *Config) clientSide(gateway bool) *TLSSide {
+	if gateway || c.Discovery != "" || hasHTTPS(c.ListenClient) || hasHTTPS(c.ListenMetrics) {
+		return &c.TLS.Client
+	}
+	return new(TLSSide)
 }
 
 // PeerTLS returns the TLS configuration of the peer port. c must be valid.
@@ -103,6 +112,11 @@ func (d *TLSSide) IsSet() bool {
 	return d.Auto || d.CertAuth || cmp.Or(d.CertFile, d.ClientCertFile, d.CAFile, d.CRLFile) != ""
 }
 
+// verifies reports whether the side puts conditions on the certificates of those who connect.
+func (d *TLSSide) verifies() bool {
+	return d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0
+}
+
 // check returns the errors of a side that listens on urls. prefix is "" or "peer-".
 func (d *TLSSide) check(prefix string, urls []string) []error {
 	var errs []error
@@ -115,11 +129,7 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 	failIf((d.ClientCertFile == "") != (d.ClientKeyFile == ""), "--client-cert-file and --client-key-file belong together; set both")
 	if hasHTTPS(urls) {
 		failIf(d.CertFile == "" && !d.Auto, "listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls")
-		verifies := d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0
-		unverifiable := prefix == "peer-" && d.SelfSigned() // a CA file would be rejected too
-		failIf(verifies && unverifiable, "--auto-tls makes self-signed certificates, which no peer can verify; "+
-			"leave out --client-cert-auth, allowed names and revocation lists, or use --cert-file, --key-file and --trusted-ca-file instead")
-		failIf(verifies && !unverifiable && d.CAFile == "",
+		failIf(d.verifies() && d.CAFile == "",
 			"--client-cert-auth, allowed names and revocation lists need a CA to verify certificates with; set --trusted-ca-file")
 	}
 	return errs
@@ -128,10 +138,7 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 // tlsErrors reports the TLS settings that cannot work. It reads no file.
 func (c *Config) tlsErrors() []error {
 	f := &c.TLS
-	errs := append(f.Client.check("", slices.Concat(c.ListenClient, c.ListenMetrics)), f.Peer().check("peer-", c.ListenPeer)...)
-	if f.Peer().SelfSigned() && f.Peer().CAFile != "" {
-		errs = append(errs, errors.New("--peer-auto-tls makes a certificate that --peer-trusted-ca-file refuses; set --peer-cert-file, or leave out the CA"))
-	}
+	errs := append(c.clientSide(c.Proxy != "off").check("", slices.Concat(c.ListenClient, c.ListenMetrics)), f.Peer().check("peer-", c.ListenPeer)...)
 	if f.MinVersion == "TLS1.3" && f.MaxVersion == "TLS1.2" {
 		errs = append(errs, errors.New("--tls-min-version is above --tls-max-version"))
 	}

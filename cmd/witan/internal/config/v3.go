@@ -18,33 +18,42 @@ type V3 struct {
 	QuotaBytes          int    `flag:"quota-backend-bytes" help:"size of keys and values above which puts are refused, 0 for what the disk holds"`
 	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"most operations in a transaction"`
 
-	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" validate:"min=0" help:"time after which an idle watch that asks for it is told the revision; at least 100ms is used"`
+	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" help:"time after which an idle watch that asks for it is told the revision; at least 100ms is used"`
 
 	Retention cluster.Retention // the first two flags; set by Config.Validate
 }
 
-// parseRetention sets Retention. As in etcd, a bare number counts hours or revisions, by the mode.
+// parseRetention sets Retention. As in etcd, a bare number counts hours or revisions, by the mode,
+// and in the mode revision a time counts a revision for each nanosecond.
 func (f *V3) parseRetention() error {
 	f.Retention = cluster.Retention{}
 	text := f.CompactionRetention
-	if text == "" {
-		return nil
-	}
 	number, notNumber := strconv.ParseInt(text, 10, 64)
 	age, notTime := time.ParseDuration(text)
 	switch byRevision := f.CompactionMode == "revision"; {
+	case text == "":
 	case notNumber == nil && number == 0 || notTime == nil && age == 0:
 		f.Retention.All = true
 	case byRevision && notNumber == nil && number > 0:
 		f.Retention.Revisions = number
+	case byRevision && age > 0:
+		f.Retention.Revisions = int64(age)
 	case byRevision:
 		return fmt.Errorf("--auto-compaction-retention: %q is not a number of revisions, which --auto-compaction-mode=revision needs", text)
-	case notNumber == nil && number > 0 && number <= math.MaxInt64/int64(time.Hour):
-		f.Retention.Age = time.Duration(number) * time.Hour
-	case notTime == nil && age > 0:
+	case notNumber == nil && number > 0:
+		f.Retention.Age = time.Duration(min(number, math.MaxInt64/int64(time.Hour))) * time.Hour
+	case age > 0:
 		f.Retention.Age = age
 	default:
 		return fmt.Errorf("--auto-compaction-retention: %q is not a number of hours, or a time such as 30m", text)
+	}
+	return nil
+}
+
+func (f *V3) warnings() []string {
+	if age, _ := time.ParseDuration(f.CompactionRetention); age > 0 && f.CompactionMode == "revision" {
+		return []string{fmt.Sprintf("--auto-compaction-retention: %q has no effect as a time: with --auto-compaction-mode=revision it keeps %d revisions, as in etcd; "+
+			"write a number of revisions, or use the mode periodic", f.CompactionRetention, int64(age))}
 	}
 	return nil
 }

@@ -21,10 +21,10 @@ func TestRetention(t *testing.T) {
 		{mode: "", text: "2", want: cluster.Retention{Age: 2 * time.Hour}},
 		{mode: "periodic", text: "30m", want: cluster.Retention{Age: 30 * time.Minute}},
 		{mode: "revision", text: "1000", want: cluster.Retention{Revisions: 1000}},
-		{mode: "revision", text: "5m", bad: true},
+		{mode: "revision", text: "5m", want: cluster.Retention{Revisions: 300e9}},
 		{mode: "revision", text: "-1", bad: true},
 		{mode: "periodic", text: "-1h", bad: true},
-		{mode: "periodic", text: "9999999999", bad: true},
+		{mode: "periodic", text: "9999999999", want: cluster.Retention{Age: 2562047 * time.Hour}},
 		{mode: "periodic", text: "often", bad: true},
 	} {
 		f := V3{CompactionMode: tc.mode, CompactionRetention: tc.text}

@@ -56,7 +56,7 @@ func (c *Config) Validate() error {
 
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
-	warnings := slices.Concat(c.tlsWarnings(), c.GRPC.warnings(), c.dnsWarnings(), c.recipientWarnings())
+	warnings := slices.Concat(c.tlsWarnings(), c.V3.warnings(), c.GRPC.warnings(), c.dnsWarnings(), c.spaceWarnings(), c.recipientWarnings())
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}
@@ -70,6 +70,22 @@ func (c *Config) warnings() []string {
 		}
 	}
 	slices.Sort(warnings)
+	return warnings
+}
+
+// spaceWarnings warns of a space at either end of a directory's name, which nobody sees in a listing.
+// The space stays, because the data may be in that directory already.
+func (c *Config) spaceWarnings() (warnings []string) {
+	paths := map[string]string{"data-dir": c.DataDir, "backup-dir": c.BackupDir}
+	if c.DataDir == defaultDataDir(c.Name) {
+		paths["data-dir"], paths["name"] = "", c.Name
+	}
+	for name, path := range paths {
+		if slices.ContainsFunc(strings.Split(path, "/"), func(part string) bool { return part != strings.TrimSpace(part) }) {
+			warnings = append(warnings, fmt.Sprintf("--%s: %q (%s) has a name that ends or begins with a space, which stays in the directory's name; "+
+				"if that is a mistake, remove the space and rename the directory", name, path, c.source(name)))
+		}
+	}
 	return warnings
 }
 

@@ -25,12 +25,10 @@ func TestValidationErrors(t *testing.T) {
 		}},
 		{"slow election", "--election-timeout 50001", []string{"--election-timeout: 50001 is too large; the most is 50000"}},
 		{"no heartbeat", "--heartbeat-interval 0", []string{"--heartbeat-interval: 0 is too small; the least is 1"}},
-		{"snapshots", "--snapshot-count 0", []string{"--snapshot-count: 0 is too small; the least is 1"}},
 		{"no groups", "--groups 0", []string{"--groups: 0 is too small; the least is 1"}},
 		{"many groups", "--groups 65", []string{"--groups: 65 is too large; the most is 64"}},
 		{"history", "--event-history 0", []string{"--event-history: 0 is too small; the least is 1"}},
 		{"value", "--max-value-bytes 10485761", []string{"--max-value-bytes: 10485761 is too large; the most is 10485760"}},
-		{"token", "--initial-cluster-token=", []string{`--initial-cluster-token: "" is empty; give it a value`}},
 		{"advertise", "--listen-client-urls http://127.0.0.1:1", []string{
 			"--advertise-client-urls is required when --listen-client-urls is set: clients must be told how to reach this member",
 		}},
@@ -85,7 +83,6 @@ func TestValidationErrors(t *testing.T) {
 		}},
 		{"fallback", "--discovery-fallback wait", []string{`--discovery-fallback: "wait" is not one of: proxy, exit`}},
 		{"proxy", "--proxy yes", []string{`--proxy: "yes" is not one of: off, on, readonly`}},
-		{"refresh", "--proxy-refresh-interval 0", []string{"--proxy-refresh-interval: 0 is too small; the least is 1"}},
 		{"state", "--initial-cluster-state maybe", []string{`--initial-cluster-state: "maybe" is not one of: new, existing, auto`}},
 		{"short backup interval", "--backup-interval 5ms", []string{"--backup-interval: 5ms is too short; the least is 1s, and 0 is for none"}},
 		{"backup interval before now", "--backup-interval -1h", []string{"--backup-interval: -1h0m0s is too short; the least is 1s, and 0 is for none"}},
@@ -146,15 +143,12 @@ func TestWarnings(t *testing.T) {
 func TestTLSErrors(t *testing.T) {
 	const https = "--listen-client-urls https://h:1 "
 	for args, want := range map[string]string{
-		https:                                   "set --cert-file and --key-file, or --auto-tls",
-		"--listen-metrics-urls https://h:1":     "needs a certificate",
-		https + "--auto-tls --client-cert-auth": "set --trusted-ca-file",
-		"--peer-cert-file a":                    "--peer-cert-file and --peer-key-file belong together",
-		"--peer-auto-tls --peer-ca-file a":      "--peer-trusted-ca-file refuses",
-		"--tls-min-version TLS1.1":              `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
-		"--cipher-suites ROT13":                 `"ROT13" is not known`,
-
-		"--listen-peer-urls https://h:1 --peer-auto-tls --peer-cert-allowed-cn a": "no peer can verify",
+		https:                               "set --cert-file and --key-file, or --auto-tls",
+		"--listen-metrics-urls https://h:1": "needs a certificate",
+		https + "--cert-file a --key-file b --client-cert-auth": "set --trusted-ca-file",
+		"--peer-cert-file a":       "--peer-cert-file and --peer-key-file belong together",
+		"--tls-min-version TLS1.1": `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
+		"--cipher-suites ROT13":    `"ROT13" is not known`,
 	} {
 		c, _ := parse(t, strings.Fields(args), nil)
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {

@@ -3,9 +3,11 @@ package config
 import (
 	"iter"
 	"math"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -13,6 +15,9 @@ import (
 // scalarText returns a scalar in the syntax of the command line. etcd reads YAML 1.1, where yes and
 // off are booleans, and takes 1e4 for a whole number.
 func scalarText(spec flagSpec, n *yaml.Node) string {
+	if d, ok := nanoseconds(spec, n); ok {
+		return d.String()
+	}
 	switch spec.field.(type) {
 	case *bool, nil: // nil: an ignored flag, whose value is only compared with its default
 		switch strings.ToLower(n.Value) {
@@ -21,12 +26,40 @@ func scalarText(spec flagSpec, n *yaml.Node) string {
 		case "n", "no", "off", "false":
 			return "false"
 		}
-	case *int, *uint, *uint64:
-		if f, err := strconv.ParseFloat(n.Value, 64); err == nil && n.ShortTag() == "!!float" && f == math.Trunc(f) {
-			return strconv.FormatFloat(f, 'f', 0, 64)
+	case *string, *List: // a name may be 1e3
+		if spec.name != "auth-token-ttl" { // a number that is checked later
+			return n.Value
 		}
 	}
+	return numberText(n)
+}
+
+// numberText returns a scalar as it is, except that a whole number loses its exponent and fraction.
+func numberText(n *yaml.Node) string {
+	if f, err := strconv.ParseFloat(n.Value, 64); err == nil && n.ShortTag() == "!!float" && f == math.Trunc(f) {
+		return strconv.FormatFloat(f, 'f', 0, 64)
+	}
 	return n.Value
+}
+
+// nanoseconds reads a time of etcd that is written as a number. witan's own times need a unit.
+func nanoseconds(spec flagSpec, n *yaml.Node) (time.Duration, bool) {
+	if _, isTime := spec.field.(*time.Duration); !isTime || !spec.isEtcds() {
+		return 0, false
+	}
+	number, err := strconv.ParseInt(numberText(n), 0, 64)
+	return time.Duration(number), err == nil
+}
+
+// urlText returns a URL that is written as the fields of Go's url.URL.
+func urlText(mapping *yaml.Node) string {
+	fields := map[string]string{}
+	for key, value := range entries(mapping) {
+		if isPlain(value) {
+			fields[strings.ToLower(key.Value)] = value.Value
+		}
+	}
+	return (&url.URL{Scheme: fields["scheme"], Host: fields["host"], Path: fields["path"]}).String()
 }
 
 // entries yields the keys and values of a mapping, and then those that it merges with "<<" and does
@@ -82,3 +115,11 @@ func resolveAlias(n *yaml.Node) *yaml.Node {
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+// isPlain reports whether n is a single value.
+func isPlain(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && !isNull(n) }
+
+// isPlainList reports whether n is a list of single values.
+func isPlainList(n *yaml.Node) bool {
+	return n.Kind == yaml.SequenceNode && !slices.ContainsFunc(n.Content, func(item *yaml.Node) bool { return !isPlain(resolveAlias(item)) })
+}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,11 +50,15 @@ func TestYAMLMerge(t *testing.T) {
 
 func TestBrokenJSON(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("w.json", []byte("\ufeff{\n\"name\": \"a\", // first\n\"groups\": 4}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := Parse([]string{"--config-file=w.json"}, nil); err == nil || !strings.HasPrefix(err.Error(), "w.json:2: this is not JSON") {
-		t.Error(err)
+	// The first is still YAML, with an unknown key.
+	for end, fails := range map[string]bool{"}": false, "": true} {
+		if err := os.WriteFile("w.json", []byte("\ufeff{\n\"name\": \"a\", // first\n\"groups\": 4"+end), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, warnings, err := Parse([]string{"--config-file=w.json"}, nil)
+		if (err != nil) != fails || !strings.Contains(fmt.Sprint(warnings, err), "w.json:2: this is not JSON") {
+			t.Errorf("%q, %v", warnings, err)
+		}
 	}
 }
 
@@ -81,18 +86,6 @@ func TestVariablesSavedOnWindows(t *testing.T) {
 		}
 		if c, _, err := Parse(nil, []string{variable}); err != nil || c.DataDir != dir {
 			t.Errorf("%q: the existing directory is left for %q: %v", variable, c.DataDir, err)
-		}
-	}
-}
-
-func TestSelfSignedPeersCannotBeVerified(t *testing.T) {
-	for _, verify := range []string{"--peer-client-cert-auth", "--peer-cert-allowed-cn=a", "--peer-crl-file=a"} {
-		c, _, err := Parse([]string{"--listen-peer-urls=https://127.0.0.1:1", "--peer-auto-tls", verify}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if errs := c.tlsErrors(); len(errs) != 1 || !strings.Contains(errs[0].Error(), "no peer can verify; leave out --peer-client-cert-auth") {
-			t.Errorf("%s: %v", verify, errs)
 		}
 	}
 }
