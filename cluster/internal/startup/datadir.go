@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
@@ -50,14 +51,23 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	return nil
 }
 
+// isFounding reports whether the cluster of a directory begins with this start. A restored cluster does too:
+// its way back is the backup. It must be asked before the member is published.
+func isFounding(id *datadir.Identity) bool { return !id.Published && !id.Joined }
+
 // logWayBack tells the operator, before the stores are opened, that an earlier release still accepts the
-// data directory, and for how long.
+// data directory. It warns unless this member keeps that way open.
 func (s *starter) logWayBack() {
 	required := s.id.Required()
-	if !s.id.Started || required >= formats.Cluster {
+	if isFounding(s.id) || required >= formats.Cluster {
 		return
 	}
-	s.cfg.Log.Info().Int("version", required).Int("supported", formats.Cluster).Bool("held", s.cfg.OfferedVersion <= required).
-		Msgf("this member can go back to release %s until all members support a newer cluster version; --max-cluster-version keeps that way open",
-			formats.OldestRelease(required))
+	release, held := formats.OldestRelease(required), s.cfg.OfferedVersion <= required
+	log := s.cfg.Log.With().Int("version", required).Int("supported", formats.Cluster).Bool("held", held).Logger()
+	if held {
+		log.Info().Msgf("this member can go back to release %s until all members support a newer cluster version; --max-cluster-version keeps that way open", release)
+		return
+	}
+	log.Warn().Str("help", "to keep it open, start at least one member with "+upgrade.HoldSetting(required)).
+		Msgf("the way back to release %s closes for good as soon as all members support a newer cluster version; on the last or only member, that is in this start", release)
 }

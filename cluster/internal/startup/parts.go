@@ -39,7 +39,7 @@ func (s *starter) createParts() {
 	}
 	s.Auth = authlease.New(s.Members)
 	s.Upgrader = upgrade.New(upgrade.Config{
-		Members: s.Members, Offered: c.OfferedVersion, Directory: id.Required(), Log: c.Log,
+		Members: s.Members, Offered: c.OfferedVersion, Directory: id.Required(), Founding: isFounding(id), Log: c.Log,
 		Require: func(version int) error {
 			return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Require(version) })
 		},

@@ -34,6 +34,8 @@ type Config struct {
 	Members   *membership.Manager
 	Offered   int // the newest cluster version that the operator allows; at most formats.Cluster
 	Directory int // the version that the data directory requires at the start
+	// Founding says that the member founds its cluster in this start, so there is no earlier release to go back to.
+	Founding bool
 	// Require makes the data directory require a version, durably.
 	Require func(version int) error
 	Log     zerolog.Logger
@@ -148,9 +150,6 @@ func (u *Upgrader) promise(version int) error {
 		return nil
 	}
 	log := u.cfg.Log.With().Int("version", version).Logger()
-	if version > directory {
-		log.Info().Msg("all members support a newer cluster version; from now on earlier releases refuse this data directory")
-	}
 	if version != directory {
 		if err := u.cfg.Require(version); err != nil {
 			if u.cfg.Members.Transport.AllowLog(u.cfg.Members.Identity.MemberID) {
@@ -159,7 +158,14 @@ func (u *Upgrader) promise(version int) error {
 			return fmt.Errorf("cluster: record version %d: %w", version, err)
 		}
 	}
-	if version < directory {
+	switch {
+	case version > directory && u.cfg.Founding:
+		log.Info().Msg("all members support a newer cluster version; from now on earlier releases refuse this data directory")
+	case version > directory:
+		log.Warn().Str("help", "to go back, restore a backup with that release; to keep the way open in other clusters, set "+HoldSetting(directory)+" before their upgrade").
+			Msgf("the way back to release %s is closed: all members support a newer cluster version, so from now on earlier releases refuse this data directory",
+				formats.OldestRelease(directory))
+	case version < directory:
 		log.Info().Str("release", formats.OldestRelease(version)).Msg("the cluster's version did not rise; the earlier release accepts this data directory again")
 	}
 	u.cfg.Members.Promise(version)
@@ -168,6 +174,10 @@ func (u *Upgrader) promise(version int) error {
 	u.promised, u.directory = version, version
 	return nil
 }
+
+// HoldSetting returns the setting that keeps a cluster at a version. It is the variable, because e413b1c
+// refuses the flag.
+func HoldSetting(version int) string { return fmt.Sprint("WITAN_MAX_CLUSTER_VERSION=", version) }
 
 // recordWaits keeps the result of a round for Status, and logs it if it is new. Members that are down
 // or starting make no line, because package healthlog reports them.
