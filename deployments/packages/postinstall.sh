@@ -4,6 +4,21 @@
 # cost the quorum.
 set -e
 
+# On an upgrade dpkg passes "configure" and the old version, and rpm the number of installed versions.
+case "$1:${2:+old}" in
+configure:old | [2-9]:*)
+  cat <<'END'
+witan: WARNING: once all members have restarted with this release, the cluster's version
+witan: rises, and earlier releases refuse the data for good. A single member does so at its
+witan: next start, also after a crash or a reboot. Make a backup now.
+witan: To keep the way back open, add a line to /etc/witan/witan.conf BEFORE the restart:
+witan:   WITAN_MAX_CLUSTER_VERSION=2   to go back to release 48faa22
+witan:   WITAN_MAX_CLUSTER_VERSION=1   to go back to release e413b1c
+witan: See "Go back" in /usr/share/doc/witan/operations.md.
+END
+  ;;
+esac
+
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || true
 if systemctl --quiet is-active witan.service; then
