@@ -1,4 +1,4 @@
-# Builds witan from source. The image has two static binaries and nothing else.
+# Builds witan from source. The image has two static binaries, links with etcd's names, and nothing else.
 # From the root of the repository: docker build --file deployments/Dockerfile .
 ARG GO_IMAGE=golang:1.26
 
@@ -15,6 +15,7 @@ FROM scratch
 # An empty directory: a new volume takes its owner from it.
 COPY --from=build --chown=65532:65532 /volume /var/lib/witan
 COPY --from=build /out/ /usr/local/bin/
+COPY deployments/links/ /usr/local/bin/
 
 # ETCD_* variables, so that flags and both kinds of variables can replace them.
 ENV ETCD_DATA_DIR=/var/lib/witan/data \

@@ -17,6 +17,7 @@ demo-down: ## remove the containers, volumes, network and image of make demo
 .PHONY: image
 image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	mkdir -p $</volume
+	cp -RPf deployments/links $</
 	chmod 0755 $</*
 	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 

@@ -217,6 +217,11 @@ func (d *demo) inspect(t *testing.T) {
 		}
 		return nil
 	})
+	// kubeadm's static pod finds its command in the PATH.
+	wantText(t, run(t, "docker", "exec", container, "etcd", "--version"), "etcd Version: 3.")
+	for _, link := range []string{"etcdctl", "etcdutl"} {
+		run(t, "docker", "exec", container, link, "--help")
+	}
 	// status succeeds only if it reaches every member. The second container is an application's.
 	image := d.project + ":witan1"
 	for _, inside := range [][]string{
