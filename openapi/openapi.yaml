@@ -2883,7 +2883,7 @@ paths:
       tags: [health]
       operationId: getHealth
       summary: Whether a quorum responds
-      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
       x-curl: |
         $ curl http://127.0.0.1:2379/health
         {"health":"true"}
@@ -3016,6 +3016,11 @@ paths:
           description: List every check. The name alone, `?verbose`, is enough.
           allowEmptyValue: true
           schema: { type: boolean }
+        - &exclude
+          name: exclude
+          in: query
+          description: Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+          schema: { type: array, items: { type: string } }
       responses:
         '200': &ok
           description: All checks have passed.
@@ -3036,7 +3041,13 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/readyz
         {"status":"ok"}
-      parameters: [*verbose]
+      parameters:
+        - *verbose
+        - *exclude
+        - name: include
+          in: query
+          description: Let the check `disk` or `non_learner` fail the probe. Otherwise only `verbose` shows that they fail.
+          schema: { type: array, items: { type: string } }
       responses:
         '200': *ok
         '503':
@@ -3048,6 +3059,70 @@ paths:
     head:
       tags: [health]
       operationId: headReady
+      summary: The status alone
+      responses: *plainHead
+  /livez/{check}:
+    parameters:
+      - name: check
+        in: path
+        required: true
+        description: '`serializable_read`, as in etcd, or `serving`. They are the same check.'
+        schema: { type: string }
+        example: serializable_read
+    get:
+      tags: [health]
+      operationId: getLiveCheck
+      summary: One check of /livez
+      x-curl: |
+        $ curl http://127.0.0.1:2379/livez/serializable_read
+        ok
+      parameters: [*verbose]
+      responses:
+        '200': &checkPassed
+          description: The check has passed.
+          content:
+            text/plain:
+              schema: { type: string }
+              example: "ok\n"
+        '404': &noCheck
+          description: There is no such check.
+          content:
+            text/plain:
+              schema: { type: string }
+    head:
+      tags: [health]
+      operationId: headLiveCheck
+      summary: The status alone
+      responses: *plainHead
+  /readyz/{check}:
+    parameters:
+      - name: check
+        in: path
+        required: true
+        description: etcd's `data_corruption`, `serializable_read`, `linearizable_read` or `non_learner`, or a check that `/readyz?verbose` lists.
+        schema: { type: string }
+        example: linearizable_read
+    get:
+      tags: [health]
+      operationId: getReadyCheck
+      summary: One check of /readyz
+      description: A gateway has the checks `shutdown` and `members`, and forwards the others to a member.
+      x-curl: |
+        $ curl http://127.0.0.1:2379/readyz/linearizable_read
+        ok
+      parameters: [*verbose]
+      responses:
+        '200': *checkPassed
+        '404': *noCheck
+        '503':
+          description: The check has failed.
+          content:
+            text/plain:
+              schema: { type: string }
+              example: "[-]non_learner failed: not supported for learner\n\n"
+    head:
+      tags: [health]
+      operationId: headReadyCheck
       summary: The status alone
       responses: *plainHead
 

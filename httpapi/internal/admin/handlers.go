@@ -42,6 +42,8 @@ func (s *Server) Handlers() route.Handlers {
 		"/health":  s.handleHealth,
 		"/readyz":  s.handleReady,
 
+		route.ReadyCheck: s.handleReady,
+
 		"/":             s.handleIndex,
 		"/openapi.yaml": handleDocument,
 		"/openapi.json": handleDocumentJSON,

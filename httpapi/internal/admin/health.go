@@ -11,7 +11,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -19,7 +18,10 @@ import (
 // healthTimeout is how long a quorum may take to respond (docs/internals/v2-contract.md §4.5).
 const healthTimeout = time.Second
 
-const lowDisk = "the disk is nearly full, so writes are refused"
+const (
+	healthyBody = `{"health":"true"}`
+	lowDisk     = "the disk is nearly full, so writes are refused"
+)
 
 func (s *Server) healthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
@@ -30,11 +32,18 @@ func (s *Server) healthy(ctx context.Context) error {
 // handleHealth serves /health in the format of etcd 3.4. A member is healthy if it accepts writes, reaches
 // a quorum and has no alarm. As in etcd, ?serializable=true asks for no quorum, and ?exclude=NOSPACE
 // overlooks a lack of space.
+//
+// A request with either value of serializable asks about reads, and overlooks a nearly full disk too. It is
+// the startup probe of kubeadm before /readyz, which etcd passes on such a disk.
 func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(reply.HeaderContentType, "text/plain; charset=utf-8")
 	query := r.URL.Query()
 	excluded := query["exclude"]
-	if s.backend.ReadOnly() && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
+	readOnly := s.backend.ReadOnly()
+	if readOnly && query.Has("serializable") {
+		excluded = append(excluded, pb.AlarmType_NOSPACE.String())
+	}
+	if readOnly && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
 		http.Error(w, `{"health":"false","reason":"`+lowDisk+`"}`, http.StatusServiceUnavailable)
 		return
 	}
@@ -47,7 +56,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, `{"health":"false","reason":"ALARM `+alarm+`"}`, http.StatusServiceUnavailable)
 		return
 	}
-	_, _ = io.WriteString(w, `{"health":"true"}`)
+	_, _ = io.WriteString(w, healthyBody)
 }
 
 // v3 returns the v3 key space, or nil if the member does not serve it.
@@ -73,22 +82,6 @@ func (s *Server) alarm(excluded []string) string {
 		}
 	}
 	return ""
-}
-
-// handleReady serves /readyz: whether clients should be sent to this member, and if not, why.
-func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
-	_, hasLeader := s.backend.Leader()
-	quorum := httpserver.Check{Name: "quorum"}
-	if err := s.healthy(r.Context()); err != nil {
-		quorum.Failure = "no quorum: " + strings.ReplaceAll(err.Error(), "\n", "; ")
-	}
-	httpserver.WriteProbe(w, r,
-		httpserver.Require("shutdown", !s.config.ShuttingDown(), "the server is shutting down"),
-		httpserver.Require("started", s.backend.CaughtUp(), "the member has not caught up with its cluster since it started"),
-		httpserver.Require("leader", hasLeader, "the cluster has no leader"),
-		quorum,
-		httpserver.Require("disk", !s.backend.ReadOnly(), lowDisk),
-	)
 }
 
 // handleVersion serves /version: the version of etcd that the member claims (docs/internals/v2-contract.md §4.4).

@@ -124,7 +124,7 @@ const (
 	Rejected  Starting = iota // 503 with the reason
 	Served                    // the handler needs no cluster
 	Unhealthy                 // Rejected, with the field that health checks written for etcd expect
-	NotReady                  // a failed probe
+	NotReady                  // a failed probe, unless the request asks for no quorum
 )
 
 // OnlyReads reports whether the method and path of r show that it has no side effects.

@@ -10,6 +10,9 @@ const (
 
 	Services = "/v2/services"
 	Instance = Services + "/{name}/{id}"
+
+	LiveCheck  = "/livez/{check}"
+	ReadyCheck = "/readyz/{check}"
 )
 
 // Other is the label of routes without one, and of unknown paths.
@@ -63,7 +66,9 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/version", Methods: "GET", Read: Public, Write: Public, Label: "/version", Exempt: true},
 	{Pattern: "/health", Methods: "GET", Read: Public, Write: Public, Label: "/health", Exempt: true, Starting: Unhealthy},
 	{Pattern: "/livez", Methods: "GET", Read: Public, Write: Public, Label: "/livez", Exempt: true, Starting: Served},
+	{Pattern: LiveCheck, Methods: "GET", Read: Public, Write: Public, Label: "/livez", Exempt: true, Starting: Served},
 	{Pattern: "/readyz", Methods: "GET", Read: Public, Write: Public, Label: "/readyz", Exempt: true, Starting: NotReady},
+	{Pattern: ReadyCheck, Methods: "GET", Read: Public, Write: Public, Label: "/readyz", Exempt: true, Starting: NotReady},
 	{Pattern: "/metrics", Methods: "GET", Read: Public, Write: Public, Label: "/metrics", Exempt: true, Starting: Served},
 	{Pattern: "/config/local/log", Methods: "PUT", Read: Root, Write: Root, Label: "/config"},
 	{Pattern: "/debug/pprof/*", Methods: "GET", Read: Root, Write: Root, Label: "/debug"},

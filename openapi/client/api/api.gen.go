@@ -1173,12 +1173,21 @@ type GetHealth503JSONResponseBodyHealth string
 type GetLiveParams struct {
 	// Verbose List every check. The name alone, `?verbose`, is enough.
 	Verbose *bool `form:"verbose,omitempty" json:"verbose,omitempty"`
+
+	// Exclude Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+	Exclude *[]string `form:"exclude,omitempty" json:"exclude,omitempty"`
 }
 
 // GetReadyParams defines parameters for GetReady.
 type GetReadyParams struct {
 	// Verbose List every check. The name alone, `?verbose`, is enough.
 	Verbose *bool `form:"verbose,omitempty" json:"verbose,omitempty"`
+
+	// Exclude Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+	Exclude *[]string `form:"exclude,omitempty" json:"exclude,omitempty"`
+
+	// Include Let the check `disk` or `non_learner` fail the probe. Otherwise only `verbose` shows that they fail.
+	Include *[]string `form:"include,omitempty" json:"include,omitempty"`
 }
 
 // BatchParams defines parameters for Batch.
@@ -2026,7 +2035,7 @@ type ClientInterface interface {
 
 	// GetHealth Whether a quorum responds
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2576,7 +2585,7 @@ func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...
 
 // GetHealth Whether a quorum responds
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4023,6 +4032,18 @@ func NewGetLiveRequest(server string, params *GetLiveParams) (*http.Request, err
 
 		}
 
+		if params.Exclude != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "exclude", *params.Exclude, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -4149,6 +4170,30 @@ func NewGetReadyRequest(server string, params *GetReadyParams) (*http.Request, e
 		if params.Verbose != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "verbose", *params.Verbose, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Exclude != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "exclude", *params.Exclude, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Include != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "include", *params.Include, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8411,7 +8456,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetHealthWithResponse Whether a quorum responds
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14502,7 +14547,7 @@ func (c *ClientWithResponses) HeadProfileWithResponse(ctx context.Context, profi
 
 // GetHealthWithResponse Whether a quorum responds
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -11,7 +11,8 @@ output-options:
   # A new operation would be a new method of ClientInterface, so the keys of v3 have the package v3keys.
   exclude-tags: [documentation, services, locks, elections, barriers, queues, topics, flat keys, v3]
   # The answer of getDocument would make every user of the client import a YAML parser. The others would be new methods.
-  exclude-operation-ids: [getDocument, getCluster, headCluster, getUnified, headUnified, unify, separate]
+  exclude-operation-ids: [getDocument, getCluster, headCluster, getUnified, headUnified, unify, separate,
+    getLiveCheck, headLiveCheck, getReadyCheck, headReadyCheck]
   overlay:
     path: overlay.yaml
   # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.

@@ -1,0 +1,58 @@
+package admin
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/probe"
+)
+
+// readiness has the probe.Check.Failure of each condition of a member's /readyz.
+type readiness struct {
+	shutdown, started, leader, quorum, disk, corruption, learner func() string
+}
+
+// serve responds to /readyz and its checks.
+//
+// kubeadm makes /readyz the startup probe, and the kubelet kills a member that fails it. So a nearly full
+// disk is optional: no restart mends it, and the member must run to free space. A learner serves all requests.
+func (c *readiness) serve(w http.ResponseWriter, r *http.Request) {
+	probe.Serve(w, r,
+		probe.Check{Name: "shutdown", Failure: c.shutdown},
+		probe.Check{Name: "started", Failure: c.started, PartOf: probe.LinearizableRead},
+		probe.Check{Name: "leader", Failure: c.leader, PartOf: probe.LinearizableRead},
+		probe.Check{Name: "quorum", Failure: c.quorum, PartOf: probe.LinearizableRead},
+		probe.Check{Name: "disk", Failure: c.disk, Optional: true},
+		probe.Check{Name: probe.DataCorruption, Failure: c.corruption, Quiet: true},
+		probe.Check{Name: probe.NonLearner, Failure: c.learner, Optional: true, Quiet: true},
+		probe.Check{Name: probe.SerializableRead, Failure: probe.Pass, Quiet: true}, // a member whose store fails exits
+	)
+}
+
+// handleReady serves /readyz: whether clients should be sent to this member, and if not, why.
+func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
+	_, hasLeader := s.backend.Leader()
+	c := readiness{
+		shutdown: probe.Unless(!s.config.ShuttingDown(), "the server is shutting down"),
+		started:  probe.Unless(s.backend.CaughtUp(), "the member has not caught up with its cluster since it started"),
+		leader:   probe.Unless(hasLeader, "the cluster has no leader"),
+		quorum: func() string {
+			if err := s.healthy(r.Context()); err != nil {
+				return "no quorum: " + strings.ReplaceAll(err.Error(), "\n", "; ")
+			}
+			return ""
+		},
+		disk:       probe.Unless(!s.backend.ReadOnly(), lowDisk),
+		corruption: probe.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
+		learner:    probe.Unless(!s.isLearner(), "not supported for learner"),
+	}
+	c.serve(w, r)
+}
+
+func (s *Server) isLearner() bool {
+	return slices.ContainsFunc(s.backend.Members(), func(m cluster.Member) bool { return m.IsLearner && m.ID == s.backend.Status().ID })
+}
