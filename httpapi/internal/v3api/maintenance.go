@@ -1,6 +1,7 @@
 package v3api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,6 +13,12 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/internal/etcdversion"
+)
+
+// JSON leaves out a field that is 0. These fields are never 0 in etcd, so scripts expect them of an empty store too.
+const (
+	leastSize = 4096 // of dbSize and dbSizeInUse; one page
+	emptyHash = 1    // stands for the hash 0. Other hashes stay, because members of earlier releases must agree
 )
 
 // maintenanceService is etcd's service Maintenance.
@@ -33,6 +40,7 @@ func (s maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	if r.Version = s.node.EtcdVersion(); !etcdversion.AtLeast(r.Version, 3, 0) {
 		r.Version = etcdversion.V3
 	}
+	r.DbSize, r.DbSizeInUse = max(r.DbSize, leastSize), max(r.DbSizeInUse, leastSize)
 	r.StorageVersion = cluster.VersionsOf(r.Version).Storage
 	r.IsLearner = slices.ContainsFunc(s.node.Members(), func(m cluster.Member) bool { return m.ID == r.Header.MemberId && m.IsLearner })
 	r.DowngradeInfo = &pb.DowngradeInfo{}
@@ -80,7 +88,11 @@ func (s maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.Ha
 	if err != nil {
 		return nil, err
 	}
-	return space.Hash(ctx)
+	resp, err := space.Hash(ctx)
+	if err == nil {
+		resp.Hash = cmp.Or(resp.Hash, emptyHash)
+	}
+	return resp, err
 }
 
 func (s maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
@@ -88,7 +100,11 @@ func (s maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*p
 	if err != nil {
 		return nil, err
 	}
-	return space.HashKV(ctx, r)
+	resp, err := space.HashKV(ctx, r)
+	if err == nil {
+		resp.Hash = cmp.Or(resp.Hash, emptyHash)
+	}
+	return resp, err
 }
 
 func (s maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
