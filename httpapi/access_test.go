@@ -170,6 +170,7 @@ var accessRows = map[string]accessRow{
 	"/v2/machines": {}, "/v2/stats/store": {}, "/v2/stats/self": {}, "/v2/stats/leader": {}, "/v2/stats/groups": {},
 	"/v2/cluster": {},
 	"/version":    {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
+	"/livez/{check}": {target: "/livez/serializable_read"}, "/readyz/{check}": {target: "/readyz/non_learner"},
 	"/ui": {}, "/ui/*": {},
 	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
 }

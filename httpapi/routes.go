@@ -56,6 +56,7 @@ func (rr *router) chainOf(r *http.Request) http.Handler {
 func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 	handlers := route.Handlers{
 		"/livez":            httpserver.Live,
+		route.LiveCheck:     httpserver.Live,
 		"/metrics":          s.config.Observer.ServeMetrics,
 		"/config/local/log": s.config.Observer.ServeLogLevel,
 	}

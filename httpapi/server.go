@@ -149,6 +149,7 @@ type Server struct {
 
 	router  atomic.Pointer[router] // replaced by Start
 	waiting atomic.Pointer[string] // why the member has not started yet
+	started chan struct{}          // closed by Start
 
 	grpc      *grpcserver.Server
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
@@ -200,7 +201,7 @@ func newServer(c Config) *Server {
 		config: c,
 		log:    c.Logger.With().Str("component", "httpapi").Logger(),
 		bodies: httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
-		memory: memory,
+		memory: memory, started: make(chan struct{}),
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cancel := context.WithCancel(context.Background())
@@ -266,6 +267,7 @@ func (s *Server) Start(b Backend) {
 	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
+	close(s.started)
 }
 
 // versionOf returns the source of the version in /version.

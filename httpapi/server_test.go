@@ -335,6 +335,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/backup":               "TestBackup",
 		"/v2/history/*":            "TestPermissionsOnKeys",
 		"/metrics":                 "TestAccessTable",
+		"/livez/{check}":           "cluster.txt",
+		"/readyz/{check}":          "cluster.txt",
 		"/config/local/log":        "TestAccessTable",
 		"/v2/auth/users/*":         "auth.txt",
 		"/v2/auth/roles/*":         "auth.txt",

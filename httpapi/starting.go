@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/admin"
 	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
@@ -15,8 +16,8 @@ import (
 const startHold = 2 * time.Second
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
-// /livez, /metrics and the console. Every other request gets 503 with the reason set by Waiting, so
-// clients try another member and operators see why.
+// /livez, /metrics, the console and the probes that need no quorum. Every other request gets 503 with
+// the reason set by Waiting, so clients try another member and operators see why.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.grpc.HoldHandshakes(startHold)
@@ -30,10 +31,31 @@ func NewStartingServer(c Config) *Server {
 			return httpserver.Hosts(c.Hosts).Allow(httpserver.Allow(http.MethodGet)(h))
 		case rt.Starting == route.Served:
 			return h
+		case rt.Starting == route.Unhealthy || rt.Starting == route.NotReady:
+			return s.startingProbe(time.Now().Add(startHold))
 		}
 		return reject
 	}))
 	return s
+}
+
+// startingProbe serves /health and /readyz until Start. A probe that would pass waits for the start until
+// holdUntil, so that in an ordinary start a script that polls it does not go on too early.
+func (s *Server) startingProbe(holdUntil time.Time) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !admin.NeedsNoQuorum(r) {
+			s.rejectStarting(w, r)
+			return
+		}
+		select {
+		case <-s.started:
+			s.router.Load().chainOf(r).ServeHTTP(w, r)
+		case <-time.After(time.Until(holdUntil)):
+			admin.ServeStarting(w, r, s.notStarted().Cause)
+		case <-s.closing.Done():
+			reply.Reject(w, r, s.notStarted())
+		}
+	}
 }
 
 // Waiting sets the reason that is reported to clients until Start.
@@ -51,7 +73,7 @@ func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
 	case rt.Protocol == route.GRPC:
 		reply.Reject(w, r, e)
 	case rt.Starting == route.NotReady:
-		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: e.Cause})
+		admin.ServeStarting(w, r, e.Cause)
 	case (rt.Waits == route.Parked || rt.Waits == route.OrStreams || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		httpserver.RetryEventStream(w, e.Cause)

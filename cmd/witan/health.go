@@ -155,7 +155,7 @@ func localEndpoint(env []string) (string, error) {
 
 // check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
 func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint string) error {
-	path := "/readyz"
+	path := "/readyz?include=disk"
 	if o.live {
 		path = "/livez"
 	}

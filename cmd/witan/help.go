@@ -1,27 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
-	"runtime"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
-
-// writeVersion prints the same lines as etcd, because harnesses parse the first one, and then
-// witan's own version. claimed is --etcd-version; without it the line stays as in earlier releases, because
-// scripts choose their API by it and no cluster is at hand to ask.
-func writeVersion(w io.Writer, claimed string) {
-	fmt.Fprintf(w, "etcd Version: %s\n", cmp.Or(claimed, etcdversion.V2))
-	fmt.Fprintf(w, "Git SHA: %s\n", commit)
-	fmt.Fprintf(w, "Go Version: %s\n", runtime.Version())
-	fmt.Fprintf(w, "Go OS/Arch: %s/%s\n", runtime.GOOS, runtime.GOARCH)
-	fmt.Fprintf(w, "Witan Version: %s\n", version)
-}
 
 // writeHelp prints --help.
 func writeHelp(w io.Writer) {

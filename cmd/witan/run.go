@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
@@ -50,7 +51,7 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 		writeHelp(stdout)
 		return exitOK
 	case c.Version:
-		writeVersion(stdout, c.EtcdVersion)
+		writeVersion(stdout, c.EtcdVersion, os.Args[0])
 		return exitOK
 	case c.PrintConfig:
 		return printConfig(&c, warnings, stdout, stderr)

@@ -61,6 +61,9 @@ func (g *Gateway) ownRoutes() map[string]http.Handler {
 	for pattern, h := range own {
 		own[pattern] = httpserver.Allow(strings.Split(route.Named(pattern).Methods, ",")...)(h)
 	}
+	// The other single checks are about a member, and are forwarded like /health.
+	own["/livez/serving"], own["/livez/serializable_read"] = own["/livez"], own["/livez"]
+	own["/readyz/shutdown"], own["/readyz/members"] = own["/readyz"], own["/readyz"]
 	return own
 }
 

@@ -2,9 +2,9 @@ package httpserver
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
+	"github.com/witan-kv/witan/httpapi/internal/probe"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -22,43 +22,20 @@ func Require(name string, ok bool, failure string) Check {
 	return Check{name, failure}
 }
 
-// probe is the body of /livez and /readyz.
-type probe struct {
-	Status  string        `json:"status"`
-	Reasons []string      `json:"reasons,omitempty"`
-	Checks  []checkResult `json:"checks,omitempty"`
-}
-
-type checkResult struct {
-	Name   string `json:"name"`
-	Status string `json:"status"`
-	Reason string `json:"reason,omitempty"`
-}
-
 // WriteProbe responds with 200 if all checks have passed, and otherwise with 503
-// and the reasons. With ?verbose the response lists every check.
+// and the reasons. With ?verbose the response lists every check. ?exclude=NAME leaves a check
+// out, and a path such as /readyz/NAME asks for that check alone.
 func WriteProbe(w http.ResponseWriter, r *http.Request, checks ...Check) {
-	query := r.URL.Query()
-	verbose := query.Has("verbose") && query.Get("verbose") != "false"
-	status, body := http.StatusOK, probe{Status: "ok"}
-	for _, c := range checks {
-		result := checkResult{c.Name, "ok", c.Failure}
-		if c.Failure != "" {
-			status, body.Status, result.Status = http.StatusServiceUnavailable, "failed", "failed"
-			body.Reasons = append(body.Reasons, c.Failure)
-		}
-		if verbose {
-			body.Checks = append(body.Checks, result)
-		}
+	all := make([]probe.Check, len(checks))
+	for i, c := range checks {
+		all[i] = probe.Check{Name: c.Name, Failure: func() string { return c.Failure }}
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(body) // fails only if the client is gone
+	probe.Serve(w, r, all...)
 }
 
 // Live responds to /livez. It checks only that the process serves requests: a
 // restart does not repair a lost quorum, and a member whose disk fails exits.
-func Live(w http.ResponseWriter, r *http.Request) { WriteProbe(w, r, Check{Name: "serving"}) }
+func Live(w http.ResponseWriter, r *http.Request) { probe.Live(w, r) }
 
 // Checks restricts h to the paths of IsCheck. It is for a monitoring address, whose clients must
 // not reach the keys.
@@ -74,5 +51,5 @@ func Checks(h http.Handler) http.Handler {
 
 // IsCheck reports whether path is a health check, /version or /metrics.
 func IsCheck(path string) bool {
-	return route.Named(path).Exempt
+	return route.Named(path).Exempt || probe.Single(path) != ""
 }

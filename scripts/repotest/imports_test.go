@@ -42,11 +42,12 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3json", "v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver apierror", "it knows no service"},
-	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service admission access console reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service admission access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
 	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
 	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit loneauth unified apierror", "all APIs share it"},
 	{"httpapi/internal/reply", "route apierror", "members and gateways share it"},
+	{"httpapi/internal/probe", "", "members and gateways share it"},
 	{"httpapi/internal/token", "v3auth pemfile", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
@@ -59,7 +60,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver reply route apierror", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},
-	{"httpapi/httpserver", "budget reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
+	{"httpapi/httpserver", "budget probe reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
