@@ -43,12 +43,17 @@ func (a *App) AskCredentials(ctx context.Context) error {
 
 // RememberPassword asks for the password if that is needed, so that a command which connects twice asks once.
 func (a *App) RememberPassword(ctx context.Context) error {
-	if a.V3() && a.Connection.Token != "" {
+	return a.Connection.RememberPassword(ctx, a)
+}
+
+// RememberPassword is App.RememberPassword for any connection.
+func (c *Connection) RememberPassword(ctx context.Context, app *App) error {
+	if app.V3() && c.Token != "" {
 		return nil
 	}
-	user, password, err := a.Connection.credentials(ctx, a)
+	user, password, err := c.credentials(ctx, app)
 	if err == nil && password != "" {
-		a.Connection.Username, a.Connection.Password = user, password
+		c.Username, c.Password = user, password
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package mirror
 import (
 	"cmp"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,6 +47,9 @@ the endpoints that you name are used. See docs/migrate.md.`,
 revision at which it is safe to switch. With --follow that is done whenever the
 source is quiet.
 
+It is not safe while the destination lacks keys of the other API, users or
+roles. The verdict names those, and all else that clients will find changed.
+
 To switch: stop the writers, wait for "Safe to switch", end this command, and
 start the clients on the destination. See docs/migrate.md.`,
 		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
@@ -54,7 +58,8 @@ start the clients on the destination. See docs/migrate.md.`,
 	}
 	o := &options{migrate: true}
 	bind(migrate, app, o)
-	migrate.Flags().DurationVar(&o.untilQuiet, "until-quiet", 0, "with --follow: end when the source has not changed for this long and the switch is safe")
+	migrate.Flags().DurationVar(&o.untilQuiet, "until-quiet", 0, "with --follow: end when the source has not changed for this long and the switch is safe, or would lose data")
+	migrate.Flags().StringSliceVar(&o.accept, "accept", nil, "`kinds` of losses that leave the switch safe: "+strings.Join(lossKinds, ", "))
 	return []*cobra.Command{cli.BothAPIs(mirror), cli.BothAPIs(migrate), makeMirrorCommand(app)}
 }
 
@@ -95,15 +100,29 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""
 		}
 		from, prefix := withTiming(from, to), strings.Join(args, "")
-		if c.fromV3 {
-			if !flags.Changed("to-prefix") { // "" is a prefix too
-				toPrefix = prefix
+		if !c.fromV3 {
+			prefix = client.CleanKey(prefix)
+			if toPrefix = cmp.Or(toPrefix, prefix); !c.toV3 {
+				toPrefix = client.CleanKey(toPrefix)
 			}
+		} else if !flags.Changed("to-prefix") { // "" is a prefix too
+			toPrefix = prefix
+		}
+		if c.migrate { // it connects repeatedly
+			for _, side := range []*cli.Connection{&from, &to} {
+				if err := side.RememberPassword(cmd.Context(), app); err != nil {
+					return err
+				}
+			}
+			c.survey = newSurvey(c, from, to, prefix, toPrefix)
+			defer c.survey.close()
+		}
+		if c.fromV3 {
 			e := &v3ends{copier: c, source: &v3side{role: sourceRole, prefix: prefix}, destination: &v3side{role: destinationRole, prefix: toPrefix}}
 			return e.connectAndRun(cmd.Context(), from, to)
 		}
-		e := &v2ends{copier: c, source: &v2side{role: sourceRole, prefix: client.CleanKey(prefix)}}
-		if err := e.setDestination(cmp.Or(toPrefix, e.source.prefix)); err != nil {
+		e := &v2ends{copier: c, source: &v2side{role: sourceRole, prefix: prefix}}
+		if err := e.setDestination(toPrefix); err != nil {
 			return err
 		}
 		return e.connectAndRun(cmd.Context(), from, to)
@@ -118,6 +137,11 @@ func withTiming(c, global cli.Connection) cli.Connection {
 }
 
 func (c *copier) checkFlags(from cli.Connection) error {
+	for _, kind := range c.accept {
+		if !slices.Contains(lossKinds, kind) {
+			return cli.Usagef("--accept: %q is none of %s", kind, strings.Join(lossKinds, ", "))
+		}
+	}
 	switch {
 	case strings.TrimSpace(strings.Join(from.Endpoints, "")) == "":
 		return cli.Usagef("--from needs the URL of the source")
@@ -137,7 +161,6 @@ func (m *v2ends) setDestination(prefix string) error {
 		m.destination = newV3Tree(m.copier, prefix)
 		return nil
 	}
-	prefix = client.CleanKey(prefix)
 	if m.stateKey != "" {
 		m.stateKey = client.CleanKey(m.stateKey)
 		if treefile.Within(prefix, m.stateKey) || treefile.Within(m.stateKey, prefix) && path.Dir(m.stateKey) != "/" {

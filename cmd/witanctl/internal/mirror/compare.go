@@ -25,6 +25,7 @@ type comparison struct {
 	count       int          // of the differences
 	diffs       []difference // the first of them
 	directories []change     // those that are missing, if they do not count as differences
+	altered     tally        // values that etcd has, but cannot return in v2; likewise
 }
 
 func (c *copier) addDifference(result *comparison, d difference) {
@@ -48,6 +49,8 @@ func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison
 			case p.kind == "", forSwitch && p.kind == diffTTL && p.want.expires():
 			case forSwitch && p.kind == diffMissing && p.want.dir:
 				result.directories = append(result.directories, p.changes...)
+			case forSwitch && p.kind == diffValue && !c.toV3 && p.got.value == string([]rune(p.want.value)):
+				result.altered.add(c.to.absolute(p.key))
 			default:
 				c.addDifference(&result, difference{p.kind, c.to.absolute(p.key)})
 			}
@@ -58,29 +61,6 @@ func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison
 		})
 	}
 	return result, err
-}
-
-// checkSwitch compares both sides, and reports whether clients can switch. It repairs no
-// difference: that may be a write by a client that has already switched.
-func (c *copier) checkSwitch(ctx context.Context) error {
-	result, err := c.compare(ctx, true)
-	if err != nil {
-		return err
-	}
-	if result.count > 0 {
-		c.warnf("Not safe to switch: %s at source %s %d, such as %q (%s).",
-			cli.Count(result.count+len(result.directories), "difference"), c.unit(), result.index, result.diffs[0].Key, result.diffs[0].Kind)
-		return nil
-	}
-	if equal, err := c.ends.settle(ctx, result); err != nil || !equal {
-		return err
-	}
-	if err := c.saveState(ctx, result.index); err != nil {
-		return err
-	}
-	c.safe = true
-	return c.report("safe", "Safe to switch at source %s %d, if the writers are stopped: both sides have the same %s.",
-		c.unit(), result.index, c.ends.content(result.size))
 }
 
 // verify prints the differences and changes no key. It fails if there are any.

@@ -18,6 +18,7 @@ type options struct {
 	stateFile, stateKey           string
 	migrate                       bool          // report when clients can switch
 	untilQuiet                    time.Duration // 0 follows until a signal comes
+	accept                        []string      // kinds of losses that leave a switch safe
 	fromV3, toV3                  bool          // the API of each side
 	noLeases                      bool          // keys of v3 are copied without their leases
 
@@ -58,6 +59,8 @@ type ends interface {
 	leaseDifferences(ctx context.Context) ([]difference, error)
 	// settle copies what has made no event, after the keys were found equal. It reports whether that still holds.
 	settle(ctx context.Context, result comparison) (bool, error)
+	// judge adds what a switch changes or loses of the copied keys, after settle.
+	judge(ctx context.Context, result comparison, v *verdict) error
 	// content describes a copy of size nodes.
 	content(size int) string
 
@@ -80,12 +83,14 @@ type copier struct {
 	from     cluster
 	to       target
 	ends     ends
+	survey   *survey // only for migrate
 
-	state   state
-	started bool // this copy has written to the destination, now or in an earlier run
-	applied int  // events, for the progress line
-	safe    bool // the switch was reported safe, and the source has not changed since
-	warned  sync.Map
+	state    state
+	started  bool     // this copy has written to the destination, now or in an earlier run
+	applied  int      // events, for the progress line
+	safe     bool     // the switch was reported safe, and the source has not changed since
+	reported *verdict // the last, unless the sides have differed since
+	warned   sync.Map
 }
 
 func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error {
@@ -106,10 +111,10 @@ func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error
 	if err := c.copyAll(ctx); err != nil || !c.migrate {
 		return err
 	}
-	if err := c.checkSwitch(ctx); err != nil || c.safe {
+	if err := c.checkSwitch(ctx); err != nil {
 		return err
 	}
-	return errors.New("the keys changed during the copy; stop the writers, or use --follow")
+	return c.whyUnsafe()
 }
 
 // unit returns what the source counts its changes in.

@@ -9,5 +9,7 @@
 // lease. v2ends read a whole tree, and write to another (v2side) or to v3's keys (v3tree). v3ends read and
 // write v3's keys in pages.
 //
+// migrate adds a verdict: what a switch would lose or change. A survey finds the part of it that lies outside the copy.
+//
 // Keys are relative to the prefix of their side, unless a comment says otherwise. In a tree, "/" is the prefix itself.
 package mirror

@@ -23,6 +23,8 @@ const (
 	// checkPause is how many times the length of such a comparison passes before
 	// the next, so that listings do not keep the source busy.
 	checkPause = 4
+	// lossPause is the least time between two comparisons while the switch would lose something, which only the user can change.
+	lossPause = 5 * time.Second
 )
 
 // keepFollowing follows the source through all failures that can pass.
@@ -143,10 +145,33 @@ func (f *follower) onTick(ctx context.Context) error {
 		return err
 	}
 	start, quiet := time.Now(), cmp.Or(f.untilQuiet, defaultQuiet)
-	if !f.migrate || f.safe || len(f.feed.events) > 0 || start.Sub(f.changed) < quiet || start.Before(f.nextCheck) {
+	if !f.migrate || len(f.feed.events) > 0 || start.Sub(f.changed) < quiet || start.Before(f.nextCheck) {
 		return nil
 	}
-	err := f.checkSwitch(ctx)
+	check := f.checkSwitch
+	if f.safe {
+		check = f.checkOtherAPI
+	}
+	err := check(ctx)
+	if err == nil && f.hasLosses() {
+		if f.untilQuiet > 0 { // waiting does not help
+			return f.whyUnsafe()
+		}
+		quiet = lossPause
+	}
 	f.nextCheck = time.Now().Add(max(quiet, checkPause*time.Since(start)))
 	return err
+}
+
+// checkOtherAPI takes a safe verdict back when the API that is not followed has changed.
+func (f *follower) checkOtherAPI(ctx context.Context) error {
+	if moved, err := f.survey.moved(ctx); !moved {
+		return err
+	}
+	v := &verdict{accepted: f.accept}
+	if err := f.survey.run(ctx, v); err != nil || len(v.losses) == 0 {
+		return err
+	}
+	f.safe = false
+	return f.report("changed", "The source has changed in its other API; do not switch yet.")
 }

@@ -83,7 +83,7 @@ func (m *v2ends) connectAndRun(ctx context.Context, from, to cli.Connection) err
 		return fmt.Errorf("source and destination overlap in cluster %s; check --from, --to and --to-prefix "+
 			"(two clusters get different ids by --initial-cluster-token)", other.clusterID)
 	}
-	if !m.copiesHidden() {
+	if !m.copiesHidden() && !m.migrate { // whose verdict says it
 		m.warnf("Note: etcd does not list hidden keys (names that begin with _); give each as the PREFIX of another run.")
 	}
 	return m.run(ctx, m.source, m.destination, m)

@@ -79,7 +79,7 @@ func (s *v2side) index(ctx context.Context) (uint64, error) {
 	}
 	index, err := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("the %s does not serve the v2 API; etcd 3.4 and 3.5 need --enable-v2, and --api 3 copies the keys of v3", s.name)
+		return 0, fmt.Errorf("the %s %w the v2 API; etcd 3.4 and 3.5 need --enable-v2, and --api 3 copies the keys of v3", s.name, errNoAPI)
 	}
 	s.clusterID = resp.Header.Get("X-Etcd-Cluster-Id")
 	return index, nil

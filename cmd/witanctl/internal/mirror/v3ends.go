@@ -148,7 +148,7 @@ func (c *v3ends) content(keys int) string {
 }
 
 // leaseDifferences returns the source's leases that the destination lacks, or has with another TTL.
-func (c *v3ends) leaseDifferences(ctx context.Context) (diffs []difference, err error) {
+func (c *v3ends) leaseDifferences(ctx context.Context) ([]difference, error) {
 	if c.leases == nil {
 		return nil, nil
 	}
@@ -156,10 +156,15 @@ func (c *v3ends) leaseDifferences(ctx context.Context) (diffs []difference, err 
 	if err != nil {
 		return nil, err
 	}
+	return differentLeases(ctx, c.source, c.destination, ids)
+}
+
+// differentLeases is leaseDifferences for some ids.
+func differentLeases(ctx context.Context, from, to *v3side, ids []int64) (diffs []difference, err error) {
 	var mu sync.Mutex
 	err = inParallel(ids, func(id int64) error {
-		got, errGot := c.destination.timeToLive(ctx, id, false)
-		want, errWant := c.source.timeToLive(ctx, id, false)
+		got, errGot := to.timeToLive(ctx, id, false)
+		want, errWant := from.timeToLive(ctx, id, false)
 		if err := cmp.Or(errGot, errWant); err != nil || want.GrantedTTL == 0 || sameTTL(want.GrantedTTL, got.GrantedTTL) {
 			return err
 		}

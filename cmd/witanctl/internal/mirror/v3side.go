@@ -42,15 +42,28 @@ type v3side struct {
 }
 
 // connect logs in, and finds out which cluster this is. The caller calls close if it succeeds.
-func (s *v3side) connect(ctx context.Context, app *cli.App, c cli.Connection) (err error) {
+func (s *v3side) connect(ctx context.Context, app *cli.App, c cli.Connection) error {
+	if err := s.dial(ctx, app, c); err != nil {
+		return err
+	}
+	err := s.identify(ctx)
+	if err != nil {
+		s.close()
+	}
+	return err
+}
+
+func (s *v3side) dial(ctx context.Context, app *cli.App, c cli.Connection) (err error) {
 	if s.client, err = c.DialV3(ctx, app); err != nil {
 		return s.wrap(err)
 	}
 	s.kv, s.lease = pb.NewKVClient(s.client.ActiveConnection()), pb.NewLeaseClient(s.client.ActiveConnection())
+	return nil
+}
+
+// identify notes the cluster's id.
+func (s *v3side) identify(ctx context.Context) error {
 	header, err := s.header(ctx)
-	if err != nil {
-		s.close()
-	}
 	s.clusterID = header.GetClusterId()
 	return err
 }

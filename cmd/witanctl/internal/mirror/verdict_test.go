@@ -1,0 +1,93 @@
+package mirror_test
+
+import (
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// A verdict is about all that a cluster has, so it needs servers of its own.
+func TestVerdict(t *testing.T) {
+	t.Parallel()
+	p := connectV3(t, witantest.Start(t), witantest.Start(t))
+	testVerdictOnKeys(p)
+
+	out, stop := p.start("migrate --follow")
+	out.await(t, "Safe to switch")
+	p.source.put("late", "1", 0)
+	out.await(t, "The source has changed in its other API")
+	if code := stop(); code != cli.ExitInterrupted {
+		t.Errorf("exit code %d after a write to the other API", code)
+	}
+	p.source.txn(clientv3.OpDelete("late"))
+
+	held := connect(t, witantest.Start(t, "--max-cluster-version", "1"))
+	pair{t, p.from, held}.run("migrate", 1, "Lost: The destination lacks 2 v3 keys")
+	pair{t, held, p.to}.run("migrate", 0, "Safe to switch")
+
+	testVerdictOnUsers(p)
+}
+
+// testVerdictOnKeys begins with empty clusters, and leaves them equal.
+func testVerdictOnKeys(p v3pair) {
+	p.from.set("/app/a", "1", nil)
+	p.source.put("one", "1", 0)
+	p.source.put("two", "2", p.source.grant(0, hour))
+	p.run("migrate", 1, `Lost: The destination lacks 2 v3 keys, such as "one". To copy: witanctl migrate --from `+p.from.url+" --to "+p.to.url+" --api 3\n")
+	p.run("migrate -o json", 1, `"losses":[{"kind":"other-api","api":3,"count":2,`)
+	p.run("migrate --follow --until-quiet 1ms", 1, "--accept other-api allows that")
+	busy := p.pair // a writer of the API that stays behind goes on during the comparison
+	busy.from.url = relay(p.t, p.from.url, `"enabled"`, func() { p.source.put("one", "1", 0) })
+	busy.run("migrate --accept other-api", 0, "Note: The destination lacks 1 lease of v3")
+	p.run("migrate --accept all", 1, `"all" is none of other-api, auth`)
+	p.run("migrate /app", 0, "Note: PREFIX leaves out 2 v3 keys.")
+
+	p.run("migrate --api 3 --no-leases", 0, "Note: --no-leases leaves out 1 lease")
+	p.run("migrate", 0, `Note: The destination has no lease on 1 v3 key, such as "two".`)
+	p.run("migrate --api 3 --overwrite", 0, "Safe to switch")
+	p.destination.put("stranger", "1", 0)
+	p.run("migrate", 0, `Note: Only the destination has 1 v3 key, such as "stranger".`)
+	p.destination.txn(clientv3.OpDelete("stranger"))
+
+	p.from.set("/app/a", "2", nil)
+	p.from.set("/b", "1", nil)
+	p.run("migrate --api 3", 1, `Lost: The destination lacks 1 v2 node, such as "/b".`)
+	p.run("migrate --api 3", 1, `Lost: The sides differ in 1 v2 node, such as "/app/a".`)
+	p.run("migrate --api 3 o", 0, "Note: PREFIX leaves out 2 v2 keys.\nNote: PREFIX leaves out 1 v3 key.")
+	for range 10 {
+		p.from.set("/b", "1", nil)
+	}
+	p.run("migrate --overwrite", 0, "no history, and the index goes back from ")
+}
+
+// testVerdictOnUsers begins with equal clusters, and enables auth in both.
+func testVerdictOnUsers(p v3pair) {
+	ctx := p.t.Context()
+	p.source.check(nil, p.from.AddRole(ctx, "old"))
+	p.source.check(nil, p.from.GrantAccess(ctx, "old", client.Access{Read: []string{"/app/*"}}))
+	p.run("migrate --api 3", 1, `Lost: In v2 the destination lacks 1 role, such as "old".`)
+	p.source.check(nil, p.to.AddRole(ctx, "old"))
+	p.run("migrate --api 3", 1, `lacks 1 grant, such as "read /app/* for role old".`)
+	p.source.check(nil, p.from.RemoveRole(ctx, "old"))
+
+	enable := func(s v3server) {
+		s.check(s.UserAdd(ctx, "root", "secret"))
+		s.check(s.RoleAdd(ctx, "root"))
+		s.check(s.UserGrantRole(ctx, "root", "root"))
+		s.check(s.AuthEnable(ctx))
+	}
+	enable(p.source)
+	p.run("migrate --api 3 --from-username root:secret", 1, "Lost: Auth of v3 is enabled at the source and not at the destination; enable it there.\n"+
+		`Lost: In v3 the destination lacks 1 user, such as "root".`)
+	enable(p.destination)
+	out := newOutput(p.t)
+	code := p.execute(ctx, out, "migrate --from-username root:secret --username root:secret")
+	if text := out.String(); code != 0 || !strings.Contains(text, "passwords of v3 cannot be compared") || strings.Contains(text, "secret") {
+		p.t.Errorf("exit code %d:\n%s", code, text)
+	}
+}
