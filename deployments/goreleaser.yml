@@ -25,9 +25,12 @@ builds:
     id: witanctl
     binary: witanctl
     main: ./cmd/witanctl
+    targets: [linux_amd64, linux_arm64, darwin_arm64, windows_amd64]
 
 archives:
   - wrap_in_directory: true
+    allow_different_binary_count: true # Windows has only witanctl
+    format_overrides: [{goos: windows, formats: [zip]}]
     builds_info: {owner: root, group: root}
     files:
       - src: bin/doc/archive # from `make packages`

@@ -26,7 +26,7 @@ packages: bin/linux-$(ARCH) bin/share bin/doc bin/tools/nfpm ## build deb and rp
 	scripts/packages.sh $(VERSION) $(ARCH) $(PACKAGES)
 
 .PHONY: cross
-cross: $(PLATFORMS) ## build for linux/amd64, linux/arm64 and darwin/arm64 into bin/OS-ARCH
+cross: $(PLATFORMS) bin/windows-amd64 ## build for linux/amd64, linux/arm64 and darwin/arm64, and witanctl for windows/amd64, into bin/OS-ARCH
 
 .PHONY: sbom
 sbom: build bin/tools/cyclonedx-gomod ## list the modules in the binaries as CycloneDX, in bin/*.cdx.json
@@ -52,6 +52,11 @@ manifests: ## check the Kubernetes manifests against the types of k8s.io/api
 .PHONY: $(PLATFORMS)
 $(PLATFORMS): bin/%:
 	GOOS=$(firstword $(subst -, ,$*)) GOARCH=$(lastword $(subst -, ,$*)) $(GO_BUILD) -o $@/ ./cmd/...
+
+# The server does not run on Windows.
+.PHONY: bin/windows-amd64
+bin/windows-amd64:
+	GOOS=windows GOARCH=amd64 $(GO_BUILD) -o $@/ ./cmd/witanctl
 
 # Manual pages and completions, laid out as under /usr/share.
 .PHONY: bin/share

@@ -12,6 +12,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"syscall"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -25,9 +27,17 @@ var (
 	commit  = "unknown"
 )
 
+// programName returns the name by which a shell finds the program.
+func programName(path string) string {
+	if runtime.GOOS == "windows" {
+		path = strings.TrimSuffix(strings.ToLower(path), ".exe")
+	}
+	return filepath.Base(path)
+}
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	app := &cli.App{CalledAs: filepath.Base(os.Args[0]), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+	app := &cli.App{CalledAs: programName(os.Args[0]), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	code := app.Run(ctx, newRoot(app), os.Args[1:])
 	stop()
 	os.Exit(code)

@@ -5,9 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/launch"
@@ -50,15 +50,15 @@ func build(name string) (string, error) {
 		return "", err
 	}
 	// The tests of several packages run at once: one links, the others find it done.
-	lock, err := os.Open(bin) //nolint:gosec // a directory of the repository
+	lock, err := lockDir(bin)
 	if err != nil {
 		return "", err
 	}
 	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", err
-	}
 	path := filepath.Join(bin, name)
+	if runtime.GOOS == "windows" {
+		path += ".exe"
+	}
 	_, err = goCommand("build", "-buildvcs=false", launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", path, pkg)
 	return path, err
 }

@@ -49,6 +49,9 @@ func (c *Command) Bind(cmd *cobra.Command) {
 		if !c.Given() {
 			return nil
 		}
+		if err := Supported(); err != nil {
+			return err
+		}
 		if _, err := exec.LookPath(c.Argv[0]); err != nil {
 			return cli.Failf(exitNotFound, "%w", err)
 		}

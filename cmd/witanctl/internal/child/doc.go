@@ -9,4 +9,6 @@
 // job control then treats both as one job: the command can read the terminal,
 // and Ctrl-Z, fg and bg act on both. Without one the command gets a group of
 // its own, so that its "kill 0" does not hit witanctl or its caller.
+//
+// Windows has neither process groups nor these signals, so no command is run there.
 package child

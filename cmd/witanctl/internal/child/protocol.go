@@ -3,25 +3,14 @@ package child
 import (
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // witanctl and the supervisor exchange gob over a socket pair: one job and any
 // number of orders in one direction, reports in the other. Both are the same
 // executable, so the format needs no version.
 
-// superviseArg is the first argument of a supervisor. The second is the number of its socket.
-const superviseArg = "__supervise"
-
 // instant is a reading of the system's monotonic clock, which processes share.
 type instant int64
-
-func now() instant {
-	var ts unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts) // it fails only for an unknown clock
-	return instant(ts.Nano())
-}
 
 func (i instant) add(d time.Duration) instant { return i + instant(d) }
 

@@ -24,7 +24,7 @@ func (a *App) ReadInput(ctx context.Context, name string) ([]byte, error) {
 // ParseInput calls parse with a file, or with standard input if name is "-". It returns early when ctx ends.
 func ParseInput[T any](ctx context.Context, a *App, name string, parse func(io.Reader) (T, error)) (T, error) {
 	if name == "-" && IsTerminal(a.Stdin) {
-		a.Warnf("Reading from the terminal; end with Ctrl-D.")
+		a.Warnf("Reading from the terminal; end with %s.", endOfInput)
 	}
 	return interruptible(ctx, func() (none T, _ error) {
 		if name == "-" {

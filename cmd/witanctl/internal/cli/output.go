@@ -85,7 +85,9 @@ func IsTerminal(stream any) bool {
 }
 
 // hasEscapes reports whether a stream understands ANSI escape sequences.
-func hasEscapes(stream any) bool { return IsTerminal(stream) && os.Getenv("TERM") != "dumb" }
+func hasEscapes(stream any) bool {
+	return IsTerminal(stream) && os.Getenv("TERM") != "dumb" && enableEscapes(stream.(*os.File))
+}
 
 // Color is an ANSI text attribute.
 type Color string

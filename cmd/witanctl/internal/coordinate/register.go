@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,6 +81,9 @@ address for the instance, register says so on standard error, and goes on.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
 				return cli.Usagef("--check-interval and --check-timeout must be above 0")
+			}
+			if scheme, _, _ := strings.Cut(in.check, "://"); !slices.Contains([]string{"", "tcp", "http", "https"}, scheme) && child.Supported() != nil {
+				return fmt.Errorf("--check: %w", child.Supported())
 			}
 			var err error
 			if in.attributes, err = given.attributes(args[1]); err != nil {

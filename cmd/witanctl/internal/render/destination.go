@@ -73,7 +73,7 @@ func findDestination(path string) (d destination, err error) {
 // overwrite changes the content of a file that cannot be replaced. It takes the
 // space for a longer content first, so that a full disk leaves the old one.
 func overwrite(path string, content []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|syscall.O_NOFOLLOW, 0)
+	f, err := os.OpenFile(path, os.O_WRONLY|noFollow, 0)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -46,7 +45,7 @@ shell.`,
   witanctl v3 env /app -- ./server`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e.dir, e.signal = args[0], unix.SignalNum("SIG"+strings.TrimPrefix(strings.ToUpper(signal), "SIG"))
+			e.dir, e.signal = args[0], child.SignalNumber("SIG"+strings.TrimPrefix(strings.ToUpper(signal), "SIG"))
 			if signal != "" && e.signal == 0 {
 				return cli.Usagef("--signal: %q is not the name of a signal, such as HUP or USR1", signal)
 			}

@@ -72,7 +72,7 @@ func reloadMarker(dest string) string {
 
 // createMarker does not follow a link that somebody has put at the predictable name.
 func createMarker(name string) error {
-	f, err := os.OpenFile(name, os.O_CREATE|syscall.O_NOFOLLOW, 0o600) //nolint:gosec // beside the user's file
+	f, err := os.OpenFile(name, os.O_CREATE|noFollow, 0o600) //nolint:gosec // beside the user's file
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (in *installer) replace(ctx context.Context, u update, f *durable.File) (ch
 	if ownerErr != nil && u.sameContent && u.have.mode == u.want.mode {
 		return false, nil
 	}
-	if err := cmp.Or(f.Chmod(u.want.mode), f.Close()); err != nil {
+	if err := cmp.Or(f.Chmod(u.want.mode), copyACL(u.path, f.Name()), f.Close()); err != nil {
 		return false, err
 	}
 	if err := in.check(ctx, u.resource, f.Name()); err != nil {

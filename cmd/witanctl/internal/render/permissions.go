@@ -7,11 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"os/user"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // permissions are the mode and the owner of a file. An id of -1 is left to the system.
@@ -23,10 +22,10 @@ type permissions struct {
 // permissionsOf returns those of a file, or for nil those of a new one.
 func permissionsOf(info fs.FileInfo) permissions {
 	if info == nil {
-		return permissions{mode: 0o644, uid: -1, gid: -1}
+		return permissions{mode: storedMode(0o644), uid: -1, gid: -1}
 	}
-	stat := info.Sys().(*syscall.Stat_t)
-	return permissions{mode: info.Mode().Perm(), uid: int(stat.Uid), gid: int(stat.Gid)}
+	uid, gid := ownerOf(info)
+	return permissions{mode: info.Mode().Perm(), uid: uid, gid: gid}
 }
 
 // permissions returns the resource's configured permissions, with the existing file's as defaults.
@@ -37,7 +36,10 @@ func (r resource) permissions(existing fs.FileInfo) (p permissions, err error) {
 		if err != nil {
 			return p, fmt.Errorf("mode %q is not an octal number up to 0777", r.Mode)
 		}
-		p.mode = fs.FileMode(mode)
+		p.mode = storedMode(fs.FileMode(mode))
+	}
+	if runtime.GOOS == "windows" && r.Owner+r.Group != "" {
+		return p, errors.New("an owner or a group cannot be set on Windows")
 	}
 	if r.UID != nil && *r.UID >= 0 { // -1 is confd's default
 		p.uid = *r.UID
@@ -56,6 +58,9 @@ func (r resource) permissions(existing fs.FileInfo) (p permissions, err error) {
 
 // chown gives a file the owner and the group. If that fails it still tries the group alone.
 func (p permissions) chown(f *os.File) error {
+	if p.uid == -1 && p.gid == -1 {
+		return nil
+	}
 	err := f.Chown(p.uid, p.gid)
 	if err != nil {
 		_ = f.Chown(-1, p.gid)
@@ -79,8 +84,6 @@ func (p permissions) change(path string, want permissions) (err error) {
 func isDenied(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
 }
-
-func isWritable(path string) bool { return unix.Access(path, unix.W_OK) == nil }
 
 func userID(name string) (int, error) {
 	if u, err := user.Lookup(name); err == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
@@ -193,6 +194,9 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 				return cli.Usagef("%s is the dest of two templates", r.Dest)
 			}
 			taken[dest] = true
+		}
+		if err := child.Supported(); err != nil && r.Check+r.Reload != "" && !t.dryRun {
+			return fmt.Errorf("the check or reload of %s: %w", r.Dest, err)
 		}
 		if _, err := r.parse(ctx, nil); err != nil {
 			return err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -83,8 +82,8 @@ func runEditor(app *cli.App, file *os.File, value string) (string, error) {
 	if err := errors.Join(err, file.Close()); err != nil {
 		return "", err
 	}
-	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi")
-	cmd := exec.Command("sh", "-c", editor+` "$1"`, "sh", file.Name()) //nolint:gosec // the user's own editor
+	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), defaultEditor)
+	cmd := editorCommand(editor, file.Name())
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = app.Stdin, app.Stdout, app.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("nothing was saved: the editor %q failed: %w", editor, err)

@@ -38,6 +38,9 @@ that still run when witanctl is interrupted get SIGTERM.`,
 			if len(args) < 2 {
 				return cli.Usagef("key and command to exec required")
 			}
+			if err := child.Supported(); err != nil {
+				return err
+			}
 			key, argv := args[0], args[1:]
 			if _, err := exec.LookPath(args[0]); cmd.ArgsLenAtDash() < 0 && err == nil {
 				key, argv = args[len(args)-1], args[:len(args)-1] // etcdctl's order without "--"

@@ -93,6 +93,9 @@ func (r *watchRequest) setArgs(flags *pflag.FlagSet) (err error) {
 		if r.args, r.argv = r.args[:dash], r.args[dash:]; len(r.argv) == 0 {
 			return cli.BadArgsf("a command must follow --")
 		}
+		if err := child.Supported(); err != nil {
+			return err
+		}
 		if _, err := exec.LookPath(r.argv[0]); err != nil {
 			return err
 		}

@@ -1,10 +1,11 @@
+//go:build unix
+
 package durable
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 )
 
 // Sync writes a file, or the entries of a directory, to disk. A file that was
@@ -21,9 +22,6 @@ func Sync(path string) error {
 func Rename(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
-	}
-	if runtime.GOOS == "windows" {
-		return nil // directories cannot be synced there
 	}
 	return Sync(filepath.Dir(to))
 }

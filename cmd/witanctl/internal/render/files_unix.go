@@ -1,0 +1,26 @@
+//go:build unix
+
+package render
+
+import (
+	"io/fs"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// noFollow keeps an open from following a symbolic link.
+const noFollow = syscall.O_NOFOLLOW
+
+func ownerOf(info fs.FileInfo) (uid, gid int) {
+	stat := info.Sys().(*syscall.Stat_t)
+	return int(stat.Uid), int(stat.Gid)
+}
+
+// storedMode returns the mode that a file shows after it was given one.
+func storedMode(mode fs.FileMode) fs.FileMode { return mode }
+
+func isWritable(path string) bool { return unix.Access(path, unix.W_OK) == nil }
+
+// copyACL has nothing to do: the mode and the owner say who may read a file.
+func copyACL(_, _ string) error { return nil }
