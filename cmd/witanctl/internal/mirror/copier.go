@@ -114,6 +114,10 @@ func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error
 	if err := c.checkSwitch(ctx); err != nil {
 		return err
 	}
+	if c.hasLosses() { // a script may copy the rest next
+		c.warnf("The copy is complete, but a switch would lose what is named above.")
+		return nil
+	}
 	return c.whyUnsafe()
 }
 

@@ -133,6 +133,6 @@ func TestE2EMirrorV3WithEtcd(t *testing.T) {
 	p.source.check(p.source.RoleGrantPermission(ctx, "reader", "own/", "own0", clientv3.PermissionType(clientv3.PermRead)))
 	p.source.check(p.source.AuthEnable(ctx))
 	p.run("mirror --api 3 --from-username reader:secret", cli.ExitServer, "source: etcdserver: permission denied")
-	p.run("migrate --overwrite", 1, "Give --from-username and --username of users who may read them.\nLost: Auth of v3 is enabled at the source")
+	p.run("migrate --overwrite", 0, "Give --from-username and --username of users who may read them.\nLost: Auth of v3 is enabled at the source")
 	p.run("migrate --api 3 own/ --from-username reader:secret --accept auth --follow --until-quiet 1ms", 0, "the same 1 key and")
 }

@@ -27,7 +27,7 @@ func TestVerdict(t *testing.T) {
 	p.source.txn(clientv3.OpDelete("late"))
 
 	held := connect(t, witantest.Start(t, "--max-cluster-version", "1"))
-	pair{t, p.from, held}.run("migrate", 1, "Lost: The destination lacks 2 v3 keys")
+	pair{t, p.from, held}.run("migrate", 0, "Lost: The destination lacks 2 v3 keys")
 	pair{t, held, p.to}.run("migrate", 0, "Safe to switch")
 
 	testVerdictOnUsers(p)
@@ -38,8 +38,8 @@ func testVerdictOnKeys(p v3pair) {
 	p.from.set("/app/a", "1", nil)
 	p.source.put("one", "1", 0)
 	p.source.put("two", "2", p.source.grant(0, hour))
-	p.run("migrate", 1, `Lost: The destination lacks 2 v3 keys, such as "one". To copy: witanctl migrate --from `+p.from.url+" --to "+p.to.url+" --api 3\n")
-	p.run("migrate -o json", 1, `"losses":[{"kind":"other-api","api":3,"count":2,`)
+	p.run("migrate", 0, `Lost: The destination lacks 2 v3 keys, such as "one". To copy: witanctl migrate --from `+p.from.url+" --to "+p.to.url+" --api 3\n")
+	p.run("migrate -o json", 0, `"losses":[{"kind":"other-api","api":3,"count":2,`)
 	p.run("migrate --follow --until-quiet 1ms", 1, "--accept other-api allows that")
 	busy := p.pair // a writer of the API that stays behind goes on during the comparison
 	busy.from.url = relay(p.t, p.from.url, `"enabled"`, func() { p.source.put("one", "1", 0) })
@@ -56,8 +56,8 @@ func testVerdictOnKeys(p v3pair) {
 
 	p.from.set("/app/a", "2", nil)
 	p.from.set("/b", "1", nil)
-	p.run("migrate --api 3", 1, `Lost: The destination lacks 1 v2 node, such as "/b".`)
-	p.run("migrate --api 3", 1, `Lost: The sides differ in 1 v2 node, such as "/app/a".`)
+	p.run("migrate --api 3", 0, `Lost: The destination lacks 1 v2 node, such as "/b".`)
+	p.run("migrate --api 3", 0, `Lost: The sides differ in 1 v2 node, such as "/app/a".`)
 	p.run("migrate --api 3 o", 0, "Note: PREFIX leaves out 2 v2 keys.\nNote: PREFIX leaves out 1 v3 key.")
 	for range 10 {
 		p.from.set("/b", "1", nil)
@@ -70,9 +70,9 @@ func testVerdictOnUsers(p v3pair) {
 	ctx := p.t.Context()
 	p.source.check(nil, p.from.AddRole(ctx, "old"))
 	p.source.check(nil, p.from.GrantAccess(ctx, "old", client.Access{Read: []string{"/app/*"}}))
-	p.run("migrate --api 3", 1, `Lost: In v2 the destination lacks 1 role, such as "old".`)
+	p.run("migrate --api 3", 0, `Lost: In v2 the destination lacks 1 role, such as "old".`)
 	p.source.check(nil, p.to.AddRole(ctx, "old"))
-	p.run("migrate --api 3", 1, `lacks 1 grant, such as "read /app/* for role old".`)
+	p.run("migrate --api 3", 0, `lacks 1 grant, such as "read /app/* for role old".`)
 	p.source.check(nil, p.from.RemoveRole(ctx, "old"))
 
 	enable := func(s v3server) {
@@ -82,7 +82,7 @@ func testVerdictOnUsers(p v3pair) {
 		s.check(s.AuthEnable(ctx))
 	}
 	enable(p.source)
-	p.run("migrate --api 3 --from-username root:secret", 1, "Lost: Auth of v3 is enabled at the source and not at the destination; enable it there.\n"+
+	p.run("migrate --api 3 --from-username root:secret", 0, "Lost: Auth of v3 is enabled at the source and not at the destination; enable it there.\n"+
 		`Lost: In v3 the destination lacks 1 user, such as "root".`)
 	enable(p.destination)
 	out := newOutput(p.t)
