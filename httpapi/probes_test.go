@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -57,7 +58,17 @@ func (fullDisk) ReadOnly() bool { return true }
 
 func TestStartupProbesPassOnAFullDisk(t *testing.T) {
 	t.Parallel()
-	expectProbes(t, httpapi.NewServer(fullDisk{newMember(t)}, httpapi.Config{}), map[string]string{
+	s := httpapi.NewServer(fullDisk{newMember(t)}, httpapi.Config{})
+	for agent, want := range map[string]int{"kube-probe/1.37": http.StatusOK, "a load balancer": http.StatusServiceUnavailable} {
+		for _, target := range []string{"/readyz", "/health", "/health?serializable=false"} {
+			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, target, nil)
+			r.Header.Set("User-Agent", agent)
+			if s.ServeHTTP(w, r); w.Code != want {
+				t.Errorf("%s of %s at a client URL: %d", target, agent, w.Code)
+			}
+		}
+	}
+	expectProbes(t, s, map[string]string{
 		"/readyz":                    probePassed,
 		"/health?serializable=false": healthTrue,
 		"/health?serializable=true":  healthTrue,

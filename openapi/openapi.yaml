@@ -2883,7 +2883,7 @@ paths:
       tags: [health]
       operationId: getHealth
       summary: Whether a quorum responds
-      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
+      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
       x-curl: |
         $ curl http://127.0.0.1:2379/health
         {"health":"true"}
@@ -3046,7 +3046,7 @@ paths:
         - *exclude
         - name: include
           in: query
-          description: Let the check `disk` or `non_learner` fail the probe. Otherwise only `verbose` shows that they fail.
+          description: Let the check `non_learner` fail the probe, or `disk`, which otherwise does not count for Kubernetes and at `--listen-metrics-urls`.
           schema: { type: array, items: { type: string } }
       responses:
         '200': *ok

@@ -62,7 +62,7 @@ func verifyArgs(args []string) (path string, identityFiles []string, _ error) {
 		}
 	}
 	if len(paths) != 1 {
-		return "", nil, errors.New("verify needs the path of a backup or of a data directory, and has no flag but --identity")
+		return "", nil, errors.New("verify needs the path of a backup or of a data directory")
 	}
 	return paths[0], identityFiles, nil
 }

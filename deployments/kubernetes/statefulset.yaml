@@ -85,7 +85,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+            httpGet: {path: "/readyz?include=disk", port: metrics}
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 3

@@ -45,7 +45,7 @@ func Checks(h http.Handler) http.Handler {
 			http.Error(w, "only /metrics, /health, /livez, /readyz and /version are served here", http.StatusNotFound)
 			return
 		}
-		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), anyHost{}, true))) // probes come by IP address
+		h.ServeHTTP(w, r.WithContext(context.WithValue(probe.AtMetricsURL(r.Context()), anyHost{}, true))) // probes come by IP address
 	})
 }
 

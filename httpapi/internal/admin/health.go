@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/probe"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -33,14 +34,14 @@ func (s *Server) healthy(ctx context.Context) error {
 // a quorum and has no alarm. As in etcd, ?serializable=true asks for no quorum, and ?exclude=NOSPACE
 // overlooks a lack of space.
 //
-// A request with either value of serializable asks about reads, and overlooks a nearly full disk too. It is
-// the startup probe of kubeadm before /readyz, which etcd passes on such a disk.
+// The startup probes of kubeadm before /readyz overlook a nearly full disk too, since etcd passes them on such a disk.
+// At first that was plain /health, and then it had serializable.
 func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(reply.HeaderContentType, "text/plain; charset=utf-8")
 	query := r.URL.Query()
 	excluded := query["exclude"]
 	readOnly := s.backend.ReadOnly()
-	if readOnly && query.Has("serializable") {
+	if readOnly && (probe.FromKubelet(r) || probe.MayKill(r) && query.Has("serializable")) {
 		excluded = append(excluded, pb.AlarmType_NOSPACE.String())
 	}
 	if readOnly && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {

@@ -16,17 +16,14 @@ type readiness struct {
 	shutdown, started, leader, quorum, disk, corruption, learner func() string
 }
 
-// serve responds to /readyz and its checks.
-//
-// kubeadm makes /readyz the startup probe, and the kubelet kills a member that fails it. So a nearly full
-// disk is optional: no restart mends it, and the member must run to free space. A learner serves all requests.
+// serve responds to /readyz and its checks. A learner is ready, because it serves all requests.
 func (c *readiness) serve(w http.ResponseWriter, r *http.Request) {
 	probe.Serve(w, r,
 		probe.Check{Name: "shutdown", Failure: c.shutdown},
 		probe.Check{Name: "started", Failure: c.started, PartOf: probe.LinearizableRead},
 		probe.Check{Name: "leader", Failure: c.leader, PartOf: probe.LinearizableRead},
 		probe.Check{Name: "quorum", Failure: c.quorum, PartOf: probe.LinearizableRead},
-		probe.Check{Name: "disk", Failure: c.disk, Optional: true},
+		probe.Check{Name: "disk", Failure: c.disk, Optional: probe.MayKill(r)},
 		probe.Check{Name: probe.DataCorruption, Failure: c.corruption, Quiet: true},
 		probe.Check{Name: probe.NonLearner, Failure: c.learner, Optional: true, Quiet: true},
 		probe.Check{Name: probe.SerializableRead, Failure: probe.Pass, Quiet: true}, // a member whose store fails exits

@@ -1186,7 +1186,7 @@ type GetReadyParams struct {
 	// Exclude Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
 	Exclude *[]string `form:"exclude,omitempty" json:"exclude,omitempty"`
 
-	// Include Let the check `disk` or `non_learner` fail the probe. Otherwise only `verbose` shows that they fail.
+	// Include Let the check `non_learner` fail the probe, or `disk`, which otherwise does not count for Kubernetes and at `--listen-metrics-urls`.
 	Include *[]string `form:"include,omitempty" json:"include,omitempty"`
 }
 
@@ -2035,7 +2035,7 @@ type ClientInterface interface {
 
 	// GetHealth Whether a quorum responds
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2585,7 +2585,7 @@ func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...
 
 // GetHealth Whether a quorum responds
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8456,7 +8456,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetHealthWithResponse Whether a quorum responds
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14547,7 +14547,7 @@ func (c *ClientWithResponses) HeadProfileWithResponse(ctx context.Context, profi
 
 // GetHealthWithResponse Whether a quorum responds
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk. Either value of `serializable` overlooks a full disk too.
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
 //
 // Returns a wrapper object for the known response body format(s).
 //
