@@ -3,7 +3,6 @@ package httpapi_test
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -61,9 +60,7 @@ func TestStartupProbesPassOnAFullDisk(t *testing.T) {
 	s := httpapi.NewServer(fullDisk{newMember(t)}, httpapi.Config{})
 	for agent, want := range map[string]int{"kube-probe/1.37": http.StatusOK, "a load balancer": http.StatusServiceUnavailable} {
 		for _, target := range []string{"/readyz", "/health", "/health?serializable=false"} {
-			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, target, nil)
-			r.Header.Set("User-Agent", agent)
-			if s.ServeHTTP(w, r); w.Code != want {
+			if w := direct(s.Handler(), http.MethodGet, target, "", "User-Agent: "+agent); w.Code != want {
 				t.Errorf("%s of %s at a client URL: %d", target, agent, w.Code)
 			}
 		}
