@@ -235,14 +235,20 @@ v3test: build ## run etcd's Go client against witan
 	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./goclient $(ARGS)
 
 .PHONY: kubernetes
-kubernetes: build manifests $(LINT) ## run Kubernetes' storage tests against witan, and check the manifests
+kubernetes: build manifests controlplane $(LINT) ## run Kubernetes' storage tests and an API server against witan, and check the manifests
 	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./kubernetes $(ARGS)
-	$(V3TEST) $(CURDIR)/$(LINT) run ./kubernetes
+	$(V3TEST) $(CURDIR)/$(LINT) run
+
+.PHONY: controlplane
+controlplane: build bin/test/apiserver bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run only the API server, through a kill, restarts and an export into etcd
+	$(V3TEST) go test -count=1 -vet=off -timeout 15m ./controlplane $(ARGS)
 
 # The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in the last release.
+# The API server gets only the linters that need no types, which compile nothing. make kubernetes runs the others.
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
-	$(V3TEST) $(LEAN) $(CURDIR)/$(LINT) run . $$(printf './%s... ' */ | if git diff --quiet $(RELEASE) -- kubernetes; then sed 's,./kubernetes/...,,'; else cat; fi)
+	$(V3TEST) $(LEAN) $(CURDIR)/$(LINT) run . $$(printf './%s...\n' */ | grep -v apiserver | if git diff --quiet $(RELEASE) -- kubernetes; then grep -v kubernetes; else cat; fi)
+	$(V3TEST) $(LEAN) $(CURDIR)/$(LINT) run --fast-only ./apiserver
 	cd scripts/protogen && { git diff --quiet $(RELEASE) -- . || $(QUICK) $(LEAN) $(CURDIR)/$(LINT) run; }
 
 .PHONY: torture
@@ -306,9 +312,13 @@ bin/bench:
 bin/etcd-3.7: scripts/v3test/go.mod
 	CGO_ENABLED=0 go -C scripts/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
 
-# The same for the checks, with the flags under which its libraries are compiled already.
-bin/test/etcd-3.7: scripts/v3test/go.mod
-	$(V3TEST) $(LEAN) go build -o $(CURDIR)/$@ ./etcd
+# The same and etcdutl for the checks, with the flags under which their libraries are compiled already.
+bin/test/etcd-3.7 bin/test/etcdutl-3.7: bin/test/%-3.7: scripts/v3test/go.mod
+	$(V3TEST) $(LEAN) go build -o $(CURDIR)/$@ ./$*
+
+.PHONY: bin/test/apiserver
+bin/test/apiserver:
+	$(V3TEST) $(LEAN) go build -o $(CURDIR)/$@ ./apiserver
 
 # Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture

@@ -2,6 +2,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"strings"
@@ -77,15 +78,19 @@ func NeedWitan(t *testing.T) {
 	}
 }
 
+// Binary returns the path of the server under test.
+func Binary() string { return cmp.Or(*etcd, *witan) }
+
 func config(t *testing.T, members int, flags []string) procs.Config {
-	c := procs.Config{Kind: procs.Witan, Binary: *witan, Members: members, Groups: 1, Dir: t.TempDir(), Extra: flags}
+	c := procs.Config{Kind: procs.Witan, Binary: Binary(), Members: members, Groups: 1, Dir: t.TempDir(), Extra: flags}
 	if *etcd != "" {
-		c.Kind, c.Binary = procs.Etcd37, *etcd
+		c.Kind = procs.Etcd37
 	}
 	return c
 }
 
-func ready(t *testing.T, config procs.Config) *procs.Cluster {
+// New returns a cluster that is not started. When the test ends, it is killed and its logs are searched for crashes.
+func New(t *testing.T, config procs.Config) *procs.Cluster {
 	t.Helper()
 	c, err := procs.New(config)
 	if err != nil {
@@ -97,6 +102,12 @@ func ready(t *testing.T, config procs.Config) *procs.Cluster {
 			t.Errorf("the logs show crashes: %q, %v", crashes, err)
 		}
 	})
+	return c
+}
+
+func ready(t *testing.T, config procs.Config) *procs.Cluster {
+	t.Helper()
+	c := New(t, config)
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
