@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,6 +46,20 @@ func startAPIServer(t *testing.T, c *cluster) *apiServer {
 // ready asks the server's probe, which includes its checks of etcd.
 func (s *apiServer) ready(ctx context.Context) error {
 	return call(ctx, s.client, http.MethodGet, s.url+"/readyz", nil, nil)
+}
+
+// comparedCache returns nil if the server has compared its watch cache with the store. A difference ends the server.
+func (s *apiServer) comparedCache(ctx context.Context) error {
+	body, err := open(ctx, s.client, http.MethodGet, s.url+"/metrics", nil)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	metrics, err := io.ReadAll(body)
+	if err == nil && !regexp.MustCompile(`apiserver_storage_consistency_checks_total{.*status="success"`).Match(metrics) {
+		return errors.New("the API server has not compared its cache with the store")
+	}
+	return err
 }
 
 // object is a ConfigMap or an Event. The zero value stands for an object that does not exist.

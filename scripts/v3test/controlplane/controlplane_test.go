@@ -56,6 +56,7 @@ func (p *controlPlane) verify() error {
 	for _, w := range p.workloads {
 		failures = append(failures, w.verify()...)
 	}
+	servers.Eventually(p.t, func() error { return p.server.comparedCache(p.t.Context()) })
 	return errors.Join(failures...)
 }
 
