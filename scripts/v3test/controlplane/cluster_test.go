@@ -65,7 +65,7 @@ func (c *cluster) install(t *testing.T, binary string) {
 	check(t, os.Symlink(target, c.command))
 }
 
-// kubeadmFlags returns the flags of kubeadm's static pod for etcd 3.6 and later (cmd/kubeadm/app/phases/etcd/local.go in Kubernetes).
+// kubeadmFlags returns the flags of kubeadm's static pod for etcd 3.6 and later (getEtcdCommand in its source).
 func (c *cluster) kubeadmFlags(m *procs.Member) []string {
 	return append([]string{
 		"--name=" + m.Name, "--data-dir=" + m.DataDir, "--initial-cluster=" + m.Initial,
