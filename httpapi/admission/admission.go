@@ -21,15 +21,17 @@ type Limits struct {
 	InFlightPerAddress int // the same, per IP address
 	Watches            int // open watches
 	Rate               int // requests per second of one user, or without a user of one IP address
+
+	// One client gets only a share of Watches, and while that is bounded, of these two. They are enforced elsewhere.
+	Connections   int // open connections
+	WatchKeyBytes int // the memory that the long keys of watches can get
 }
 
 // Limiter applies Limits. It is safe for concurrent use.
 type Limiter struct {
 	limits  Limits
 	rate    *httprate.RateLimiter
-	parked  func() int
-	watches atomic.Int64 // watches whose handlers are running
-	streams atomic.Int64 // v3 streams with many requests
+	shares  shares
 	backups atomic.Int64 // backups and snapshots that are being served
 
 	mu        sync.Mutex
@@ -38,42 +40,64 @@ type Limiter struct {
 }
 
 // New returns a Limiter. parked returns the number of watches that are still open after their
-// handlers have returned.
+// handlers have returned. It is nil if there are none, or if CountParked counts them.
 func New(limits Limits, parked func() int) *Limiter {
-	return &Limiter{
-		limits: limits, parked: parked, byAddress: map[string]int{},
-		rate: httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
+	l := &Limiter{
+		limits: limits, byAddress: map[string]int{},
+		shares: shares{others: parked, byConnection: map[string]tally{}, byAddress: map[string]tally{}},
+		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
+	if limits.Watches > 0 {
+		l.shares.size = tally{watches: limits.Watches, streams: limits.Watches, keyBytes: limits.WatchKeyBytes, connections: limits.Connections}
+	}
+	return l
 }
 
 // Concurrency is middleware that limits requests in flight and watches. It must run after
 // httpserver.Receiver, so that slow uploads do not count against the limit.
 func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch rt := route.Of(r); {
-		case rt.Exempt:
-		case rt.Call != "" && route.OfCall(rt.Call).Streams: // as in EnterCall
-			defer l.streams.Add(-1)
-			if exceeds(int(l.streams.Add(1)), l.limits.Watches) {
-				reject(w, r, apierror.Unavailable, tooManyWatches, l.limits.Watches)
+		if rt := route.Of(r); !rt.Exempt {
+			holds := holdings(rt.Call != "" && route.OfCall(rt.Call).Streams, httpserver.IsWatch(r))
+			if rejected := l.admit(r.RemoteAddr, holds); rejected != nil {
+				reject(w, r, rejected)
 				return
 			}
-		case httpserver.IsWatch(r):
-			defer l.watches.Add(-1)
-			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
-				reject(w, r, apierror.Unavailable, tooManyWatches, l.limits.Watches)
-				return
-			}
-		default:
-			address := addressOf(r)
-			if reason, limit := l.enter(address); reason != "" {
-				reject(w, r, apierror.Unavailable, reason, limit)
-				return
-			}
-			defer l.leave(address)
+			defer l.release(r.RemoteAddr, holds)
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// holdings returns what a request holds of the pools. A stream with many requests is not a watch itself: each
+// watch in it counts. But there may be no more such streams than watches.
+func holdings(stream, waits bool) tally {
+	switch {
+	case stream:
+		return tally{streams: 1}
+	case waits:
+		return tally{watches: 1}
+	}
+	return tally{}
+}
+
+// admit counts a request, as one in flight if it holds nothing. Unless it rejects, release must follow.
+func (l *Limiter) admit(remote string, holds tally) *apierror.Error {
+	if holds != (tally{}) {
+		return l.shares.take(remote, tally{}, holds)
+	}
+	if reason, limit := l.enter(hostOf(remote)); reason != "" {
+		return exceeded(apierror.Unavailable, reason, limit)
+	}
+	return nil
+}
+
+func (l *Limiter) release(remote string, holds tally) {
+	if holds != (tally{}) {
+		l.shares.count(remote, holds, -1)
+	} else {
+		l.leave(hostOf(remote))
+	}
 }
 
 // enter counts a request, or returns which limit it would exceed.
@@ -110,12 +134,12 @@ func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string)
 	}
 	who := "user " + user
 	if user == "" {
-		who = "address " + addressOf(r)
+		who = "address " + hostOf(r.RemoteAddr)
 	}
 	if !l.rate.OnLimit(w, r, who) {
 		return true
 	}
-	reject(w, r, apierror.TooManyRequests, who+tooFast, l.limits.Rate)
+	reject(w, r, exceeded(apierror.TooManyRequests, who+tooFast, l.limits.Rate))
 	return false
 }
 
@@ -126,13 +150,15 @@ const (
 
 func exceeds(n, limit int) bool { return limit > 0 && n > limit }
 
-// addressOf returns the client's IP address. X-Forwarded-For is ignored: anybody can send it.
-func addressOf(r *http.Request) string {
-	return r.RemoteAddr[:max(strings.LastIndexByte(r.RemoteAddr, ':'), 0)]
+// hostOf returns the client's IP address without the port. X-Forwarded-For is ignored: anybody can send it.
+func hostOf(remote string) string {
+	if i := strings.LastIndexByte(remote, ':'); i > strings.LastIndexByte(remote, ']') {
+		return remote[:i]
+	}
+	return remote
 }
 
-func reject(w http.ResponseWriter, r *http.Request, kind apierror.Kind, reason string, limit int) {
-	e := exceeded(kind, reason, limit)
+func reject(w http.ResponseWriter, r *http.Request, e *apierror.Error) {
 	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
 		httpserver.RetryEventStream(w, e.Cause)
 		return

@@ -19,7 +19,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -51,18 +50,12 @@ type Config struct {
 	ElectionTimeout  time.Duration
 	SlowCall         time.Duration // a unary call that takes longer is logged; 0 means none
 
-	Watches               WatchLimit
-	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes
+	Watches               *admission.Limiter // counts the watches of this member
+	WatchProgressInterval time.Duration      // of progress_notify; 0 means ten minutes
 
 	Backups      *admission.Limiter // counts the backups that this member serves
 	WriteTimeout time.Duration      // for a client to take one message of a snapshot
 	Convert      SnapshotConverter  // nil sends the backup itself
-}
-
-// WatchLimit counts the watches of a member. *admission.Limiter implements it.
-type WatchLimit interface {
-	OpenWatch() *apierror.Error
-	CloseWatch()
 }
 
 // Services are the v3 services of one member. They are safe for concurrent use.

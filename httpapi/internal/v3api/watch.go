@@ -62,7 +62,7 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) error {
 	defer cancel(nil)
 	call := ctx.Value(openCallKey{}).(*openCall)
 	ws := &watchStream{config: &s.config, space: space, stream: stream, call: call, requests: make(chan *pb.WatchRequest, unreadRequests)}
-	ws.watches.init(&s.config, call.wake)
+	ws.watches.init(&s.config, call.wake, clientOf(ctx))
 	defer ws.watches.close()
 	defer ws.progress.close()
 	defer context.AfterFunc(ctx, call.wake.Wake)()

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/v3kv"
@@ -36,6 +37,7 @@ type watchSet struct {
 	byID       map[int64]*watch
 	compacted  map[int64]bool // ids of watches that a compaction has ended, and the client has not
 	nextID     int64
+	counted    admission.Stream
 	memory     budget.Share // for long keys
 	lagging    []*watch     // due and far behind; they take turns
 	taken      []*watch     // what takeWoken returned last
@@ -93,8 +95,8 @@ func (w *watch) poll(dst []*mvccpb.Event, upTo int64) ([]*mvccpb.Event, error) {
 	return w.Poll(dst, upTo, w)
 }
 
-func (s *watchSet) init(c *Config, wake wakeup.Signal) {
-	s.config, s.wake, s.byID = c, wake, map[int64]*watch{}
+func (s *watchSet) init(c *Config, wake wakeup.Signal, remote string) {
+	s.config, s.wake, s.byID, s.counted = c, wake, map[int64]*watch{}, c.Watches.StreamOf(remote)
 	if c.Memory != nil {
 		s.memory = c.Memory.Share()
 	}
@@ -135,15 +137,15 @@ func (s *watchSet) claimID(id int64) int64 {
 // then do clients try again.
 func (s *watchSet) add(from v3kv.Watches, id int64, r *pb.WatchCreateRequest) (*watch, error) {
 	w := &watch{set: s, id: id, need: watchNeed(r), fragment: r.Fragment, notify: r.ProgressNotify}
-	if rejected := s.config.Watches.OpenWatch(); rejected != nil {
-		return nil, rejected
-	}
 	if size := len(r.Key) + len(r.RangeEnd); size >= longKeys && s.config.Memory != nil {
 		if !s.memory.Take(size) {
-			s.release(w)
 			return nil, budget.ErrExhausted
 		}
 		w.memory = size
+	}
+	if rejected := s.counted.Open(w.memory); rejected != nil {
+		s.returnMemory(w)
+		return nil, rejected
 	}
 	var err error
 	if w.Watcher, err = from.Watch(r); err != nil {
@@ -163,7 +165,11 @@ func (s *watchSet) add(from v3kv.Watches, id int64, r *pb.WatchCreateRequest) (*
 
 // release returns what w holds of the member's limits.
 func (s *watchSet) release(w *watch) {
-	s.config.Watches.CloseWatch()
+	s.counted.Close(w.memory)
+	s.returnMemory(w)
+}
+
+func (s *watchSet) returnMemory(w *watch) {
 	if w.memory > 0 {
 		s.memory.Return(w.memory)
 	}

@@ -1,0 +1,151 @@
+package admission
+
+import (
+	"sync"
+
+	"github.com/witan-kv/witan/internal/apierror"
+)
+
+// A pool is something that watches hold without a time limit, and of which a server has only so much.
+type pool int
+
+const (
+	watches     pool = iota
+	streams          // of v3, with many requests
+	keyBytes         // of watches with long keys
+	connections      // that have any of the others
+	pools
+)
+
+// tally is an amount of each pool.
+type tally [pools]int
+
+func (t *tally) add(other tally, sign int) {
+	for p := range t {
+		t[p] += sign * other[p]
+	}
+}
+
+// The reasons of a rejection: a pool is empty, or a client has its share of it.
+var poolTexts = [pools]struct{ empty, share string }{
+	watches:     {tooManyWatches, "the watches: --max-watches"},
+	streams:     {tooManyWatches, "the streams: --max-watches"},
+	keyBytes:    {"the keys of watches take too much memory: their part of --max-buffer-bytes", "the memory for long keys: their part of --max-buffer-bytes"},
+	connections: {"too many connections have watches: the limit of connections", "the connections: their limit"},
+}
+
+// A client gets no more of a pool once it holds so many times what is still free. Alone, it then has 75, 80
+// or 90 %. The factors rise, so that the streams of a connection, and the connections of an address, leave room for
+// each other: behind a gateway or NAT they are different programs.
+const (
+	streamFactor     = 3
+	connectionFactor = 4
+	addressFactor    = 9
+)
+
+// shares divides the pools among clients, by the dynamic thresholds with which a switch divides its buffer among ports
+// (Choudhury and Hahne, 1998). Unlike a fixed quota, that gives a lone client most of a pool and needs no setting.
+type shares struct {
+	size   tally      // 0 means no bound
+	others func() int // watches that are counted elsewhere; may be nil
+
+	mu    sync.Mutex // no other lock is taken under it
+	total tally
+	// Invariant: no entry is zero. Those of byConnection do not count the connection itself.
+	byConnection, byAddress map[string]tally
+}
+
+// take counts want for a connection, unless it rejects. remote is the client's address with its port, or "" if it is
+// unknown. stream is what the stream that asks holds already.
+func (s *shares) take(remote string, stream, want tally) *apierror.Error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	connection, address, needs := s.byConnection[remote], s.byAddress[hostOf(remote)], want
+	if connection == (tally{}) {
+		needs[connections] = 1
+	}
+	for p, size := range s.size {
+		if size == 0 || needs[p] == 0 {
+			continue
+		}
+		free := size - s.total[p]
+		if pool(p) == watches && s.others != nil {
+			free -= s.others()
+		}
+		var who string
+		switch {
+		case needs[p] > free:
+			return exceeded(apierror.Unavailable, poolTexts[p].empty, size)
+		case stream[p] >= streamFactor*free:
+			who = "stream"
+		case remote != "" && connection[p] >= connectionFactor*free:
+			who = "connection"
+		case remote != "" && address[p] >= addressFactor*free:
+			who = "address"
+		default:
+			continue
+		}
+		return exceeded(apierror.Unavailable, "too many watches are open, and this "+who+" has its share of "+poolTexts[p].share, size)
+	}
+	s.countLocked(remote, want, 1)
+	return nil
+}
+
+// count adds an amount without asking, or with the sign -1 gives it back.
+func (s *shares) count(remote string, amount tally, sign int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.countLocked(remote, amount, sign)
+}
+
+func (s *shares) countLocked(remote string, amount tally, sign int) {
+	if addTo(s.byConnection, remote, amount, sign) {
+		amount[connections] = 1
+	}
+	addTo(s.byAddress, hostOf(remote), amount, sign)
+	s.total.add(amount, sign)
+}
+
+// addTo changes an entry, and reports whether that has created or deleted it.
+func addTo(m map[string]tally, key string, amount tally, sign int) bool {
+	t, existed := m[key]
+	if t.add(amount, sign); t == (tally{}) {
+		delete(m, key)
+		return existed
+	}
+	m[key] = t
+	return !existed
+}
+
+// CountParked counts a watch that stays open after its handler has returned, or with the sign -1 its end.
+// remote is the RemoteAddr of its request.
+func (l *Limiter) CountParked(remote string, sign int) {
+	l.shares.count(remote, tally{watches: 1}, sign)
+}
+
+// Stream counts the watches of one v3 stream. It is not safe for concurrent use.
+type Stream struct {
+	shares *shares
+	remote string
+	held   tally
+}
+
+// StreamOf returns a Stream without watches. remote is the client's address with its port.
+func (l *Limiter) StreamOf(remote string) Stream { return Stream{shares: &l.shares, remote: remote} }
+
+// Open counts a watch whose keys take so many bytes of the memory budget. Unless it rejects, Close must follow.
+func (s *Stream) Open(bytes int) *apierror.Error {
+	want := tally{watches: 1, keyBytes: bytes}
+	rejected := s.shares.take(s.remote, s.held, want)
+	if rejected == nil {
+		s.held.add(want, 1)
+	}
+	return rejected
+}
+
+// Close ends what Open has begun with the same bytes.
+func (s *Stream) Close(bytes int) {
+	had := tally{watches: 1, keyBytes: bytes}
+	s.held.add(had, -1)
+	s.shares.count(s.remote, had, -1)
+}
