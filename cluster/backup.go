@@ -14,6 +14,17 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	return n.groups.OpenBackup(ctx, cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
 }
 
+// OpenLocalBackup is OpenBackup for a member that is cut off. The backup has what this member knows to be
+// committed, which may not be every acknowledged write, and is marked with NoQuorum.
+func (n *Node) OpenLocalBackup() (*store.Backup, error) {
+	return n.groups.OpenLocalBackup(cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
+}
+
+// CutOff returns a channel that is closed if the member knows no leader and reaches no majority of the voters,
+// or else when that comes to be. Each call may return another channel. A member that is starting is cut off only if it
+// has served before, and once it has applied its log.
+func (n *Node) CutOff() <-chan struct{} { return n.groups.CutOff() }
+
 // CheckSpace returns an error if the disk of dir is too full for a backup. The limit is twice the
 // free space at which the member rejects writes, so backups stop well before that.
 func (n *Node) CheckSpace(dir string) error { return n.groups.Disk.CheckBackupDir(dir) }

@@ -35,9 +35,15 @@ type FlatSource interface {
 //
 // With several groups the index may fall inside a batch. The backup then includes the rest of the
 // batch, and its index is raised accordingly.
+//
+// With info.NoQuorum each store is pinned at its own frontier instead. Without a quorum the groups cannot
+// be brought to one index, and the lowest would leave out committed writes.
 func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	b := &Backup{info: info}
 	for _, s := range stores {
+		if info.NoQuorum {
+			info.Index = s.Frontier()
+		}
 		v, err := s.viewFrom(info.Index)
 		if err != nil {
 			b.Close()

@@ -74,18 +74,32 @@ type Info struct {
 	Unified bool `json:",omitempty"`
 	// Snapshot says that the file ends as one of `etcdctl snapshot save` must: with padding and a SHA-256.
 	Snapshot bool `json:",omitempty"`
+	// NoQuorum says that the backup is the copy of a member without a quorum. Index is then the highest of its
+	// groups, and the others may be behind. See NoQuorumWarning.
+	NoQuorum bool `json:",omitempty"`
 }
+
+// NoQuorumWarning is what to tell the user of a backup with Info.NoQuorum.
+const NoQuorumWarning = "the member had no quorum and gave its own copy, which may lack acknowledged writes"
+
+// NoQuorumHeader is the header, in HTTP and gRPC, of a response with such a backup. Its value is "true".
+const NoQuorumHeader = "X-Witan-No-Quorum"
 
 // FlatUsed reports whether the backup tells anything of the v3 key space: it has data, or a revision
 // beyond the first.
 func (i Info) FlatUsed() bool { return i.HasFlat || i.Revision > 1 }
 
-// FileName suggests a name for the backup. It differs between any two states of a cluster's keys.
+// FileName suggests a name for the backup. It differs between any two states of a cluster's keys. A backup
+// with NoQuorum never gets the name of one without.
 func (i Info) FileName() string {
+	name := fmt.Sprintf("witan-%x-%d", i.ClusterID, i.Index)
 	if i.Revision > 1 {
-		return fmt.Sprintf("witan-%x-%d-r%d.wbk", i.ClusterID, i.Index, i.Revision)
+		name += fmt.Sprintf("-r%d", i.Revision)
 	}
-	return fmt.Sprintf("witan-%x-%d.wbk", i.ClusterID, i.Index)
+	if i.NoQuorum {
+		name += "-stale"
+	}
+	return name + ".wbk"
 }
 
 // format returns the oldest format that has room for all the data.
@@ -113,6 +127,7 @@ type header struct {
 	Revision      int64 `json:"revision,omitempty"`
 	FoundedWithV3 bool  `json:"foundedWithV3,omitempty"`
 	Unified       bool  `json:"unified,omitempty"`
+	NoQuorum      bool  `json:"noQuorum,omitempty"`
 
 	// Only formatV3 has these.
 	V3AuthBytes int  `json:"flatAuthBytes,omitempty"`

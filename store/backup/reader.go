@@ -133,7 +133,7 @@ func (r *Reader) readHeader() error {
 	}
 	r.info = Info{
 		ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version,
-		Revision: h.Revision, HasFlat: r.v3Unread, FoundedWithV3: h.FoundedWithV3, Unified: h.Unified, Snapshot: h.Snapshot,
+		Revision: h.Revision, HasFlat: r.v3Unread, FoundedWithV3: h.FoundedWithV3, Unified: h.Unified, Snapshot: h.Snapshot, NoQuorum: h.NoQuorum,
 	}
 	if r.info.Auth, err = r.readAuth(blockAuth, h.AuthBytes); err != nil {
 		return err

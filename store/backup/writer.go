@@ -39,7 +39,7 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 	head, err := makeJSONBlock(blockHeader, header{
 		Format: info.format(), ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
 		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
-		Revision: info.Revision, FoundedWithV3: info.FoundedWithV3, Unified: info.Unified,
+		Revision: info.Revision, FoundedWithV3: info.FoundedWithV3, Unified: info.Unified, NoQuorum: info.NoQuorum,
 		V3AuthBytes: len(info.FlatAuth), V3Empty: info.format() == formatV3 && !info.HasFlat, Snapshot: info.Snapshot,
 	})
 	if err != nil {

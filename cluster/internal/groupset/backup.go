@@ -26,7 +26,30 @@ func (s *Set) OpenBackup(ctx context.Context, program string) (*store.Backup, er
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
-	b, err := s.pinTree(ctx, users, program)
+	return s.pin(groups, s.describe(users, program), func() (uint64, error) { return s.Keys.SettledIndex(ctx) })
+}
+
+// OpenLocalBackup pins the users and each group as far as this member has applied them. It is for a member that is cut off.
+func (s *Set) OpenLocalBackup(program string) (*store.Backup, error) {
+	users, _ := s.Auth.Local()
+	groups, _ := s.Running()
+	info := s.describe(users, program)
+	info.NoQuorum = true
+	return s.pin(groups, info, func() (uint64, error) { return 0, nil })
+}
+
+// describe returns the header of a backup with the given users of both APIs.
+func (s *Set) describe(users membership.AuthTables, program string) backup.Info {
+	return backup.Info{
+		ClusterID: s.Dir.Identity.ClusterID, Groups: len(s.Keys.Groups),
+		Version: fmt.Sprintf("%.64s", program), // the header has one block
+		Auth:    users.V2.Encode(), FlatAuth: users.V3.Encode(), Unified: users.V3.Unified, FoundedWithV3: s.Members.State.ClaimsV3(),
+	}
+}
+
+// pin returns a backup of the groups. index chooses that of the tree.
+func (s *Set) pin(groups []*Group, info backup.Info, index func() (uint64, error)) (*store.Backup, error) {
+	b, err := s.pinTree(info, index)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
@@ -41,19 +64,13 @@ func (s *Set) OpenBackup(ctx context.Context, program string) (*store.Backup, er
 	return b, nil
 }
 
-// pinTree returns a backup of the tree and the given users of both APIs.
-func (s *Set) pinTree(ctx context.Context, users membership.AuthTables, program string) (*store.Backup, error) {
-	v2Users, v3Users := users.V2.Encode(), users.V3.Encode()
+func (s *Set) pinTree(info backup.Info, index func() (uint64, error)) (_ *store.Backup, err error) {
 	for try := 1; ; try++ {
-		index, err := s.Keys.SettledIndex(ctx)
-		if err != nil {
+		if info.Index, err = index(); err != nil {
 			return nil, err
 		}
-		b, err := store.NewBackup(s.Keys.Stores(), backup.Info{
-			ClusterID: s.Dir.Identity.ClusterID, Index: index, Groups: len(s.Keys.Groups), Time: time.Now(),
-			Version: fmt.Sprintf("%.64s", program), // the header has one block
-			Auth:    v2Users, FlatAuth: v3Users, Unified: users.V3.Unified, FoundedWithV3: s.Members.State.ClaimsV3(),
-		})
+		info.Time = time.Now()
+		b, err := store.NewBackup(s.Keys.Stores(), info)
 		var gone *store.Error
 		if errors.As(err, &gone) && gone.Code == store.CodeEventIndexCleared && try < backupTries {
 			continue

@@ -67,7 +67,9 @@ type Set struct {
 	v3        atomic.Pointer[v3group.Group] // nil until its replica runs
 	diskSize  uint64                        // at the start
 	raftUsage datadir.Usage
-	wg        sync.WaitGroup // counts the background goroutines
+	replay    replay
+	cutOff    atomic.Pointer[chan struct{}] // see CutOff
+	wg        sync.WaitGroup                // counts the background goroutines
 
 	mu sync.RWMutex // only the lock of a replica is taken under it
 	// groups has the key groups by number, then the v3 group. It only grows. A group enters it before its
@@ -78,5 +80,7 @@ type Set struct {
 
 // New returns a Set that has opened nothing. The steps of the stop work on it at any stage of the start.
 func New(c Config, d Deps) *Set {
-	return &Set{Config: c, Deps: d, Keys: new(v2groups.Keyspace), changed: make(chan struct{})}
+	s := &Set{Config: c, Deps: d, Keys: new(v2groups.Keyspace), changed: make(chan struct{})}
+	s.cutOff.Store(new(make(chan struct{})))
+	return s
 }

@@ -25,6 +25,8 @@ type Group struct {
 	store groupstore.Store
 	usage datadir.Usage
 
+	replayEnd uint64 // the raft index of the store once it has replayed its log; set before running
+
 	// Guarded by Set.mu.
 	running bool      // the replica has started, and is attached
 	gained  time.Time // when it did, if the member was serving by then

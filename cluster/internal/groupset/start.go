@@ -40,7 +40,11 @@ func (s *Set) OpenLog() (err error) {
 // StartReplicas starts a replica of every group.
 func (s *Set) StartReplicas() error {
 	s.Life.Enter(lifecycle.StartingReplicas)
-	if err := s.Host.StartMetaGroup(s.Members.State.HaltingStateMachine(s.halt)); err != nil {
+	machine, err := s.metaMachine()
+	if err != nil {
+		return err
+	}
+	if err := s.Host.StartMetaGroup(machine); err != nil {
 		return err
 	}
 	s.Meta.Attach(s.Host)
@@ -64,7 +68,14 @@ func (s *Set) StartReplicas() error {
 
 // startGroup starts the replica of g, if its log continues its store.
 func (s *Set) startGroup(g *Group) error {
-	check := func(log *raftlog.Log) error { return s.storeConfig().CheckLog(g.begin, g.store, log) }
+	check := func(log *raftlog.Log) error {
+		if err := s.storeConfig().CheckLog(g.begin, g.store, log); err != nil {
+			return err
+		}
+		last, err := lastCommitted(log)
+		g.replayEnd = max(last, log.SnapshotApplied())
+		return err
+	}
 	if err := s.Host.StartGroup(g.begin, check, g.NewStateMachine); err != nil {
 		return err
 	}
@@ -82,6 +93,7 @@ func (s *Set) Start(ctx context.Context) {
 	s.wg.Go(func() { s.Keys.RunMerger(ctx) })
 	s.wg.Go(func() { raftgroup.Reclaim(ctx, s.raftGroups, s.Disk, s.Log) })
 	s.wg.Go(func() { s.gainGroups(ctx) })
+	s.wg.Go(func() { s.watchQuorum(ctx) })
 }
 
 // runGroup starts the background work of a group, which runs until ctx ends.
