@@ -51,11 +51,15 @@ func (g *Guard) localTables() (t tables, current bool) {
 	return t, current
 }
 
-// currentTables returns the tables with every change acknowledged so far. It may need a quorum.
+// currentTables returns the tables with every change acknowledged so far. It may need a quorum. For the
+// exception, see orOwnCopy.
 func (g *Guard) currentTables(ctx context.Context) (t tables, err error) {
-	if g.config.V3Users == nil {
+	switch {
+	case UsesOwnCopy(ctx):
+		t, _ = g.localTables()
+	case g.config.V3Users == nil:
 		t.v2, err = g.config.Users.Auth(ctx)
-	} else {
+	default:
 		t.v2, t.v3, err = g.config.V3Users.AuthTables(ctx)
 	}
 	return t, err

@@ -44,6 +44,7 @@ type Config struct {
 	Audit     *audit.Log      // nil turns auditing off
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
 
+	Quorum      Quorum        // nil if the member gives no backup without one
 	V3Users     V3Users       // nil if the member has no v3 API
 	Tokens      *token.Signer // of v3's users
 	Unprotected string        // V2, V3 or ""; see httpapi.Config.UnprotectedAPI

@@ -24,6 +24,8 @@ type V3Caller struct {
 	guard *Guard
 	v3Login
 	v2 auth.Caller // in place of v3Login, while only v2 has auth enabled
+
+	forBackup bool // its call has passed orOwnCopy, and so goes on while the member is cut off
 }
 
 // v3Login is a user of v3 as a request has proved it. The zero v3Login has shown no credentials.
@@ -55,7 +57,7 @@ func (g *Guard) AnyAuthEnabled() bool {
 // IdentifyV3 returns the sender of a call, and what it may do now. Bad credentials are no error: they
 // give rights that say why they allow nothing. The error is that of a member without a quorum.
 func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
-	c := V3Caller{guard: g}
+	c := V3Caller{guard: g, forBackup: ctx.Value(ownCopyKey{}) != nil}
 	t, err := g.currentTables(ctx)
 	if err != nil {
 		return c, V3Rights{}, err
@@ -163,7 +165,7 @@ func RequestOf(ctx context.Context) *http.Request {
 // LocalRights returns what c may do, without waiting. Nothing may be granted from it unless current is true.
 func (c *V3Caller) LocalRights() (r V3Rights, current bool) {
 	t, current := c.guard.localTables()
-	return c.rightsUnder(t), current
+	return c.rightsUnder(t), current || c.forBackup && c.guard.CutOff()
 }
 
 // renewalPause is how often AwaitRights looks whether the member has renewed its lease on the tables.

@@ -8,12 +8,66 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // backupType is the media type of a backup: `zstd -d` can unpack it.
 const backupType = "application/zstd"
+
+// BackupPath is the route of backups.
+const BackupPath = "/v2/backup"
+
+// survivor is a Backend that gives a backup without a quorum. *cluster.Node implements it.
+type survivor interface {
+	OpenLocalBackup() (*store.Backup, error)
+}
+
+// Backups returns the handler of BackupPath alone, for a member that has not started.
+func Backups(b Backend, c Config) http.HandlerFunc {
+	return (&Server{backend: b, config: c}).handleBackup
+}
+
+// AwaitQuorum is the step of BackupPath before its caller is checked. A member that is cut off passes only a request
+// with stale=true. Others fail, so that a job does not replace good backups by outdated ones, and a gateway asks another member.
+func AwaitQuorum(guard *access.Guard, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		value, given := httpserver.Parameter(r.URL.RawQuery, "stale")
+		stale, err := strconv.ParseBool(value)
+		if given && err != nil {
+			reply.Reject(w, r, apierror.New(apierror.Invalid, `invalid value for "stale": write true or false`))
+			return
+		}
+		switch ctx, err := guard.BackupContext(r.Context()); {
+		case err != nil:
+			guard.Fail(w, r, err)
+		case access.UsesOwnCopy(ctx) && !stale:
+			reply.RejectWithMessage(w, r, apierror.New(apierror.Unavailable,
+				"this member has no quorum; with stale=true it gives its own copy, which may lack acknowledged writes").Retry(time.Second))
+		default:
+			next.ServeHTTP(w, r.WithContext(ctx))
+		}
+	})
+}
+
+// openBackup pins a backup. If that is the copy of a member without a quorum, it tells the log and the client.
+func (s *Server) openBackup(h http.Header, r *http.Request) (*store.Backup, error) {
+	member, ok := s.backend.(survivor)
+	if !ok || !access.UsesOwnCopy(r.Context()) {
+		return s.backend.OpenBackup(r.Context())
+	}
+	b, err := member.OpenLocalBackup()
+	if err == nil {
+		s.config.Logger.Warn().Uint64("index", b.Info().Index).Int64("revision", b.Info().Revision).Str("client", r.RemoteAddr).
+			Msg("this member has no quorum, and serves a backup of its own copy")
+		h.Set(backup.NoQuorumHeader, "true")
+	}
+	return b, err
+}
 
 // handleBackup streams a backup of the whole cluster. An error after the first byte aborts the
 // connection, so that the client does not take the backup for complete.
@@ -25,7 +79,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 	defer s.config.Backups.CloseBackup()
 	h := w.Header()
 	h[reply.HeaderClusterID] = s.config.ClusterID
-	b, err := s.backend.OpenBackup(r.Context())
+	b, err := s.openBackup(h, r)
 	if err != nil {
 		s.config.Failures.V2(r, err).Write(w)
 		return

@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -20,6 +21,10 @@ type authService struct {
 
 // Authenticate needs no v3 key space, since v2's root logs in to change members too.
 func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	ctx, err := s.config.Guard.LoginContext(ctx, r.Name)
+	if err != nil {
+		return nil, err
+	}
 	// A client may know of a change that is not acknowledged yet: another member has ended its stream. Told
 	// here that auth is off, it would go on without a token. The list of members is in the same log as the users.
 	// A known user does not wait for it: etcd's Go client logs in for each stream, also for its renewals.
@@ -27,7 +32,7 @@ func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest
 	if err != nil {
 		return nil, err
 	}
-	if n, ok := s.member.(node); ok && !known {
+	if n, ok := s.member.(node); ok && !known && !access.UsesOwnCopy(ctx) {
 		if _, err := n.CurrentMembers(ctx); err != nil {
 			return nil, err
 		}

@@ -22,6 +22,7 @@ type node interface {
 	EtcdVersion() string
 	MoveLeader(ctx context.Context, target uint64) error
 	OpenBackup(context.Context) (*store.Backup, error)
+	OpenLocalBackup() (*store.Backup, error)
 
 	Members() []cluster.Member
 	CurrentMembers(context.Context) ([]cluster.Member, error)

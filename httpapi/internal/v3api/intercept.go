@@ -111,6 +111,11 @@ func (s *Services) stream(srv any, stream *guardedStream, method string, handler
 	if call.needsLeader && s.leaderless() {
 		return rpctypes.ErrGRPCNoLeader
 	}
+	if method == pb.Maintenance_Snapshot_FullMethodName {
+		if ctx, err = s.config.Guard.BackupContext(ctx); err != nil {
+			return err
+		}
+	}
 	var rights access.V3Rights
 	if call.caller, rights, err = s.config.Guard.IdentifyV3(ctx); err != nil {
 		return err

@@ -9,11 +9,14 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // snapshotChunk is the size of a message's blob, as in etcd.
@@ -22,14 +25,14 @@ const snapshotChunk = 32 << 10
 var errSnapshotStalled = status.Error(codes.Unavailable, "the client has not read the snapshot in time")
 
 // Snapshot streams a backup of the whole cluster in the form that etcd's clients save
-// (docs/internals/v3-contract.md §12). It needs no v3 key space.
+// (docs/internals/v3-contract.md §12). It needs no v3 key space. As in etcd, it needs no quorum either.
 func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	if rejected := s.config.Backups.OpenBackup(); rejected != nil {
 		return rejected
 	}
 	defer s.config.Backups.CloseBackup()
 	ctx, begun := stream.Context(), time.Now()
-	b, err := s.node.OpenBackup(ctx)
+	b, err := s.openBackup(stream)
 	if err != nil {
 		return err
 	}
@@ -53,6 +56,21 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 		s.config.Logger.Warn().Err(err).Uint64("index", info.Index).Msg("a backup was aborted")
 	}
 	return err
+}
+
+// openBackup pins a backup. If that is the copy of a member without a quorum, it tells the log and the client.
+func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup, error) {
+	ctx := stream.Context()
+	if !access.UsesOwnCopy(ctx) {
+		return s.node.OpenBackup(ctx)
+	}
+	b, err := s.node.OpenLocalBackup()
+	if err == nil {
+		s.config.Logger.Warn().Uint64("index", b.Info().Index).Int64("revision", b.Info().Revision).Str("client", clientOf(ctx)).
+			Msg("this member has no quorum, and serves a backup of its own copy")
+		_ = stream.SetHeader(metadata.Pairs(backup.NoQuorumHeader, "true")) // the first Send fails too if the client is gone
+	}
+	return b, err
 }
 
 // snapshotWriter sends a file as messages. As in etcd, the last one has the SHA-256 alone.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 const (
@@ -34,7 +35,9 @@ func saveCommand(app *cli.App) *cobra.Command {
 		Short: "Download a snapshot of the cluster",
 		Long: `Download a snapshot, with the keys, leases and users of both APIs. The file gets
 its name only when it is complete and its checksum is right. This also works
-with etcd, and "witan restore" takes the snapshots of both.`,
+with etcd, and "witan restore" takes the snapshots of both.
+
+A member without a quorum gives its own copy, with a warning.`,
 		Example: "  witanctl snapshot save snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -87,6 +90,10 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 		chunk, err := stream.Recv()
 		switch timely := stalled.Stop(); {
 		case errors.Is(err, io.EOF) && bytes.Equal(hash.Sum(nil), last):
+			if header, _ := stream.Header(); len(header.Get(backup.NoQuorumHeader)) > 0 {
+				progress.Clear()
+				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
+			}
 			return version, nil
 		case errors.Is(err, io.EOF):
 			return "", errors.New("the snapshot does not have the checksum that the member sent")
