@@ -104,6 +104,9 @@ type Config struct {
 	// Waiting is called during Open with a description of what the start is waiting for. It must
 	// not block, and may be nil.
 	Waiting func(what string)
+	// Opened is called during Open, before it waits for a quorum, and again if the start begins anew. The Node is
+	// good only for backups while it is cut off, and must not be closed. Opened must not block, and may be nil.
+	Opened func(*Node)
 
 	// Now is the time source of the group clocks (docs/internals/design.md §5). nil means time.Now.
 	Now func() time.Time

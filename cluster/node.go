@@ -40,11 +40,19 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	if cfg.WallClock == nil {
 		cfg.WallClock = time.Now
 	}
-	p, err := startup.Run(ctx, cfg.startup())
+	settings := cfg.startup()
+	if cfg.Opened != nil {
+		settings.Opened = func(p *startup.Parts) { cfg.Opened(newNode(&cfg, p)) }
+	}
+	p, err := startup.Run(ctx, settings)
 	if err != nil {
 		return nil, err
 	}
-	return &Node{cfg: cfg, parts: p, closeOnce: sync.OnceValue(p.Close), groups: p.Groups, keys: p.Groups.Keys, members: p.Members}, nil
+	return newNode(&cfg, p), nil
+}
+
+func newNode(cfg *Config, p *startup.Parts) *Node {
+	return &Node{cfg: *cfg, parts: p, closeOnce: sync.OnceValue(p.Close), groups: p.Groups, keys: p.Groups.Keys, members: p.Members}
 }
 
 // Close stops the member. It hands over its leaderships, fails waiting requests with ErrStopped,

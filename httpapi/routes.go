@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/admin"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/route"
@@ -91,7 +92,7 @@ func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *rou
 // chain returns h behind the steps that a request passes. A step that the route, the method or the
 // configuration does not need is left out. They are added from the last to the first:
 //
-//	host → CORS → body → requests in flight → audit → caller → rate → headers → method → h
+//	host → CORS → body → requests in flight → audit → quorum → caller → rate → headers → method → h
 func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h http.Handler) http.Handler {
 	need := rt.Write
 	if method == http.MethodGet || method == http.MethodHead {
@@ -104,7 +105,11 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if !rt.Streams && rt.Protocol == route.HTTP1 && changes {
 		h = httpserver.RefuseUnsupported(h)
 	}
-	h = guard.Audit(auditClass(rt, need), guard.Authorize(need, s.limitRate(h)))
+	h = guard.Authorize(need, s.limitRate(h))
+	if rt.Pattern == admin.BackupPath && rt.Allows(method) {
+		h = admin.AwaitQuorum(guard, h)
+	}
+	h = guard.Audit(auditClass(rt, need), h)
 	if !rt.Exempt {
 		h = s.limiter.Concurrency(h)
 	}

@@ -153,6 +153,7 @@ type Server struct {
 
 	grpc      *grpcserver.Server
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
+	early     atomic.Pointer[earlyBackups]       // set by Opened
 	withoutV3 atomic.Bool                        // the Backend has no v3 key space
 
 	// Set by Start, for DNS and metrics.
@@ -207,7 +208,10 @@ func newServer(c Config) *Server {
 	base, cancel := context.WithCancel(context.Background())
 	s.cancelRequests, s.pauses = cancel, clientconn.WatchPauses(base)
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
+	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
+	s.limiter = admission.New(c.Admission, nil)
 	s.longPolls = longpoll.New(longpoll.Config{
+		Count:         s.limiter.CountParked,
 		Takes:         v2api.IsPlainWatch,
 		Divert:        s.divertGRPC,
 		Handler:       handler,
@@ -219,7 +223,6 @@ func newServer(c Config) *Server {
 		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,
 	})
-	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
 	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
@@ -235,12 +238,7 @@ func (s *Server) Start(b Backend) {
 	c := &s.config
 	clusterID := []string{strconv.FormatUint(b.Status().ClusterID, 16)}
 	failures, passwords := reply.NewReporter(s.log, classify), password.NewChecker(c.BcryptCost)
-	v3Users, _ := b.(access.V3Users)
-	guard := access.New(access.Config{
-		Logger: s.log, Failures: failures, ClusterID: clusterID,
-		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
-		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI,
-	})
+	guard := s.newGuard(b, clusterID, failures, passwords)
 	s.backend, s.guard = b, guard
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
 	keys := v2api.New(b, v2api.Config{
@@ -268,6 +266,17 @@ func (s *Server) Start(b Backend) {
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 	close(s.started)
+}
+
+func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporter, passwords *password.Checker) *access.Guard {
+	c := &s.config
+	v3Users, _ := b.(access.V3Users)
+	quorum, _ := b.(access.Quorum)
+	return access.New(access.Config{
+		Logger: s.log, Failures: failures, ClusterID: clusterID,
+		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
+		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: quorum,
+	})
 }
 
 // versionOf returns the source of the version in /version.

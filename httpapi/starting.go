@@ -67,6 +67,9 @@ func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
 		console.Welcome(w, true) // the page shows the reason
 		return
 	}
+	if s.serveEarly(w, r) {
+		return
+	}
 	e := s.notStarted()
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {

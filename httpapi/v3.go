@@ -39,10 +39,20 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporte
 		}
 		return hints
 	}
+	serve, handlers := s.newV3(member, b.Healthy, guard, failures, passwords)
+	s.calls.Store(&serve)
+	s.grpc.Ready()
+	return handlers
+}
+
+// newV3 returns the handlers of the v3 API, for gRPC and for HTTP/1.
+func (s *Server) newV3(
+	member v3api.Member, healthy func(context.Context) error, guard *access.Guard, failures *reply.Reporter, passwords *password.Checker,
+) (grpcserver.Handler, route.Handlers) {
 	c := &s.config
 	services := v3api.New(member, v3api.Config{
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
-		Guard: guard, Passwords: passwords, Failures: failures, Healthy: b.Healthy, Audited: c.Audit != nil,
+		Guard: guard, Passwords: passwords, Failures: failures, Healthy: healthy, Audited: c.Audit != nil,
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
 		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
@@ -54,16 +64,13 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *reply.Reporte
 	if c.Audit != nil {
 		serve = audited(guard, serve)
 	}
-	s.calls.Store(&serve)
-	s.grpc.Ready()
-
 	handlers := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS, Closing: s.closing}).Handlers()
 	if !c.NoJSONAPI {
 		maps.Copy(handlers, v3json.New(services, v3json.Config{
 			Memory: s.memory, CORS: c.CORS, Closing: s.closing, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,
 		}).Handlers())
 	}
-	return handlers
+	return serve, handlers
 }
 
 // divertGRPC gives a new connection to the gRPC server if it speaks HTTP/2. See longpoll.Config.Divert.
@@ -82,6 +89,9 @@ const startPause = 250 * time.Millisecond
 // serveCall is the handler of gRPC calls.
 func (s *Server) serveCall(c *grpcserver.Call) error {
 	if s.calls.Load() == nil {
+		if e := s.earlyFor(c.Context(), c.Route); e != nil {
+			return e.calls(c)
+		}
 		select {
 		case <-time.After(startPause):
 		case <-c.Context().Done():

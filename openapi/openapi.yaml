@@ -1899,7 +1899,10 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/backup -o /dev/null -w '%{http_code} %{content_type}'
         200 application/zstd
-      description: Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+      description: |
+        Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+
+        A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
       responses:
         '200':
           description: The backup, compressed with zstd.
@@ -1908,6 +1911,9 @@ paths:
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
             Content-Disposition:
               description: A name for the file.
+              schema: { type: string }
+            X-Witan-No-Quorum:
+              description: Only with the copy of a member that has no quorum. It is `true`.
               schema: { type: string }
           content:
             application/zstd:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/loneauth"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // This file has the lines that restore, recover and verify share.
@@ -63,4 +64,11 @@ func printUsersOf(w io.Writer, api, verb string, r offline.UserReport) {
 		state = "enabled"
 	}
 	fmt.Fprintf(w, "%s users %s: %d, roles: %d; auth is %s\n", api, verb, r.Users, r.Roles, state)
+}
+
+// printNoQuorum warns of a backup that is the copy of a member without a quorum.
+func printNoQuorum(w io.Writer, info *backup.Info) {
+	if info.NoQuorum {
+		fmt.Fprintln(w, "warning: "+backup.NoQuorumWarning)
+	}
 }

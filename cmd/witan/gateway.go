@@ -47,14 +47,16 @@ func (s *service) runGateway(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	g := gateway.Open(s.gatewayConfig(memory))
+	slots := s.clientSlots((files-fdlimit.Reserved)/2, clients) // every client may need a connection to a member
+	settings := s.gatewayConfig(memory)
+	settings.Admission.Connections = cap(slots)
+	g := gateway.Open(settings)
 	followDNS(g)
 	stopChecks, err := s.serveMetricsURLs(ctx, g.Checks())
 	defer stopChecks()
 	// Serve at once. Until a member is known, clients get an error that says so.
 	var serving sync.WaitGroup
 	ended := make(chan error, len(clients))
-	slots := s.clientSlots((files-fdlimit.Reserved)/2, clients) // every client may need a connection to a member
 	for _, l := range clients {
 		serving.Go(func() { ended <- g.Serve(l.withTLS(slots.Listen(l), s.credentials)) })
 	}

@@ -94,8 +94,10 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	// Until the member has joined, clients get an error that says what it is waiting for.
+	slots := s.clientSlots(files-fdlimit.Reserved, m.clients)
+	api.Admission.Connections = cap(slots)
 	m.server = httpapi.NewStartingServer(api)
-	m.serveClients(fdlimit.NewBudget(s.clientSlots(files-fdlimit.Reserved, m.clients), stores, s.log))
+	m.serveClients(fdlimit.NewBudget(slots, stores, s.log))
 	if m.stopMetricsURLs, err = s.serveMetricsURLs(ctx, m.server.Checks()); err != nil {
 		return m, err
 	}
@@ -104,7 +106,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	settings := m.seam.cluster(nodeConfig(s.cfg, memory, s.log))
-	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
+	settings.Waiting, settings.Opened, settings.PeerTLS = m.server.Waiting, m.server.Opened, s.credentials.peers
 	if m.node, err = cluster.Open(ctx, settings); err != nil {
 		return m, fmt.Errorf("opening the member: %w", err)
 	}

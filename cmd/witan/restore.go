@@ -166,6 +166,7 @@ func printRestored(stdout io.Writer, from string, cfg *offline.Config, r *offlin
 		fmt.Fprintln(stdout, "the backup's cluster was unified, which needs cluster version 3; after the rise, run witanctl unify")
 	}
 	printDetached(stdout, r.Etcd)
+	printNoQuorum(stdout, &r.Backup)
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
 	if len(cfg.InitialCluster) > 1 {
 		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(cfg))

@@ -100,6 +100,7 @@ func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Write
 	}
 	printUsers(stdout, "read", found.TreeUsers, found.FlatUsers, found.Unified)
 	printDetached(stdout, found.Etcd)
+	printNoQuorum(stdout, &found.Info)
 	return err
 }
 

@@ -102,13 +102,21 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	}
 	defer head.release()
 	c.watcher, c.stream = watcher, stream
-	c.pool.watches.Add(1)
+	c.count(1)
 	if c.pool.closing.Load() { // Close may already have passed this connection
 		watcher.Close()
 	}
 	c.pool.running.Add(1)
 	go c.readLoop()
 	c.deliverLocked(head)
+}
+
+// count counts the connection's watch, or with the sign -1 its end.
+func (c *conn) count(sign int) {
+	c.pool.watches.Add(int64(sign))
+	if count := c.pool.config.Count; count != nil {
+		count(c.remote, sign)
+	}
 }
 
 // awaitRequest makes the connection idle after a response that was not parked.
@@ -146,7 +154,7 @@ func (c *conn) close() {
 // finishLocked is called when the response is complete. It closes the connection or makes it idle.
 func (c *conn) finishLocked() {
 	c.watcher = nil
-	c.pool.watches.Add(-1)
+	c.count(-1)
 	switch {
 	case !c.keepAlive || c.disconnected || c.pool.closing.Load():
 		c.close()
@@ -162,7 +170,7 @@ func (c *conn) abortLocked() {
 	if c.watcher != nil {
 		c.watcher.Close()
 		c.watcher = nil
-		c.pool.watches.Add(-1)
+		c.count(-1)
 	}
 	c.close()
 }

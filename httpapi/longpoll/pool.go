@@ -19,7 +19,7 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Config configures a Pool. All fields but Takes and Divert are required.
+// Config configures a Pool. All fields but Takes, Divert and Count are required.
 type Config struct {
 	// Takes reports whether Handler will either park a GET with wait=true or reject it. The pool
 	// serves those requests itself, and leaves all others to net/http. Nil means none.
@@ -28,6 +28,9 @@ type Config struct {
 	// Divert is offered each connection of Intercept after its first read, and may read on. Unless it takes
 	// the connection, it returns all that has been read.
 	Divert func(nc net.Conn, read []byte) (all []byte, taken bool)
+
+	// Count is called with the client's address and 1 when a watch is parked, and with -1 when it ends. It must not block.
+	Count func(remote string, sign int)
 
 	// Handler serves the requests that the pool takes. Its ResponseWriter cannot flush.
 	Handler http.Handler

@@ -51,6 +51,8 @@ type Config struct {
 	ListenPeerURLs  []string
 	ClientURLs      []string
 
+	// Opened, if not nil, gets the parts when they run and have yet to catch up.
+	Opened func(*Parts)
 	// PeerVersions returns the body of /version on the peer port.
 	PeerVersions func(caughtUp bool, table *membership.State) any
 	Logger       zerolog.Logger // without a component
@@ -138,6 +140,9 @@ func (s *starter) start(ctx context.Context) error {
 	}
 	s.Life.Enter(lifecycle.CatchingUp)
 	s.startBackground()
+	if s.cfg.Opened != nil {
+		s.cfg.Opened(s.Parts)
+	}
 	if err := s.Life.UnlessHalted(func() error { return s.catchUp(ctx) }); err != nil {
 		return err
 	}

@@ -66,10 +66,10 @@ func (s *Server) admit(c *Call) (err error) {
 			return apierror.New(apierror.Unavailable, "too many health checks are in flight")
 		}
 	} else {
-		if e := s.config.Limiter.EnterCall(c.Route, c.conn.host); e != nil {
+		if e := s.config.Limiter.EnterCall(c.Route, c.conn.remote); e != nil {
 			return e
 		}
-		defer s.config.Limiter.LeaveCall(c.Route, c.conn.host)
+		defer s.config.Limiter.LeaveCall(c.Route, c.conn.remote)
 	}
 	if c.conn.unsent.overdrawn() {
 		if err := s.queue(c.AwaitMemory); err != nil {

@@ -2199,6 +2199,8 @@ type ClientInterface interface {
 	//
 	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
+	// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+	//
 	// Corresponds with GET /v2/backup (the `GetBackup` operationId).
 	GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
@@ -3028,6 +3030,8 @@ func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) 
 // GetBackup Back up the keys of both APIs, the leases and the users
 //
 // Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+//
+// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
 //
 // Corresponds with GET /v2/backup (the `GetBackup` operationId).
 func (c *Client) GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8668,6 +8672,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
+	// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/backup (the `GetBackup` operationId).
@@ -10882,6 +10888,7 @@ type GetBackupResponse200Headers struct {
 	ContentDisposition *string
 	XEtcdClusterID     *string
 	XEtcdIndex         *int64
+	XWitanNoQuorum     *string
 }
 
 // GetBackupResponse500Headers the declared response headers of an HTTP 500 response for GetBackup
@@ -14927,6 +14934,8 @@ func (c *ClientWithResponses) HeadWhoamiWithResponse(ctx context.Context, reqEdi
 //
 // Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 //
+// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+//
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v2/backup (the `GetBackup` operationId).
@@ -17604,6 +17613,13 @@ func ParseGetBackupResponse(rsp *http.Response) (*GetBackupResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-No-Quorum"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-No-Quorum", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanNoQuorum = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 500:

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // stallTimeout ends a download from a member that has stopped sending.
@@ -33,6 +35,7 @@ func backupCommand(app *cli.App) *cobra.Command {
 		Long: `Download a backup of the whole cluster, with the keys of both APIs. The file gets
 its name only when it is complete and its checksum is right; "-" is standard
 output. By default it is named after the cluster, the index and the v3 revision.
+If no endpoint has a quorum, a member gives its own copy, with a warning.
 
 With recipients, the backup is encrypted with age before it is written, and the
 default name ends in .wbk.age. The private key of any recipient decrypts it.
@@ -41,7 +44,7 @@ Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 --wal-dir, --backup-wal-dir and --with-v3 are accepted with a warning.`,
 		Example: "  witanctl backup nightly.wbk\n  witanctl backup --backup-dir /var/backups/witan\n  witanctl backup --recipients-file recipients.txt nightly.wbk.age",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: withBackupClient(app, func(ctx context.Context, c *client.Client, args []string) error {
 			recipients, err := agefile.ReadRecipients(keys, keyFiles)
 			if err != nil {
 				return err
@@ -85,6 +88,25 @@ Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 	return cmd
 }
 
+// withBackupClient is withClient for a command that also works at a member that cannot finish its start. Such a
+// member lists no members, so only the given endpoints are used then.
+func withBackupClient(app *cli.App, run func(context.Context, *client.Client, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := app.AskCredentials(cmd.Context()); err != nil { // once for both attempts
+			return err
+		}
+		c, err := app.BulkClient(cmd.Context())
+		if e, ok := errors.AsType[*client.Error](err); ok && e.Status == http.StatusServiceUnavailable {
+			app.Connection.NoSync = true
+			c, err = app.BulkClient(cmd.Context())
+		}
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), c, args)
+	}
+}
+
 // saveBackup writes a backup to file, which is in dir, or gets the default name there if it is "".
 func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -104,6 +126,9 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients 
 		return err
 	}
 	result := map[string]any{"file": file, "clusterID": strconv.FormatUint(info.ClusterID, 16), "index": info.Index, "nodes": info.Nodes}
+	if info.NoQuorum {
+		result["noQuorum"] = true
+	}
 	saved := fmt.Sprintf("%s at index %d", cli.Count(info.Nodes, "node"), info.Index)
 	if info.FlatUsed() {
 		result["revision"], result["v3Keys"], result["leases"] = info.Revision, info.V3Keys, info.Leases
@@ -137,17 +162,16 @@ func downloadFor(ctx context.Context, app *cli.App, c *client.Client, recipients
 func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer) (info treefile.BackupInfo, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/v2/backup", nil)
-	if err != nil {
-		return info, err
+	resp, err := requestBackup(ctx, c, "/v2/backup")
+	if err != nil && strings.Contains(err.Error(), "stale=true") { // no endpoint has a quorum, and one offers its own copy
+		resp, err = requestBackup(ctx, c, "/v2/backup?stale=true")
 	}
-	resp, err := c.Do(req)
 	if err != nil {
 		return info, err
 	}
 	defer resp.Body.Close()
-	if err := client.CheckResponse(resp); err != nil {
-		return info, err
+	if resp.Header.Get(backup.NoQuorumHeader) != "" {
+		app.Warnf("Warning: %s.", backup.NoQuorumWarning)
 	}
 	stalled := time.AfterFunc(stallTimeout, func() { cancel(errors.New("the member has stopped sending; try another")) })
 	defer stalled.Stop()
@@ -158,4 +182,21 @@ func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer
 		nodes++
 		progress.Updatef("%d nodes", nodes)
 	})
+}
+
+// requestBackup returns a response with a backup. The caller closes its body.
+func requestBackup(ctx context.Context, c *client.Client, target string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := c.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	if err := client.CheckResponse(resp); err != nil {
+		_ = resp.Body.Close() // it was only read
+		return nil, err
+	}
+	return resp, nil
 }

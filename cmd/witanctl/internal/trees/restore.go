@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 func restoreCommand(app *cli.App) *cobra.Command {
@@ -41,6 +42,9 @@ from a backup, with all of that and its indexes, run "witan restore" on each mem
 			})
 			if err != nil {
 				return err
+			}
+			if info.NoQuorum {
+				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
 			}
 			warnOfTheRest(app, &info)
 			if wanted.Len() == 0 && root == "" {

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // SnapshotCommands returns the command snapshot. A snapshot of witan is a backup, with the padding
@@ -38,7 +39,8 @@ type summary struct {
 	Size     int64  `json:"totalSize"`
 	Version  string `json:"version,omitempty"` // of etcd's storage format
 
-	v2Nodes int
+	v2Nodes  int
+	noQuorum bool
 }
 
 // Write counts the bytes of the file, and adds them to the hash.
@@ -73,6 +75,9 @@ numbers of etcdutl 3.7, and needs the server's program beside witanctl or on PAT
 			})
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			if s.noQuorum {
+				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
 			}
 			if s.v2Nodes > 0 {
 				app.Hint(fmt.Sprintf("only the keys of v3 are counted; the file also has %s of v2", cli.Count(s.v2Nodes, "node")))
@@ -114,7 +119,7 @@ func summarizeBackup(file io.Reader) (*summary, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	s.Revision, s.Keys, s.v2Nodes = info.Revision, info.V3Keys, info.Nodes
+	s.Revision, s.Keys, s.v2Nodes, s.noQuorum = info.Revision, info.V3Keys, info.Nodes, info.NoQuorum
 	_, err = io.Copy(io.Discard, in)
 	return &s, err
 }
