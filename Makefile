@@ -132,7 +132,7 @@ TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
   $$(grep -rl --include='*_test.go' '^func $(1)' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u) $(ARGS)
 
 .PHONY: e2e
-e2e: bin/test/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
+e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
 	BUILD_FLAGS= $(QUICK) go test -timeout 20m $(call TAGGED,TestE2E)
 
 SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
@@ -313,7 +313,7 @@ bin/etcd-3.7: scripts/v3test/go.mod
 	CGO_ENABLED=0 go -C scripts/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
 
 # The same and etcdutl for the checks, with the flags under which their libraries are compiled already.
-bin/test/etcd-3.7 bin/test/etcdutl-3.7: bin/test/%-3.7: scripts/v3test/go.mod
+bin/test/etcd-3.7 bin/test/etcdutl-3.7: bin/test/%-3.7: scripts/v3test/go.mod scripts/v3test/%/main.go
 	$(V3TEST) $(LEAN) go build -o $(CURDIR)/$@ ./$*
 
 .PHONY: bin/test/apiserver

@@ -113,6 +113,7 @@ func printExported(w io.Writer, x *offline.Exported) {
 		x.FlatKeys, x.Leases, max(x.Revision, 1))
 	printUsersOf(w, "v3", "exported", x.FlatUsers)
 	printDetached(w, x.Etcd)
+	printNoQuorum(w, &x.Info)
 	for _, note := range []struct {
 		applies bool
 		text    string

@@ -8,9 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"go.etcd.io/etcd/client/v3/snapshot"
+	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -57,6 +61,22 @@ func TestE2EExport(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A recovery begins with a snapshot of a survivor that cannot finish its start.
+func TestE2EExportWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	settings, dirs := membersNamed(t, "a", "b"), []string{t.TempDir(), t.TempDir()}
+	flags := []string{"--snapshot-format", "etcd", "--heartbeat-interval", "20", "--election-timeout", "200"}
+	members := startMembers(t, settings, dirs, flags...)
+	fillV3(t, dialV3(t, members[0].url, "", ""), 10)
+	members[1].Stop(t, syscall.SIGKILL)
+	members[0].Stop(t, syscall.SIGTERM)
+	survivor := launchMember(t, dirs[0], slices.Concat(settings[0], flags, []string{"--listen-client-urls", members[0].url})...)
+	survivor.Await(t, "it gives its own copy", func() bool { _, ok := tryGet(t, members[0].url+"/v2/backup?stale=true"); return ok })
+	file := filepath.Join(t.TempDir(), "snapshot.db")
+	valueOf(snapshot.SaveWithVersion(testContext(t), zap.NewNop(), configV3(members[0].url, "", ""), file))(t)
+	wantSubcommand(t, []string{"verify", file}, 0, "snapshot of etcd 3", "v3 keys read: 10,", "had no quorum")
 }
 
 // restoreInEtcd restores a snapshot with etcd's own tool, and starts etcd on it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
@@ -24,6 +25,7 @@ type member struct {
 	*service
 	clients []port
 	node    *cluster.Node
+	opened  atomic.Pointer[cluster.Node] // before node is set; see cluster.Config.Opened
 	server  *httpapi.Server
 	dns     *httpapi.DNS // nil without --listen-dns
 
@@ -106,7 +108,11 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	settings := m.seam.cluster(nodeConfig(s.cfg, memory, s.log))
-	settings.Waiting, settings.Opened, settings.PeerTLS = m.server.Waiting, m.server.Opened, s.credentials.peers
+	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
+	settings.Opened = func(n *cluster.Node) {
+		m.opened.Store(n)
+		m.server.Opened(n)
+	}
 	if m.node, err = cluster.Open(ctx, settings); err != nil {
 		return m, fmt.Errorf("opening the member: %w", err)
 	}

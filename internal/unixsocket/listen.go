@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -67,16 +68,20 @@ func (l *listener) Close() error {
 }
 
 // Accept names each client by its user. A client's own address is empty, or any text that it chooses,
-// so limits and logs cannot go by it. The name has the form HOST:PORT, which they expect.
+// so limits and logs cannot go by it. The name has the form HOST:PORT, which they expect;
+// in place of the port it numbers the connection.
 func (l *listener) Accept() (net.Conn, error) {
 	c, err := l.AcceptUnix()
 	if err != nil {
 		return nil, err
 	}
-	return &conn{c, net.UnixAddr{Net: "unix", Name: clientPrefix + userOf(c) + ":0"}}, nil
+	return &conn{c, net.UnixAddr{Net: "unix", Name: fmt.Sprintf("%s%s:%d", clientPrefix, userOf(c), accepted.Add(1))}}, nil
 }
 
 const clientPrefix = "unix"
+
+// accepted counts the connections of all sockets.
+var accepted atomic.Uint64
 
 // IsClient reports whether the remote address of a connection is that of a socket's client.
 func IsClient(remoteAddr string) bool { return strings.HasPrefix(remoteAddr, clientPrefix) }

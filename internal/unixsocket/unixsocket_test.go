@@ -64,12 +64,18 @@ func TestClientCannotChooseItsAddress(t *testing.T) {
 	defer must(net.DialUnix("unix", &net.UnixAddr{Name: "10.0.0.1:1"}, &net.UnixAddr{Name: "a"})).Close()
 	c := must(l.Accept())
 	defer c.Close()
-	want := "unix:0"
+	want := "unix:"
 	if runtime.GOOS == "linux" {
-		want = fmt.Sprintf("unix-uid-%d:0", os.Getuid())
+		want = fmt.Sprintf("unix-uid-%d:", os.Getuid())
 	}
-	if got := c.RemoteAddr().String(); got != want || !IsClient(got) {
+	if got := c.RemoteAddr().String(); !strings.HasPrefix(got, want) || !IsClient(got) {
 		t.Errorf("got %s, want %s", got, want)
+	}
+	defer must(net.Dial("unix", "a")).Close()
+	second := must(l.Accept())
+	defer second.Close()
+	if second.RemoteAddr().String() == c.RemoteAddr().String() { // limits would take them for one connection
+		t.Errorf("two connections are called %s", c.RemoteAddr())
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 func main() {
 	root := &cobra.Command{Use: "etcdutl"}
+	root.PersistentFlags().String("write-out", "simple", "the format of snapshot status")
 	root.AddCommand(etcdutl.NewSnapshotCommand())
 	if root.Execute() != nil { // it has printed the error
 		os.Exit(1)
