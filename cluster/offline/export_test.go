@@ -69,7 +69,9 @@ func TestExport(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second) // the lease has less than its TTL left
 		backup, _ := clustertest.Backup(t, c.Nodes[0])
-		file, _ := exported(t, func(f *os.File) (offline.Exported, error) { return offline.Export(t.Context(), bytes.NewReader(backup), f) })
+		file, _ := exported(t, func(f *os.File) (offline.Exported, error) {
+			return offline.Export(t.Context(), bytes.NewReader(backup), f)
+		})
 		want, _ := restoredState(t, c, backup)
 		got, restored := restoredState(t, c, file)
 		if got != want {

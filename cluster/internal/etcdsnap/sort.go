@@ -16,8 +16,8 @@ import (
 // sorter is an external merge sort that keeps only the last value of each key. An empty value deletes the key.
 type sorter struct {
 	dir        string
-	batchBytes int // a larger batch becomes a run
-	fanIn      int // so many runs of one level become one of the next
+	batchBytes int          // a larger batch becomes a run
+	fanIn      int          // so many runs of one level become one of the next
 	checkSpace func() error // is called before each write to a run
 
 	batch map[string][]byte

@@ -24,7 +24,7 @@ func (p *parser) fileKeys() fileKeys {
 				"endpoints": "discovery-endpoints", "dial-timeout": "discovery-dial-timeout", "request-timeout": "discovery-request-timeout",
 				"keepalive-time": "discovery-keepalive-time", "keepalive-timeout": "discovery-keepalive-timeout",
 				"max-request-bytes": "discovery-max-request-bytes", "max-recv-bytes": "discovery-max-recv-bytes",
-				"auth": fileKeys{"username": "discovery-user", "password": "discovery-password", "token": "discovery-auth-token"},
+				"auth": fileKeys{"username": "discovery-user", "password": "discovery-password", "token": "discovery-auth-token"}, //nolint:gosec // names of flags
 				"secure": fileKeys{
 					"cert": "discovery-cert", "key": "discovery-key", "cacert": "discovery-cacert", "server-name": "discovery-server-name",
 					"insecure-transport": "discovery-insecure-transport", "insecure-skip-tls-verify": "discovery-insecure-skip-tls-verify",
