@@ -36,7 +36,8 @@ restore is "witan restore" without variables, --config-file and witan's own flag
 status prints hash, revision, number of v3 keys, size and etcd's storage version:
   --write-out                    or -w: simple, json, table or fields (default simple)
 
-FILE can also be an s3:// URL, or - for standard input.
+FILE can also be an s3:// URL, or - for standard input. Both commands take:
+  --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
 `
 
 // The exit statuses that etcdutl has beside exitOK and exitFailed.
@@ -63,8 +64,9 @@ func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr 
 		}
 		return cmd.Help()
 	}}
-	snapshot.AddCommand(snapshotRestoreCommand(), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
-		return printSnapshotStatus(ctx, args[0], *format, stdout)
+	identityFiles := snapshot.PersistentFlags().StringArray("identity", nil, "")
+	snapshot.AddCommand(snapshotRestoreCommand(identityFiles), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
+		return printSnapshotStatus(ctx, args[0], *identityFiles, *format, stdout)
 	}})
 	root.AddCommand(snapshot, &cobra.Command{Use: "version", Run: func(*cobra.Command, []string) {
 		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", etcdversion.V3, etcdversion.Series(etcdversion.V3), version)
@@ -94,7 +96,7 @@ func oneFile(cmd *cobra.Command, args []string) error {
 
 // snapshotRestoreCommand reads no variables: a script for etcdutl must not restore into $ETCD_DATA_DIR. Its
 // report goes to standard error, where etcdutl logs.
-func snapshotRestoreCommand() *cobra.Command {
+func snapshotRestoreCommand(identityFiles *[]string) *cobra.Command {
 	const peerURL = "http://localhost:2380"
 	member := pflag.NewFlagSet("member", pflag.ContinueOnError)
 	for name, value := range map[string]string{
@@ -125,7 +127,7 @@ func snapshotRestoreCommand() *cobra.Command {
 		if printWarnings(stderr, warnings); err != nil {
 			return err
 		}
-		r.from = args[0]
+		r.from, r.identityFiles = args[0], *identityFiles
 		return r.run(cmd.Context(), &c, stderr, stderr)
 	}
 	return cmd

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	_ "github.com/witan-kv/witan/cmd/witan/internal/hangup"
+	"github.com/witan-kv/witan/cmd/witan/internal/hangup"
 )
 
 // signalled is the cause of a context that a signal ended.
@@ -21,13 +21,17 @@ type signalled struct {
 func (s signalled) Error() string { return fmt.Sprintf("received %v", s.Signal) }
 
 // catchSignals returns a context that the first SIGINT or SIGTERM ends, with a
-// signalled as its cause. After that the signals have their default effect
+// signalled as its cause. So does SIGHUP for a subcommand, which can then remove
+// its temporary files. After that the signals have their default effect
 // again, so a second one ends the process at once. release undoes it all.
 func catchSignals(parent context.Context) (ctx context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	received := make(chan os.Signal, 1)
 	ignoresInterrupt := signal.Ignored(syscall.SIGINT) // Go does not inherit this for SIGTERM
 	signal.Notify(received, syscall.SIGINT, syscall.SIGTERM)
+	if hangup.Ends() {
+		signal.Notify(received, syscall.SIGHUP)
+	}
 	go func() {
 		select {
 		case s := <-received:

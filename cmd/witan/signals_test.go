@@ -2,8 +2,10 @@ package main
 
 import (
 	"net/http"
+	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,6 +23,24 @@ func TestSecondSignalEndsAtOnce(t *testing.T) {
 	p.awaitLog(t, "running\nreceived terminated\n")
 	if status := p.Stop(t, syscall.SIGTERM); !status.Signaled() || status.Signal() != syscall.SIGTERM {
 		t.Errorf("it ended with %v", p.Cmd.ProcessState)
+	}
+}
+
+// TestHangupLetsAnExportCleanUp ends an export that waits for the rest of its input.
+func TestHangupLetsAnExportCleanUp(t *testing.T) {
+	// Children inherit an ignored SIGHUP ("nohup make test"), but not one that is caught.
+	_, restore := signal.NotifyContext(t.Context(), syscall.SIGHUP)
+	defer restore()
+	dir := t.TempDir()
+	cmd := exec.Command("witan", "export", "--from", "-", "--to", filepath.Join(dir, "snapshot.db"))
+	if _, err := cmd.StdinPipe(); err != nil {
+		t.Fatal(err)
+	}
+	p := launchCommand(t, cmd)
+	files := func() int { entries, _ := os.ReadDir(dir); return len(entries) }
+	poll.Until(t, "it has begun its file", func() bool { return files() > 0 })
+	if status := p.Stop(t, syscall.SIGHUP); status.Signal() != syscall.SIGHUP || files() > 0 {
+		t.Errorf("it ended with %v, and left %d files", p.Cmd.ProcessState, files())
 	}
 }
 

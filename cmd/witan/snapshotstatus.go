@@ -29,12 +29,12 @@ var statusFormats = map[string]func(offline.SnapshotStatus) string{
 }
 
 // printSnapshotStatus is `witan snapshot status`.
-func printSnapshotStatus(ctx context.Context, path, format string, stdout io.Writer) error {
+func printSnapshotStatus(ctx context.Context, path string, identityFiles []string, format string, stdout io.Writer) error {
 	text, known := statusFormats[format]
 	if !known {
 		return exitError{fmt.Errorf("--write-out: %q is not one of: simple, json, table, fields", format), exitBadFormat}
 	}
-	in, err := openBackup(ctx, path)
+	in, err := openBackup(ctx, path, identityFiles...)
 	if err != nil {
 		return err
 	}

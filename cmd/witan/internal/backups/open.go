@@ -70,7 +70,7 @@ func rewind(r io.Reader) bool {
 // openRaw opens a backup as it is stored.
 func openRaw(ctx context.Context, from string) (io.ReadCloser, error) {
 	if from == "-" {
-		return io.NopCloser(os.Stdin), nil
+		return interruptibleStdin(ctx), nil
 	}
 	if !s3.IsURL(from) {
 		return os.Open(from)
@@ -91,6 +91,17 @@ func openRaw(ctx context.Context, from string) (io.ReadCloser, error) {
 		return nil, errors.Join(err, listErr)
 	}
 	return nil, fmt.Errorf("name one of the backups there; the newest are:\n  %s", strings.Join(urls, "\n  "))
+}
+
+// interruptibleStdin returns standard input as a stream that fails when ctx ends, even while no data arrives.
+func interruptibleStdin(ctx context.Context) io.ReadCloser {
+	r, w := io.Pipe()
+	go func() {
+		_, err := io.Copy(w, os.Stdin)
+		w.CloseWithError(err)
+	}()
+	context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })
+	return r
 }
 
 // newestBackups returns the URLs of the newest backups among names, of any member or cluster. Those

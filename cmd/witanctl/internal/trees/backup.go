@@ -112,6 +112,8 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients 
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+	ctx, stop := cli.UntilHangup(ctx)
+	defer stop()
 	temp, err := durable.CreateIn(dir)
 	if err != nil {
 		return err

@@ -58,6 +58,8 @@ func save(ctx context.Context, app *cli.App, file string) (version string, _ err
 	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
 	}
+	ctx, stop := cli.UntilHangup(ctx)
+	defer stop()
 	temp, err := durable.CreateIn(filepath.Dir(file))
 	if err != nil {
 		return "", err
