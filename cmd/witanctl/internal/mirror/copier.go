@@ -91,6 +91,9 @@ type copier struct {
 	safe     bool     // the switch was reported safe, and the source has not changed since
 	reported *verdict // the last, unless the sides have differed since
 	warned   sync.Map
+
+	checkTook time.Duration // the last checkSwitch
+	ending    bool          // a signal has come after a safe verdict
 }
 
 func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error {

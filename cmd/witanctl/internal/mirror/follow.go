@@ -25,6 +25,8 @@ const (
 	checkPause = 4
 	// lossPause is the least time between two comparisons while the switch would lose something, which only the user can change.
 	lossPause = 5 * time.Second
+	// lastCheckSlack is how much longer than checkPause allows the comparison after a signal may take.
+	lastCheckSlack = 10 * time.Second
 )
 
 // keepFollowing follows the source through all failures that can pass.
@@ -37,7 +39,7 @@ func (c *copier) keepFollowing(ctx context.Context) error {
 		}
 		switch {
 		case ctx.Err() != nil:
-			return c.stopped()
+			return c.stopped(ctx)
 		case errors.Is(err, client.ErrHistoryCleared), errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, errDiverged):
 			if c.keepExtra && c.state.Index > 0 {
 				return fmt.Errorf("%w; deletes may have been missed, which 'witanctl v3 mirror --overwrite' repairs", err)
@@ -54,8 +56,17 @@ func (c *copier) keepFollowing(ctx context.Context) error {
 	}
 }
 
-// stopped reports the end by a signal.
-func (c *copier) stopped() error {
+// stopped reports the end by a signal. A safe verdict is checked once more: a change that makes no event, or whose
+// event is still on its way, may have outdated it.
+func (c *copier) stopped(ctx context.Context) error {
+	if c.safe {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCheckSlack+checkPause*c.checkTook)
+		defer cancel()
+		c.safe, c.ending = false, true
+		if err := c.checkSwitch(ctx); err != nil {
+			c.warnf("The last comparison has failed: %s", cli.Message(err))
+		}
+	}
 	switch {
 	case c.state.Index == 0:
 		return cli.Failf(cli.ExitInterrupted, "stopped before the copy was complete; run it again")

@@ -153,8 +153,8 @@ func (s *survey) compareLeases(ctx context.Context, v *verdict, keys gap) error 
 		}
 		n = len(diffs)
 	}
-	if n > 0 { // keys without their leases show a run with --no-leases
-		v.addf(keys.permanent.n == 0, kindOtherAPI, 3, n, "The destination lacks %s of v3; migrate --api 3 copies leases with the keys.", cli.Count(n, "lease"))
+	if n > 0 { // keys without their leases show a run with --no-leases, and without any key there can be no run
+		v.addf(keys.permanent.n == 0 && keys.size > 0, kindOtherAPI, 3, n, "The destination lacks %s of v3; migrate --api 3 copies leases with the keys.", cli.Count(n, "lease"))
 	}
 	return nil
 }
@@ -186,6 +186,9 @@ func (s *survey) compareV2(ctx context.Context, v *verdict) error {
 		return err
 	}
 	s.other, s.otherIndex = s.from.v2, index
+	if err := addRenamed(ctx, v, s.from.v2, s.prefix, source); err != nil {
+		return err
+	}
 	if !s.from.v2.witan {
 		addUnlisted(v)
 	}
@@ -217,6 +220,36 @@ func (s *survey) compareV2(ctx context.Context, v *verdict) error {
 	}
 	s.addGap(v, 2, "v2 node", g, args...)
 	return cmp.Or(s.addSetback(ctx, v, 2, "index", g, s.to.v2), s.compareHidden(ctx, v, hidden, s.from.v2, s.to.v2))
+}
+
+// addRenamed names the nodes whose names are not UTF-8. A listing shows such bytes as U+FFFD, so the copy has another
+// name, and two nodes may become one. prefix and a key of nodes make a key of from.
+func addRenamed(ctx context.Context, v *verdict, from *v2side, prefix string, nodes tree) error {
+	var renamed tally
+	for key := range nodes {
+		if key = prefix + key; strings.Contains(key, "\ufffd") {
+			if found, err := from.lookUp(ctx, key); err != nil {
+				return err
+			} else if found == nil {
+				renamed.add(from.absolute(key))
+			}
+		}
+	}
+	if renamed.n > 0 {
+		v.addf(true, kindValues, 2, renamed.n, "The names of %s, are not UTF-8, and cannot be copied; rename those nodes at the source.", renamed.of("v2 node"))
+	}
+	return nil
+}
+
+// addAlarm names an alarm of the destination, such as that of a quota which the copy has filled.
+func (s *survey) addAlarm(ctx context.Context, v *verdict) {
+	if s.to.v3Err != nil {
+		return
+	}
+	alarms, _ := call(ctx, s.to.v3, pb.NewMaintenanceClient(s.to.v3.client.ActiveConnection()).Alarm, &pb.AlarmRequest{}) // the user may not ask
+	if all := alarms.GetAlarms(); len(all) > 0 {
+		v.changef(kindAlarm, 3, 0, "The destination has the alarm %s, and refuses writes.", all[0].Alarm)
+	}
 }
 
 func addUnlisted(v *verdict) {
@@ -294,8 +327,8 @@ func (m *v2ends) judge(ctx context.Context, result comparison, v *verdict) error
 	if !m.source.witan {
 		addUnlisted(v)
 	}
-	if !m.source.witan || m.copiesHidden() {
-		return nil
+	if err := addRenamed(ctx, v, m.source, "", result.tree); err != nil || !m.source.witan || m.copiesHidden() {
+		return err
 	}
 	var hidden []*node
 	_, err := m.source.walk(ctx, true, func(n *node) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
@@ -15,12 +16,13 @@ const (
 	kindOtherAPI    = "other-api" // keys and leases of the API that this run does not copy
 	kindAuth        = "auth"
 	kindHidden      = "hidden"
-	kindValues      = "values"
+	kindValues      = "values" // and names
 	kindLeases      = "leases"
 	kindOutside     = "outside-prefix"
 	kindExtra       = "extra"
 	kindDirectories = "directories"
 	kindRevisions   = "revisions"
+	kindAlarm       = "alarm"
 	kindUnchecked   = "unchecked"
 )
 
@@ -82,6 +84,7 @@ func (t tally) of(noun string) string {
 // checkSwitch compares both sides, and reports whether clients can switch. It repairs no
 // difference: that may be a write by a client that has already switched.
 func (c *copier) checkSwitch(ctx context.Context) error {
+	defer func(start time.Time) { c.checkTook = time.Since(start) }(time.Now())
 	v := &verdict{accepted: c.accept, losses: []finding{}}
 	// The copied keys come last, so that they are the newest fact.
 	if err := c.survey.run(ctx, v); err != nil {
@@ -122,6 +125,7 @@ func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) e
 	if err := c.ends.judge(ctx, result, v); err != nil {
 		return err
 	}
+	c.survey.addAlarm(ctx, v)
 	index, err := c.to.index(ctx)
 	numbers, back := map[bool]string{false: "indexes", true: "revisions and versions"}[c.toV3], ""
 	if index < result.index {
@@ -132,10 +136,10 @@ func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) e
 }
 
 // printVerdict prints the findings to standard error, so that standard output keeps one line for each step.
-// While it follows, it does not repeat the same losses.
+// While it follows, it does not repeat the same losses, and at the end it does not repeat a safe verdict.
 func (c *copier) printVerdict(result comparison, v *verdict) (err error) {
 	repeated := c.reported != nil && slices.Equal(c.reported.losses, v.losses)
-	if c.reported, c.safe = v, len(v.losses) == 0; !c.safe && repeated {
+	if c.reported, c.safe = v, len(v.losses) == 0; repeated && (!c.safe || c.ending) {
 		return nil
 	}
 	c.progress.Clear()

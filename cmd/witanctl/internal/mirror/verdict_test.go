@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -25,6 +26,17 @@ func TestVerdict(t *testing.T) {
 		t.Errorf("exit code %d after a write to the other API", code)
 	}
 	p.source.txn(clientv3.OpDelete("late"))
+
+	// The destination's changes make no event at the source.
+	out, stop = p.start("migrate --follow")
+	out.await(t, "Safe to switch")
+	p.to.set("/b", "other", nil)
+	if code := stop(); code != cli.ExitInterrupted || !strings.Contains(out.String(), `such as "/b" (value)`) {
+		t.Errorf("exit code %d after a write to the destination:\n%s", code, out)
+	}
+	p.to.set("/b", "1", nil)
+
+	testVerdictOnNamesAndAlarms(p)
 
 	held := connect(t, witantest.Start(t, "--max-cluster-version", "1"))
 	pair{t, p.from, held}.run("migrate", 0, "Lost: The destination lacks 2 v3 keys")
@@ -63,6 +75,20 @@ func testVerdictOnKeys(p v3pair) {
 		p.from.set("/b", "1", nil)
 	}
 	p.run("migrate --overwrite", 0, "no history, and the index goes back from ")
+}
+
+// testVerdictOnNamesAndAlarms begins with equal clusters, and leaves them so.
+func testVerdictOnNamesAndAlarms(p v3pair) {
+	ctx := p.t.Context()
+	p.from.set("/m\xfcller", "1", nil)
+	p.run("migrate", 0, "Lost: The names of 1 v2 node")
+	p.run("migrate --api 3", 0, "Lost: The names of 1 v2 node")
+	p.source.check(p.from.Delete(ctx, "/m\xfcller", nil))
+
+	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}
+	p.source.check(pb.NewMaintenanceClient(p.destination.ActiveConnection()).Alarm(ctx, alarm))
+	p.run("migrate --overwrite", 0, "Note: The destination has the alarm NOSPACE")
+	p.source.check(p.destination.AlarmDisarm(ctx, &clientv3.AlarmMember{}))
 }
 
 // testVerdictOnUsers begins with equal clusters, and enables auth in both.
