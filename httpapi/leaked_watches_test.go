@@ -9,6 +9,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
@@ -96,6 +97,18 @@ func TestLeakedWatchesLeaveRoomForOthers(t *testing.T) {
 				return n >= 17
 			})
 		}
+
+		// A refused watch does not keep its connection, where those are scarce.
+		address = apitest.Serve(t, node, httpapi.Config{Admission: admission.Limits{Watches: 1000, Connections: 20}})
+		_, hangUp := leakPolls(t, leaker, address, "/v2/keys/k?wait=true")
+		refused := dial(leaker, address)
+		mustStop(refused, "k", 0, "this address has its share of the connections")
+		poll.Until(t, "gRPC's connection is closed", func() bool { return refused.GetState() == connectivity.Idle })
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/v2/keys/k?wait=true", nil)
+		if resp, err := simtest.Transport(t, leaker).RoundTrip(req); err != nil || resp.Body.Close() != nil || !resp.Close {
+			t.Errorf("a refused poll: %v, %v", resp, err)
+		}
+		hangUp()
 
 		// Streams without a watch.
 		address = apitest.Serve(t, node, twenty)

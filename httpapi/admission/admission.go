@@ -159,6 +159,9 @@ func hostOf(remote string) string {
 }
 
 func reject(w http.ResponseWriter, r *http.Request, e *apierror.Error) {
+	if e.Disconnect {
+		w.Header().Set("Connection", "close")
+	}
 	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
 		httpserver.RetryEventStream(w, e.Cause)
 		return

@@ -72,10 +72,9 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		if pool(p) == watches && s.others != nil {
 			free -= s.others()
 		}
-		var who string
+		reason, who := poolTexts[p].empty, ""
 		switch {
 		case needs[p] > free:
-			return exceeded(apierror.Unavailable, poolTexts[p].empty, size)
 		case stream[p] >= streamFactor*free:
 			who = "stream"
 		case remote != "" && connection[p] >= connectionFactor*free:
@@ -85,7 +84,12 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		default:
 			continue
 		}
-		return exceeded(apierror.Unavailable, "too many watches are open, and this "+who+" has its share of "+poolTexts[p].share, size)
+		if who != "" {
+			reason = "too many watches are open, and this " + who + " has its share of " + poolTexts[p].share
+		}
+		rejected := exceeded(apierror.Unavailable, reason, size)
+		rejected.Disconnect = pool(p) == connections // or the connections of refused watches would take the rest
+		return rejected
 	}
 	s.countLocked(remote, want, 1)
 	return nil

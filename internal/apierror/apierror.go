@@ -42,6 +42,8 @@ type Error struct {
 
 	// RetryAfter is when the same request may succeed. 0 means that this is not known.
 	RetryAfter time.Duration
+	// Disconnect says that connections are scarce, so the client's is closed after the response.
+	Disconnect bool
 }
 
 // New returns a rejection.

@@ -67,6 +67,9 @@ func (s *Server) admit(c *Call) (err error) {
 		}
 	} else {
 		if e := s.config.Limiter.EnterCall(c.Route, c.conn.remote); e != nil {
+			if e.Disconnect {
+				c.conn.dismiss()
+			}
 			return e
 		}
 		defer s.config.Limiter.LeaveCall(c.Route, c.conn.remote)

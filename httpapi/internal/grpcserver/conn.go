@@ -121,6 +121,19 @@ func (c *conn) checkIdle() {
 	}
 }
 
+// dismissDelay lets the status of a rejected call reach the socket.
+const dismissDelay = 50 * time.Millisecond
+
+// dismiss soon closes the connection, unless it has a call then. It cannot send GOAWAY as checkIdle does: grpc-go
+// may be in the middle of a frame.
+func (c *conn) dismiss() {
+	time.AfterFunc(dismissDelay, func() {
+		if c.turns.Streams.Load() == 0 {
+			_ = c.Close()
+		}
+	})
+}
+
 const maxStreamID = 1<<31 - 1
 
 func (c *conn) Close() error {
