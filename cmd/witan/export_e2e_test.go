@@ -74,6 +74,9 @@ func TestE2EExportWithoutAQuorum(t *testing.T) {
 	members[0].Stop(t, syscall.SIGTERM)
 	survivor := launchMember(t, dirs[0], slices.Concat(settings[0], flags, []string{"--listen-client-urls", members[0].url})...)
 	survivor.Await(t, "it gives its own copy", func() bool { _, ok := tryGet(t, members[0].url+"/v2/backup?stale=true"); return ok })
+	if _, metrics := get(t, members[0].url+"/metrics"); !strings.Contains(metrics, "\netcd_server_has_leader 0\n") {
+		t.Error("no alert would see that it has no leader")
+	}
 	file := filepath.Join(t.TempDir(), "snapshot.db")
 	valueOf(snapshot.SaveWithVersion(testContext(t), zap.NewNop(), configV3(members[0].url, "", ""), file))(t)
 	wantSubcommand(t, []string{"verify", file}, 0, "snapshot of etcd 3", "v3 keys read: 10,", "had no quorum")

@@ -95,6 +95,8 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if api.Audit, m.stopAudit, err = openAudit(s.cfg.AuditLog, s.log); err != nil {
 		return m, err
 	}
+	starting := new(startingMetrics)
+	s.observer.Register(starting)
 	// Until the member has joined, clients get an error that says what it is waiting for.
 	slots := s.clientSlots(files-fdlimit.Reserved, m.clients)
 	api.Admission.Connections = cap(slots)
@@ -120,6 +122,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	m.seam.serve(m.node)
+	starting.started.Store(true) // first, or a scrape could see a metric twice
 	s.observer.Register(m.node.Metrics())
 	m.server.Start(m.node)
 	m.server.ObserveQueues(s.cfg.MetricsUser)

@@ -64,6 +64,9 @@ func (c *Config) legacyErrors() []error {
 	}
 	for _, spec := range c.specs() {
 		if reason := spec.tag.Get("refuse"); reason != "" && !reflect.ValueOf(spec.field).Elem().IsZero() {
+			if by := c.sources[spec.name]; by != fromFlag {
+				reason += " (it is set by " + by + ")"
+			}
 			errs = append(errs, fmt.Errorf("--%s %s", spec.name, reason))
 		}
 	}

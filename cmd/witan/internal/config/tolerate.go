@@ -31,7 +31,7 @@ func (p *parser) tolerate(c *Config) (warnings []string) {
 		{"max-txn-ops", c.V3.MaxTxnOps == 0},
 		{"watch-progress-notify-interval", c.V3.WatchProgress < 0},
 		{"warning-unary-request-duration", c.GRPC.SlowCall < 0},
-		{"proxy", c.Proxy == "false"}, // what programs that rewrite YAML make of off
+		{"proxy", slices.Contains([]string{"false", "no"}, strings.ToLower(c.Proxy))}, // what programs that rewrite YAML make of off
 		{"proxy-refresh-interval", c.ProxyRefresh == 0},
 		{"bcrypt-cost", c.BcryptCost < 4 || c.BcryptCost > 31},
 		{"self-signed-cert-validity", c.TLS.AutoYears == 0},
@@ -42,6 +42,26 @@ func (p *parser) tolerate(c *Config) (warnings []string) {
 	replace("self-signed-cert-validity", c.TLS.AutoYears > maxAutoYears, fmt.Sprint(maxAutoYears))
 	if c.LogLevel = strings.ToLower(c.LogLevel); c.LogLevel == "warning" {
 		c.LogLevel = "warn"
+	}
+	return append(warnings, c.dropLegacyVariables()...)
+}
+
+// dropLegacyVariables clears a legacy setting that comes from a variable such as ETCD_ADDR, if the setting that has
+// replaced it is given too. etcd 3 does not know such a variable, so it is probably meant for a client.
+func (c *Config) dropLegacyVariables() (warnings []string) {
+	l := &c.Legacy
+	for _, f := range []struct {
+		name, instead string
+		value         *string
+	}{
+		{"addr", "advertise-client-urls", &l.Addr}, {"bind-addr", "listen-client-urls", &l.BindAddr},
+		{"peer-addr", "initial-advertise-peer-urls", &l.PeerAddr}, {"peer-bind-addr", "listen-peer-urls", &l.PeerBindAddr},
+		{"peers", "initial-cluster", &l.Peers}, {"peers-file", "initial-cluster", &l.PeersFile},
+	} {
+		if variable := c.sources[f.name]; strings.HasPrefix(variable, "ETCD_") && c.IsSet(f.instead) {
+			*f.value = ""
+			warnings = append(warnings, fmt.Sprintf("environment variable %s has no effect, because --%s is set", variable, f.instead))
+		}
 	}
 	return warnings
 }

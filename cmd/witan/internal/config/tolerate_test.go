@@ -24,6 +24,7 @@ func TestFlagsThatEtcdStartsWith(t *testing.T) {
 		{"--watch-progress-notify-interval=-1s", "", "10m0s is used"},
 		{"--warning-unary-request-duration=-1s", "", "300ms is used"},
 		{"--proxy=false", "", "off is used"},
+		{"--proxy=False", "", "off is used"},
 		{"--proxy-refresh-interval=0", "", "30000 is used"},
 		{"--bcrypt-cost=3", "", "10 is used"},
 		{"--bcrypt-cost=32", "", "10 is used"},
@@ -48,6 +49,14 @@ func TestFlagsThatEtcdStartsWith(t *testing.T) {
 			}
 			startsLike(t, strings.Fields(tt.args), nil, tt.like, warnings...)
 		})
+	}
+}
+
+func TestVariablesOfClients(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const flags = "--advertise-client-urls=http://h:1 --initial-cluster=default=http://localhost:2380"
+	for _, variable := range []string{"ETCD_ADDR", "ETCD_PEERS"} {
+		startsLike(t, strings.Fields(flags), []string{variable + "=h:1"}, flags, variable+" has no effect")
 	}
 }
 
