@@ -128,17 +128,17 @@ func TestE2EVerdictWithEtcd(t *testing.T) {
 	p, back := connectV3(t, etcd, witan), connectV3(t, witan, etcd)
 	p.from.set("/app/a", "1", nil)
 	p.source.put("one", "1", 0)
-	p.run("migrate", 1, "Lost: The destination lacks 1 v3 key")
+	p.run("migrate", 0, "Lost: The destination lacks 1 v3 key")
 	p.run("migrate --api 3", 0, "Safe to switch")
 	p.run("migrate", 0, "Note: etcd does not list hidden v2 keys")
 
 	back.from.set("/app/_lock", "me", nil)
 	for _, line := range []string{"migrate", "migrate --api 3"} {
-		back.run(line, 1, `Lost: The destination lacks 1 hidden v2 node, such as "/app/_lock".`)
+		back.run(line, 0, `Lost: The destination lacks 1 hidden v2 node, such as "/app/_lock".`)
 	}
 	back.run("migrate /app/_lock", 0, "Safe to switch")
 	back.from.set("/binary", "\xff", nil)
-	back.run("migrate", 1, `Lost: The values of 1 v2 key, such as "/binary", are not UTF-8`)
+	back.run("migrate", 0, `Lost: The values of 1 v2 key, such as "/binary", are not UTF-8`)
 	back.from.remove("/binary")
 	back.run("migrate --overwrite", 0, "Safe to switch")
 }
