@@ -68,7 +68,7 @@ func (s *Store) Apply(raftIndex uint64, c *Command) Result {
 func (s *Store) run(tx *txn, c *Command) Result {
 	id := envelope.ID{Origin: c.Origin, Boot: c.Boot, Seq: c.Seq, Settled: c.Settled}
 	if c.Origin != 0 {
-		switch index, done := s.base.Sessions.Find(id); {
+		switch index, done := s.sessions.Find(id); {
 		case done && c.Op == OpBatch:
 			return Result{Repeat: true, Batch: tx.batchAt(index, c.Batch)}
 		case done:
@@ -78,7 +78,7 @@ func (s *Store) run(tx *txn, c *Command) Result {
 	r := s.dispatch(tx, c)
 	s.counts.applied(c.Op, &r)
 	if c.Origin != 0 {
-		s.base.Sessions.Record(id, r.firstIndex())
+		s.sessions.Record(id, r.firstIndex())
 	}
 	return r
 }

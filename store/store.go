@@ -15,14 +15,16 @@ var ErrClosed = mvcc.ErrClosed
 // All other methods are safe for concurrent use, also after Close, unless they say otherwise.
 type Store struct {
 	opt    Options
-	base   *replicated.Store[head] // the database, and all that does not depend on the tree
-	engine *mvcc.Engine[head]      // base.Engine
+	base   replicated.Base     // the database, and all that does not depend on the tree
+	engine mvcc.Versions[head] // that of base
 	counts counts
 	filter *historyFilter
 
-	// applyMu is base.WriteLock, where the lock order is described. It guards staged.
-	applyMu *sync.Mutex
-	staged  []mvcc.Mutation // buffer that transactions reuse
+	// applyMu is the WriteLock of base, where the lock order is described. It guards the fields of this block.
+	applyMu  *sync.Mutex
+	sessions *replicated.Sessions
+	digest   *replicated.Digest
+	staged   []mvcc.Mutation // buffer that transactions reuse
 
 	sweeperWake chan struct{}
 	closing     <-chan struct{} // base.Closing
@@ -35,7 +37,7 @@ func newStore(o Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{opt: o, filter: newHistoryFilter(), sweeperWake: make(chan struct{}, 1)}
-	s.base = replicated.New(o.base(), replicated.Machine[head]{
+	base := replicated.New(o.base(), replicated.Machine[head]{
 		Head:   func(h *head) *replicated.Head { return &h.Head },
 		Encode: encodeCheckpoint,
 		Decode: decodeCheckpoint,
@@ -48,7 +50,8 @@ func newStore(o Options) (*Store, error) {
 		HistoryCut: func(h *head) { h.removals = h.removals.needed(h.Base()) },
 		Sweeping:   func(h *head) any { return h.removals },
 	})
-	s.engine, s.applyMu, s.closing = s.base.Engine, &s.base.WriteLock, s.base.Closing()
+	s.base, s.engine, s.closing = base, base.Engine, base.Closing()
+	s.applyMu, s.sessions, s.digest = &base.WriteLock, &base.Sessions, &base.Digest
 	return s, nil
 }
 

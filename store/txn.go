@@ -46,7 +46,7 @@ func (s *Store) begin(floor uint64) txn {
 
 // commit folds the transaction into the running hash and publishes it.
 func (s *Store) commit(tx *txn) {
-	s.base.Digest.Commit(&tx.head.Head, tx.staged, tx.head.clock)
+	s.digest.Commit(&tx.head.Head, tx.staged, tx.head.clock)
 	s.publish(tx)
 }
 

@@ -45,7 +45,7 @@ func (tx *txn) alarm(r *pb.AlarmRequest) error {
 	}
 	tx.next.alarms = alarmSet(strings.Join(alarms, ""))
 	m := version(string(tx.next.alarms), 0, "")
-	tx.next.Hash = tx.store.base.Digest.Version(tx.next.Hash, &m)
+	tx.next.Hash = tx.store.digest.Version(tx.next.Hash, &m)
 	return nil
 }
 

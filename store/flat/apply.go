@@ -36,8 +36,8 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 // cost a read. It holds for all revisions above the one that is current when it returns.
 func (s *Store) WantPrevious(want bool) {
 	if want {
-		s.base.WriteLock.Lock()
-		defer s.base.WriteLock.Unlock()
+		s.applyMu.Lock()
+		defer s.applyMu.Unlock()
 	}
 	s.wantPrevious.Store(want)
 }
@@ -106,7 +106,7 @@ func (tx *txn) revision() uint64 { return tx.head.Frontier + 1 }
 
 // run executes a command unless it is a duplicate, and publishes its changes.
 func (tx *txn) run(c *Command) (r Result) {
-	before, sessions := tx.head.Frontier, tx.store.base.Sessions
+	before, sessions := tx.head.Frontier, tx.store.sessions
 	if c.Origin == 0 {
 		r.Err = tx.dispatch(c, &r)
 	} else if _, done := sessions.Find(c.ID); done {
@@ -174,7 +174,7 @@ func (tx *txn) commit() {
 	for _, keys := range tx.purges {
 		for _, key := range keys {
 			m := tombstone(key, h.Frontier)
-			h.Hash = s.base.Digest.Version(h.Hash, &m)
+			h.Hash = s.digest.Version(h.Hash, &m)
 		}
 		s.engine.PublishPurge(keys, h.Frontier)
 	}
@@ -188,7 +188,7 @@ func (tx *txn) commit() {
 		h.leases = s.leases.summary
 		h.Hash ^= h.leases.sum
 	}
-	s.base.Digest.Commit(&h.Head, tx.staged, h.clock)
+	s.digest.Commit(&h.Head, tx.staged, h.clock)
 	s.engine.Publish(tx.staged, *h)
 	if h.Start != tx.head.Start {
 		s.wakeReclaimer()

@@ -21,8 +21,8 @@ type Export struct {
 
 // Export pins the present state. The caller must close the result.
 func (s *Store) Export() (*Export, error) {
-	s.base.WriteLock.Lock() // Restore replaces the keys and the leases in two steps
-	defer s.base.WriteLock.Unlock()
+	s.applyMu.Lock() // Restore replaces the keys and the leases in two steps
+	defer s.applyMu.Unlock()
 	x := new(Export)
 	if _, err := s.viewAt(&x.view, 0); err != nil {
 		return nil, err

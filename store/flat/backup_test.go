@@ -74,14 +74,14 @@ func TestVerifyFindsFaults(t *testing.T) {
 		r.ok(r.Flush())
 		h := r.engine.Head()
 		h.RaftIndex++
-		r.base.WriteLock.Lock()
+		r.applyMu.Lock()
 		if fault.Key == "" {
 			h.leases.sum++
 			r.engine.Publish(nil, h)
 		} else {
 			r.engine.Publish([]mvcc.Mutation{fault}, h)
 		}
-		r.base.WriteLock.Unlock()
+		r.applyMu.Unlock()
 		r.ok(r.Close())
 		if _, err := Verify(r.options); !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

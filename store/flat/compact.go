@@ -26,7 +26,7 @@ func (tx *txn) compact(revision int64) error {
 	}
 	h.Start, h.resumable, h.deleted = at+1, 0, ""
 	m := tombstone("", at)
-	h.Hash = tx.store.base.Digest.Version(h.Hash, &m)
+	h.Hash = tx.store.digest.Version(h.Hash, &m)
 	return nil
 }
 

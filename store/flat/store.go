@@ -3,6 +3,7 @@ package flat
 import (
 	"context"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/witan-kv/witan/store"
@@ -13,16 +14,21 @@ import (
 // Store is one replica of the v3 key space. Only one goroutine at a time may apply commands. All other
 // methods are safe for concurrent use, also after Close. Those that store.Store has too mean the same.
 //
-// Lock order: base.WriteLock, leases.mu, the engine's other locks.
+// Lock order: applyMu, leases.mu, the engine's other locks.
 type Store struct {
-	base   *replicated.Store[head]
-	engine *mvcc.Engine[head] // base.Engine
+	base   replicated.Base
+	engine mvcc.Versions[head] // that of base
 	limits limits
 
 	leases leaseTable
 	counts countCache
 	events eventIndex
-	tx     txn // reused by every command; guarded by base.WriteLock
+
+	// applyMu is the WriteLock of base. It guards the fields of this block.
+	applyMu  *sync.Mutex
+	sessions *replicated.Sessions
+	digest   *replicated.Digest
+	tx       txn // reused by every command
 
 	wantPrevious atomic.Bool
 	compacted    chan struct{} // ready after a compaction
@@ -58,7 +64,7 @@ func newStore(o store.Options, l limits) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{limits: l, compacted: make(chan struct{}, 1)}
-	s.base = replicated.New(options, replicated.Machine[head]{
+	base := replicated.New(options, replicated.Machine[head]{
 		Head:    func(h *head) *replicated.Head { return &h.Head },
 		Encode:  encodeCheckpoint,
 		Decode:  decodeCheckpoint,
@@ -73,7 +79,8 @@ func newStore(o store.Options, l limits) (*Store, error) {
 		},
 		Resume: s.resume,
 	})
-	s.engine = s.base.Engine
+	s.base, s.engine = base, base.Engine
+	s.applyMu, s.sessions, s.digest = &base.WriteLock, &base.Sessions, &base.Digest
 	return s, nil
 }
 
@@ -145,8 +152,8 @@ func (s *Store) Position() (revision, raftIndex uint64) {
 // Digest returns the running hash of everything applied up to the log position. Replicas with equal
 // positions have equal hashes.
 func (s *Store) Digest() (raftIndex, revision, hash uint64) {
-	s.base.WriteLock.Lock() // an entry may publish several heads
-	defer s.base.WriteLock.Unlock()
+	s.applyMu.Lock() // an entry may publish several heads
+	defer s.applyMu.Unlock()
 	h := s.engine.Head()
 	return h.RaftIndex, h.Frontier, h.Hash
 }

@@ -14,7 +14,7 @@ type Group struct {
 	ID       int
 	Store    *store.Store
 	Hub      *watch.Hub
-	Proposer *proposal.Proposer[store.Command, store.Result]
+	Proposer proposal.Client[store.Command, store.Result]
 
 	Unapplied Unapplied
 

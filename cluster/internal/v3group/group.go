@@ -62,7 +62,7 @@ type Group struct {
 	Group    *raftgroup.Group
 	Store    *flat.Store
 	Hub      *flatwatch.Hub
-	Proposer *proposal.Proposer[flat.Command, flat.Result]
+	Proposer proposal.Client[flat.Command, flat.Result]
 
 	cfg        Config
 	reads      *replica.ReadBarrier

@@ -59,7 +59,7 @@ type Memtable struct {
 
 	// The chains are sorted only when a scan needs it, because the range cache serves most scans.
 	orderMu  sync.Mutex
-	order    *btree.BTreeG[*chain]
+	order    any      // a *btree.BTreeG[*chain], out of the compiler's reach; see Versions
 	unsorted []*chain // not in order yet
 }
 
@@ -107,15 +107,16 @@ func (t *Memtable) add(m Mutation) *chain {
 	return c
 }
 
-// sorted returns all chains, sorted by key.
-func (t *Memtable) sorted() *btree.BTreeG[*chain] {
+// sortedChains returns all chains, sorted by key. As a method it would bring the tree's type back into reach.
+func sortedChains(t *Memtable) *btree.BTreeG[*chain] {
+	order := t.order.(*btree.BTreeG[*chain])
 	t.orderMu.Lock()
 	defer t.orderMu.Unlock()
 	for _, c := range t.unsorted {
-		t.order.Set(c)
+		order.Set(c)
 	}
 	t.unsorted = t.unsorted[:0]
-	return t.order
+	return order
 }
 
 // Newest returns the newest version of key, which may be a tombstone.
@@ -151,7 +152,7 @@ func (t *Memtable) collectChains(from, to string, index uint64, limit int) (out 
 	if len(t.chains) == 0 {
 		return out, false
 	}
-	t.sorted().Ascend(&chain{key: from}, func(c *chain) bool {
+	sortedChains(t).Ascend(&chain{key: from}, func(c *chain) bool {
 		if c.key >= to {
 			return false
 		}
