@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -94,7 +95,8 @@ func (s *session) runSeries(ctx context.Context, series []workload) (err error) 
 	}
 	for _, w := range series {
 		if err := s.runWorkload(ctx, w, targets); err != nil {
-			return fmt.Errorf("%s: %w", w.name, err)
+			// A cancellation kills the servers, and a client may notice that first.
+			return fmt.Errorf("%s: %w", w.name, cmp.Or(ctx.Err(), err))
 		}
 	}
 	return nil
