@@ -3,6 +3,7 @@ package render
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -48,7 +49,8 @@ func lazyClient(ctx context.Context, app *cli.App) func() (*client.Client, error
 }
 
 // get returns a service, or all if name is "". A server of v3 need not speak HTTP, and its users may be
-// unknown in v2. So there a failure gives the zero List, unless the route has worked before.
+// unknown in v2. So there a failure gives the zero List, unless the route has worked before, or a member says
+// that it is unavailable.
 func (r *registry) get(ctx context.Context, name string) (l servicelist.List, err error) {
 	if r.denied {
 		return l, nil
@@ -57,7 +59,7 @@ func (r *registry) get(ctx context.Context, name string) (l servicelist.List, er
 	if err == nil {
 		l, err = servicelist.Get(ctx, c, name)
 	}
-	if err != nil && r.app.V3() && !r.answered {
+	if err != nil && r.app.V3() && !r.answered && !errors.Is(err, client.ErrRaftInternal) {
 		r.denied = kvclient.IsDenied(err)
 		return servicelist.List{}, nil
 	}
