@@ -14,7 +14,7 @@ witan: next start, also after a crash or a reboot. Make a backup now.
 witan: To keep the way back open, add a line to /etc/witan/witan.conf BEFORE the restart:
 witan:   WITAN_MAX_CLUSTER_VERSION=2   to go back to release 48faa22
 witan:   WITAN_MAX_CLUSTER_VERSION=1   to go back to release e413b1c
-witan: See "Go back" in /usr/share/doc/witan/operations.md.
+witan: See "Go back" in /usr/share/doc/witan/upgrade.md.
 END
   ;;
 esac

@@ -91,7 +91,7 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 
 func printStatus(app *cli.App, members []*doctor.Member) error {
 	if !doctor.AddV3Status(members) && app.V3() && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
-		app.Warnf("The cluster does not serve the v3 API yet; docs/operations.md says how to upgrade it.")
+		app.Warnf("The cluster does not serve the v3 API yet; docs/upgrade.md says how to upgrade it.")
 	}
 	if app.JSON() {
 		return app.PrintJSON(map[string]any{"members": members})
