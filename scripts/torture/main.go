@@ -2,7 +2,7 @@
 //
 // It is a black-box test: it starts binaries, speaks HTTP, sends signals and imports nothing of the
 // server, so the same scenarios can test witan and etcd 3.4. README.md describes the scenarios, and
-// docs/reliability.md has the current result.
+// docs/reliability.md is the overview.
 package main
 
 import (
