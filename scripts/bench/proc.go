@@ -18,6 +18,7 @@ const clockTick = 10 * time.Millisecond
 type memory struct {
 	RSS  int64
 	Anon int64 // the part of RSS that is not backed by files
+	Peak int64 // the highest RSS so far
 }
 
 // processCPU returns the user and system time that a process has used. Its CPU clock counts in
@@ -66,6 +67,8 @@ func parseProcessMemory(status string) (m memory, err error) {
 		switch name {
 		case "VmRSS":
 			into = &m.RSS
+		case "VmHWM":
+			into = &m.Peak
 		case "RssAnon":
 			into = &m.Anon
 		default:
@@ -78,7 +81,7 @@ func parseProcessMemory(status string) (m memory, err error) {
 		*into = kib << 10
 		found++
 	}
-	if found != 2 {
+	if found != 3 {
 		return m, errors.New("status of a process does not tell its memory")
 	}
 	return m, nil

@@ -16,8 +16,8 @@ func TestParseProcessWrites(t *testing.T) {
 }
 
 func TestParseProcessMemory(t *testing.T) {
-	got, err := parseProcessMemory("Name:\tetcd\nVmRSS:\t    2048 kB\nRssAnon:\t     512 kB\nRssFile:\t 1536 kB\n")
-	if want := (memory{RSS: 2 << 20, Anon: 512 << 10}); got != want || err != nil {
+	got, err := parseProcessMemory("Name:\tetcd\nVmHWM:\t    3072 kB\nVmRSS:\t    2048 kB\nRssAnon:\t     512 kB\nRssFile:\t 1536 kB\n")
+	if want := (memory{RSS: 2 << 20, Anon: 512 << 10, Peak: 3 << 20}); got != want || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	if _, err := parseProcessMemory("Name:\tetcd\nState:\tZ (zombie)\n"); err == nil {
