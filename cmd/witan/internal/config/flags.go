@@ -43,6 +43,7 @@ type Config struct {
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
 	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election"`
 	CORS            List   `flag:"cors" help:"origins that browsers may call from, * for all (default none)"`
+	EnableV2        bool   `flag:"enable-v2" default:"true" help:"accepted: the v2 API is always on"`
 
 	_ section `title:"Cluster (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
@@ -128,7 +129,6 @@ type Config struct {
 
 	LogLevel string `flag:"log-level" default:"info" validate:"oneof=debug info warn error dpanic panic fatal" help:"debug, info, warn, error, panic or fatal"`
 	Debug    bool   `flag:"debug" help:"the same as --log-level=debug"`
-	EnableV2 bool   `flag:"enable-v2" default:"true" help:"accepted: the v2 API is always on"`
 
 	_ section `title:"Configuration file" env:"WITAN ETCD"`
 
