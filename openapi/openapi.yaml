@@ -1475,7 +1475,7 @@ paths:
         {"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}
       responses:
         '200':
-          description: The leader; with several key groups, that of the meta group.
+          description: The leader; with several key groups, that of the first.
           headers: *clusterHeaders
           content:
             application/json:
