@@ -23,6 +23,10 @@ func v3Workloads() []workload {
 		small        = parameters{members: 1, connections: 1, callers: usualConnections, keys: 10_000, valueSize: 64}
 		list         = parameters{members: 1, connections: 1, callers: usualConnections, keys: 100, valueSize: 64}
 		watching     = parameters{members: 1, connections: 10, watchers: 1000, valueSize: 64}
+		pods         = parameters{members: 1, connections: 1, callers: 4, keys: 150_000, valueSize: 4 << 10}
+		million      = parameters{members: 1, connections: 1, callers: 4, keys: 1_000_000, valueSize: 512}
+		limited      = underLimit("1GiB", fillPods)
+		behind       = parameters{members: 1, connections: 10, watchers: 1000, keys: 20_000, valueSize: 256}
 		large        = parameters{members: 1, keys: 500_000, valueSize: 4 << 10}
 	)
 	row := func(name, label, series string, p parameters, prepare preparation, op operation) workload {
@@ -45,6 +49,17 @@ func v3Workloads() []workload {
 		row("queue", "list a queue with one job, after {jobs}", "list", queue, passJobsV3, listV3(v3Queue, 0)),
 		row("page", "the first 500 of {keys} of {size}, with their count", "4k", pages, keys, listV3(v3Keys, 500)),
 		row("put-4k", "put of "+calls, "4k", withCallers(pages, 16), keys, putV3(v3Keys)),
+		row("count", "count {keys} of up to {size}, in 1 GiB", "pods", pods, limited, countPods),
+		row("page-limited", "the first 500 of those {keys}, with their count", "pods", pods, limited, pagePods),
+		row("page-written", "the first 500 of those {keys}, between a put and a delete", "pods", pods, limited, pageAmidWrites),
+		{name: "count-restarted", label: "CPU of a restart and the first count of those {keys}", series: "pods", parameters: pods,
+			prepare: limited, measure: measureFirstCount, unit: inSeconds},
+		row("count-1m", "count {keys} of up to {size}", "million", million, fillPods, countPods),
+		row("page-1m", "the first 500 of {keys} of up to {size}, with their count", "million", million, fillPods, pagePods),
+		{name: "resume", label: "one of {watchers} of different prefixes resumes {revisions} behind", series: "behind", parameters: behind,
+			prepare: missRevisions, measure: measureResume(false)},
+		{name: "resume-restarted", label: "one of {watchers} resumes {revisions} behind, after a restart", series: "behind", parameters: behind,
+			prepare: missRevisions, measure: measureResume(true)},
 		row("get-three", "get of "+calls, "three", three, keys, getV3(false)),
 		row("put-three", "put of "+calls, "three", three, keys, putV3(v3Keys)),
 		{name: "renew", label: "renewal of a lease, {callers}", series: "three", parameters: three, measure: measureRenewals(0)},

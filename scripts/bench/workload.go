@@ -142,6 +142,7 @@ func (w workload) title() string {
 		"{contenders}", counted(w.connections, "contender"), "{waiters}", counted(w.watchers, "waiter"),
 		"{callers}", counted(w.callers, "caller"), "{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
 		"{updates}", fmt.Sprint(w.updates.Seconds(), " s"), "{volume}", exactBytes(w.volume),
+		"{revisions}", counted(w.keys, "revision"),
 	).Replace(w.label)
 	if w.members > 1 {
 		title += ", " + counted(w.members, "member")
