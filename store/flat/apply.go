@@ -170,6 +170,7 @@ func (tx *txn) commit() {
 	s, h := tx.store, &tx.next
 	if tx.changes.count > 0 {
 		tx.stageHistory()
+		s.counts.apply(h, tx.staged, tx.purges)
 	}
 	for _, keys := range tx.purges {
 		for _, key := range keys {

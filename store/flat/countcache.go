@@ -7,7 +7,8 @@ import (
 )
 
 // countCache remembers how many keys were left after the last pages that clients have read. Each page
-// must count the whole rest of its range, so without the cache a paged list would take quadratic time.
+// must count the whole rest of its range. A long list outlasts the recent changes of countIndex, and without
+// the cache it would then take quadratic time.
 // The count at a revision never changes.
 type countCache struct {
 	mu      sync.Mutex

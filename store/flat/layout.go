@@ -3,6 +3,7 @@ package flat
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"unsafe"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -52,6 +53,8 @@ func recordsOf(key, end []byte) keyrange.Range {
 }
 
 func recordKey(key []byte) string { return recordSpace + string(key) }
+
+func isRecord(stored string) bool { return strings.HasPrefix(stored, recordSpace) }
 
 func appendValueKey(b []byte, key string, piece int) []byte {
 	return append(append(append(b, valueSpace...), byte(piece)), key...)
@@ -114,6 +117,9 @@ func (e *entry) record() string {
 	}
 	return string(b) + e.value
 }
+
+// createsKey reports whether a record is the first version of its key: mod - create is 0.
+func createsKey(record string) bool { return record[0] == 0 }
 
 // decode sets e to a version of a key's record.
 func (e *entry) decode(key string, v mvcc.Version) error {

@@ -61,11 +61,17 @@ func (v *view) measure(r *pb.RangeRequest, at uint64) (rest *pb.RangeResponse, k
 	rest = &pb.RangeResponse{Header: header(v.head.revision())}
 	left := cmp.Or(max(r.Limit, 0), -1)
 	var kv mvccpb.KeyValue
-	err = v.scan(recordsOf(r.Key, r.RangeEnd), at, func(e entry) error {
+	s := recordsOf(r.Key, r.RangeEnd)
+	if r.CountOnly {
+		rest.Count, err = v.count(s, at)
+		return rest, 0, err
+	}
+	err = v.scan(s, at, func(e entry) error {
 		switch rest.Count++; {
-		case r.CountOnly || !passes(&e, r):
+		case !passes(&e, r):
 		case left == 0:
-			rest.More = true
+			rest.More, s.Start = true, recordSpace+e.key+"\x00"
+			return errStop
 		default:
 			left--
 			if e.value = ""; r.KeysOnly {
@@ -75,6 +81,11 @@ func (v *view) measure(r *pb.RangeRequest, at uint64) (rest *pb.RangeResponse, k
 		}
 		return nil
 	})
+	if err == nil && rest.More {
+		var others int64
+		others, err = v.count(s, at)
+		rest.Count += others
+	}
 	return rest, kvBytes, err
 }
 

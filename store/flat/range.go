@@ -83,6 +83,7 @@ type selection struct {
 	at       uint64 // the revision of the part that is being scanned
 	complete bool   // further keys are only counted
 	counted  bool   // and not even that
+	last     string // the record that has completed the response
 	sorting  []candidate
 	err      error
 }
@@ -106,14 +107,14 @@ func (rd *reader) read(r *pb.RangeRequest, at uint64, written rangeSet) (*pb.Ran
 	paging := r.Limit > 0 && len(written) == 0 && !r.CountOnly && !keyrange.Sorts(r) && !filters(r)
 	var count int64
 	if paging && r.Revision > 0 {
-		count, sel.counted = rd.store.counts.get(whole, at)
+		count, sel.counted = rd.store.rests.get(whole, at)
 	}
 	for part, changed := range written.split(whole) {
 		if sel.at = at; changed {
 			sel.at++
 		}
-		if err := rd.scanRecords(part, sel.at, sel.visit); err != nil || sel.err != nil {
-			return nil, cmp.Or(err, sel.err)
+		if err := sel.scan(part, sel.visit); err != nil {
+			return nil, err
 		}
 	}
 	sel.cut()
@@ -127,7 +128,7 @@ func (rd *reader) read(r *pb.RangeRequest, at uint64, written rangeSet) (*pb.Ran
 	resp := sel.resp
 	if resp.Count = max(resp.Count, count); paging && resp.Count-r.Limit >= leastRemembered {
 		rest := keyrange.Range{Start: recordKey(resp.Kvs[r.Limit-1].Key) + "\x00", End: whole.End}
-		rd.store.counts.put(rest, at, resp.Count-r.Limit)
+		rd.store.rests.put(rest, at, resp.Count-r.Limit)
 	}
 	return resp, rd.budget.settle()
 }
@@ -141,19 +142,33 @@ func passes(e *entry, r *pb.RangeRequest) bool {
 		e.create >= r.MinCreateRevision && (r.MaxCreateRevision == 0 || e.create <= r.MaxCreateRevision)
 }
 
+// scan calls each, which leads to visit, for the records in s until the response is complete. It counts the others.
+func (sel *selection) scan(s keyrange.Range, each func(stored string, record mvcc.Version) bool) error {
+	if !sel.complete {
+		if err := sel.scanRecords(s, sel.at, each); err != nil || !sel.complete {
+			return cmp.Or(err, sel.err)
+		}
+		s.Start = sel.last + "\x00"
+	}
+	if sel.counted {
+		return nil
+	}
+	rest, err := sel.count(s, sel.at)
+	sel.resp.Count += rest
+	return err
+}
+
 // visit takes the next record of the range, and reports whether the scan must go on.
 func (sel *selection) visit(stored string, record mvcc.Version) bool {
-	if sel.resp.Count++; sel.complete {
-		return true
-	}
+	sel.resp.Count++
 	var e entry
 	switch r := sel.request; {
 	case sel.fail(e.decode(stored[len(recordSpace):], record)) || !passes(&e, r):
 	case keyrange.Sorts(r):
 		sel.fail(sel.hold(&e))
 	case r.Limit > 0 && int64(len(sel.resp.Kvs)) == r.Limit:
-		sel.resp.More, sel.complete = true, true
-		return !sel.counted
+		sel.resp.More, sel.complete, sel.last = true, true, stored
+		return false
 	default:
 		sel.fail(sel.add(&e, sel.at))
 	}

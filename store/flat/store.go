@@ -21,7 +21,8 @@ type Store struct {
 	limits limits
 
 	leases leaseTable
-	counts countCache
+	counts countIndex
+	rests  countCache
 	events eventIndex
 
 	// applyMu is the WriteLock of base. It guards the fields of this block.
@@ -42,11 +43,17 @@ type limits struct {
 	list    int // bytes of a list of changes that a record of the history holds itself
 	piece   int // bytes of a value or of a list under one key
 	deleted int // bytes of the cover of a Trim, which every checkpoint repeats
+
+	span   int64 // bytes of the count index for each key
+	recent int64 // bytes of the changes that the count index remembers
 }
 
 // Changing expired or list changes the results of commands, and changing piece the layout. Either needs
 // a new format.
-var defaultLimits = limits{events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20, deleted: 3 << 10}
+var defaultLimits = limits{
+	events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20, deleted: 3 << 10,
+	span: 1, recent: 1 << 20,
+}
 
 func baseOptions(o store.Options) replicated.Options {
 	return replicated.Options{
@@ -106,12 +113,14 @@ func open(o store.Options, l limits) (*Store, error) {
 
 // resume continues from a database that was opened or restored.
 func (s *Store) resume() error {
-	s.counts.clear()
+	h := s.engine.Head()
+	s.counts.reset(s.engine.DB(), &h, &s.limits)
+	s.rests.clear()
 	journal, err := s.engine.DB().Journal()
 	if err != nil {
 		return err
 	}
-	return s.leases.load(journal, s.engine.Head().leases)
+	return s.leases.load(journal, h.leases)
 }
 
 // Stats is the size of a Store. It is equal on all members at one position of the log.

@@ -79,15 +79,15 @@ func (st *stream) read(rd *reader, at uint64) (*pb.RangeResponse, error) {
 
 	r, chunk, full := st.request, new(pb.RangeResponse), false
 	sel := selection{reader: rd, request: r, resp: chunk, at: at, complete: r.CountOnly, counted: st.counted}
-	err := rd.scanRecords(st.rest, at, func(stored string, record mvcc.Version) bool {
+	err := sel.scan(st.rest, func(stored string, record mvcc.Version) bool {
 		// Without a reserve function the budget only adds up.
-		if full = rd.budget.owed >= chunkBytes && !sel.complete && int64(len(chunk.Kvs)) != r.Limit; full {
+		if full = rd.budget.owed >= chunkBytes && int64(len(chunk.Kvs)) != r.Limit; full {
 			st.rest.Start = stored
 			return false
 		}
 		return sel.visit(stored, record)
 	})
-	if err = cmp.Or(err, sel.err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if !full {
