@@ -30,6 +30,7 @@ func (s *Set) OpenBackup(ctx context.Context, program string) (*store.Backup, er
 }
 
 // OpenLocalBackup pins the users and each group as far as this member has applied them. It is for a member that is cut off.
+// So the backup may have a write of one group, and lack an earlier write of another.
 func (s *Set) OpenLocalBackup(program string) (*store.Backup, error) {
 	users, _ := s.Auth.Local()
 	groups, _ := s.Running()

@@ -21,8 +21,8 @@ const maxNameBytes = 254 // as text, with the final dot
 
 // zone has every name in the domain at one moment. It does not change once newZone has returned.
 type zone struct {
-	Config // that of the Server
-	serial uint32
+	Config        // that of the Server
+	serial uint32 // the low bits of v2's index, so a change in v3 does not raise it
 
 	// names are in lower case, and relative to domain, which is "". All ancestors of a name are
 	// present, because NXDOMAIN denies everything below a name (RFC 8020).
