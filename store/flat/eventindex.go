@@ -1,8 +1,6 @@
 package flat
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -10,97 +8,174 @@ import (
 	"weak"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/witan-kv/witan/internal/keyrange"
 )
 
-// The history is ordered by revision, and a watcher asks by key. This file has two indexes that spare it the
-// changes of other keys. Both are built when they are first read, so they cost writes nothing. What they
+// The history is ordered by revision, and a watcher asks by key. The indexes of this file spare it the changes
+// of other keys. They are built when a watcher has met such changes, so they cost writes nothing. What they
 // describe never changes.
 
 const (
-	blockRevisions = 2048 // a block is this many revisions, from a multiple of it on
-	coverPrefixes  = 64   // most prefixes in the cover of a block
-	coverKeyBytes  = 256  // longest prefix in a cover
+	coverPrefixes = 64  // most prefixes in the cover of a block
+	coverKeyBytes = 256 // longest prefix in a cover
+	changeBytes   = 40  // of an indexedChange and its place in byKey, beside the key
 )
 
 // eventIndex holds the indexes of one store.
+//
+// Watchers need the same changes at the same moment: all resume after a restart, or ask for a huge revision. So
+// sorted changes are kept only until a garbage collection finds them unused.
 type eventIndex struct {
-	mu     sync.Mutex
-	covers map[int64][]string // by a block's first revision: every key that it changes has one of these prefixes
-	oldest int64              // no cover is of an earlier block
+	// sorting is held while changes are read and sorted, and guards long. It is taken before mu.
+	sorting sync.Mutex
+	long    weak.Pointer[sortedChanges]
 
-	// longMu is held while a long list is sorted. All watchers ask for a huge revision at the same moment,
-	// so the list is kept only until the next garbage collection.
-	longMu sync.Mutex
-	long   weak.Pointer[sortedChanges]
+	mu     sync.Mutex
+	blocks []block // ascending and disjoint
 
 	newest putsCache
 }
 
-// isQuiet reports whether the block that begins at first is known to have no matching event.
-func (p *eventPage) isQuiet(first int64) (bool, error) {
-	oldest := max(int64(p.head.Oldest), p.head.compacted())
-	if p.discard || first < oldest || first+blockRevisions-1 > p.head.revision() {
-		return false, nil
-	}
-	x := &p.store.events
-	x.mu.Lock()
-	cover, ok := x.covers[first]
-	x.mu.Unlock()
-	if !ok {
-		var err error
-		if cover, err = p.readCover(first); err != nil {
-			return false, err
-		}
-		x.addCover(first, cover, oldest)
-	}
-	p.examined += len(cover)
-	return !slices.ContainsFunc(cover, func(prefix string) bool { return p.matches(prefix, true) }), nil
+// block describes the revisions from first to last. It does not cross a multiple of limits.block.
+type block struct {
+	first, last int64
+	open        bool     // it was cut short by the present revision
+	cover       []string // every key that it changes has one of these prefixes
+	changes     weak.Pointer[blockChanges]
 }
 
-// addCover stores a cover, and drops those of blocks before the revision oldest.
-func (x *eventIndex) addCover(first int64, cover []string, oldest int64) {
+// blockChanges is the changes of a block.
+type blockChanges struct {
+	list  []indexedChange // in the order of the events
+	byKey []int32         // positions in list, in key order, without long
+	long  []int32         // positions in list that stand for a whole revision; see historyRecord
+}
+
+type indexedChange struct {
+	key      string // of a long list, the prefix of its keys
+	revision int64
+	kind     mvccpb.Event_EventType
+	long     bool
+}
+
+// search returns the position of the first block that ends at or after a revision. The caller holds mu.
+func (x *eventIndex) search(revision int64) int {
+	return sort.Search(len(x.blocks), func(i int) bool { return x.blocks[i].last >= revision })
+}
+
+// find returns the block of a revision. If there is none, it returns the one before, or an empty one.
+func (x *eventIndex) find(revision int64) (_ block, found bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.covers == nil {
-		x.covers = map[int64][]string{}
+	switch i := x.search(revision); {
+	case i < len(x.blocks) && x.blocks[i].first <= revision:
+		return x.blocks[i], true
+	case i > 0:
+		return x.blocks[i-1], false
 	}
-	if oldest > x.oldest {
-		x.oldest = oldest
-		maps.DeleteFunc(x.covers, func(first int64, _ []string) bool { return first < oldest })
-	}
-	x.covers[first] = cover
+	return block{}, false
 }
 
-// readCover computes the cover of a block. If the block is too large for that, it covers all keys.
-func (p *eventPage) readCover(first int64) ([]string, error) {
-	var (
-		prefixes           []string
-		failed             error
-		revisions, changes int
-	)
-	add := func(_ mvccpb.Event_EventType, key string) error { //nolint:unparam // readChanges needs this signature
-		if prefixes = append(prefixes, strings.Clone(key[:min(len(key), coverKeyBytes)])); len(prefixes) > 2*blockRevisions {
-			prefixes = shorten(prefixes)
-		}
-		changes++
-		return nil
+// insert replaces the blocks that b overlaps, and drops those before the revision oldest.
+func (x *eventIndex) insert(b block, oldest int64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	end := sort.Search(len(x.blocks), func(i int) bool { return x.blocks[i].first > b.last })
+	x.blocks = slices.Replace(x.blocks, x.search(b.first), end, b)
+	x.blocks = slices.Delete(x.blocks, 0, x.search(oldest))
+}
+
+// sortBlock returns the block of a revision, with its changes. If blocks before that are missing too, it may
+// return one of those.
+func (p *eventPage) sortBlock(revision int64) (block, *blockChanges, error) {
+	x, width, oldest := &p.store.events, p.store.limits.block, int64(p.head.Oldest)
+	x.sorting.Lock()
+	defer x.sorting.Unlock()
+	b, found := x.find(revision)
+	if changes := b.changes.Value(); found && changes != nil {
+		return b, changes, nil
 	}
-	err := p.History(uint64(first), uint64(first+blockRevisions-1), func(revision uint64, encoded string) bool {
-		var record historyRecord
-		switch record, failed = decodeHistoryRecord(revision, encoded); {
-		case failed != nil:
-		case record.pieces > 0:
-			failed = add(0, record.list)
-		default:
-			failed = readChanges(record.list, add)
+	if !found && !b.open {
+		b.first = b.last + 1
+	}
+	aligned := revision - revision%width
+	b = block{first: max(b.first, aligned, oldest)}
+	changes, err := p.readBlock(&b, min(aligned+width-1, p.head.revision()))
+	if err != nil {
+		return block{}, nil, err
+	}
+	p.examined += len(changes.list)
+	changes.sort()
+	b.cover, b.changes = changes.cover(), weak.Make(changes)
+	x.insert(b, oldest)
+	return b, changes, nil
+}
+
+// readBlock reads the changes from b.first up to last, or fewer if they are large, and sets the end of b.
+func (p *eventPage) readBlock(b *block, last int64) (*blockChanges, error) {
+	c, room := new(blockChanges), p.store.limits.blockBytes
+	next, err := p.eachRevision(b.first, last, func(revision int64, record *historyRecord) (more bool, err error) {
+		add := func(kind mvccpb.Event_EventType, key string) error { //nolint:unparam // readChanges needs this signature
+			c.list = append(c.list, indexedChange{strings.Clone(key), revision, kind, record.pieces > 0})
+			room -= len(key) + changeBytes
+			return nil
 		}
-		revisions++
-		return failed == nil && changes < 8*maxExamined
+		if record.pieces > 0 {
+			err = add(0, record.list)
+		} else {
+			err = readChanges(record.list, add)
+		}
+		return room > 0, err
 	})
-	if p.examined += changes; revisions < blockRevisions {
-		prefixes = []string{""}
+	b.last, b.open = next-1, next > p.head.revision() && room > 0
+	return c, err
+}
+
+func (c *blockChanges) sort() {
+	c.byKey = make([]int32, 0, len(c.list))
+	for i := range c.list {
+		if c.list[i].long {
+			c.long = append(c.long, int32(i))
+		} else {
+			c.byKey = append(c.byKey, int32(i))
+		}
 	}
-	return slices.Clone(shorten(prefixes)), cmp.Or(err, failed)
+	slices.SortFunc(c.byKey, func(a, b int32) int { return strings.Compare(c.list[a].key, c.list[b].key) })
+}
+
+func (c *blockChanges) cover() []string {
+	prefixes := make([]string, 0, len(c.list))
+	for _, i := range slices.Concat(c.byKey, c.long) {
+		key := c.list[i].key
+		prefixes = append(prefixes, key[:min(len(key), coverKeyBytes)])
+	}
+	cover := slices.Clone(shorten(prefixes))
+	for i := range cover {
+		cover[i] = strings.Clone(cover[i])
+	}
+	return cover
+}
+
+// matching returns, ascending, the positions of the changes of some records, and of all long lists, in the revisions from
+// first to last.
+func (c *blockChanges) matching(records keyrange.Range, first, last int64) (positions []int32) {
+	search := func(stored string) int {
+		if stored == recordEnd {
+			return len(c.byKey)
+		}
+		return sort.Search(len(c.byKey), func(i int) bool { return c.list[c.byKey[i]].key >= stored[len(recordSpace):] })
+	}
+	from := search(records.Start)
+	for _, part := range [...][]int32{c.byKey[from:max(from, search(records.End))], c.long} {
+		for _, i := range part {
+			if revision := c.list[i].revision; revision >= first && revision <= last {
+				positions = append(positions, i)
+			}
+		}
+	}
+	slices.Sort(positions)
+	return positions
 }
 
 // shorten returns at most coverPrefixes prefixes that cover the given ones, in their array. It replaces
@@ -127,61 +202,4 @@ func shorten(prefixes []string) []string {
 		}
 	}
 	return kept
-}
-
-// sortedChanges is the list of changes of one revision, in key order.
-type sortedChanges struct {
-	revision uint64
-	changes  []placedChange
-}
-
-type placedChange struct {
-	key   string
-	place int32 // among the events of the revision
-	kind  mvccpb.Event_EventType
-}
-
-// addLongRevision adds the matching events of a revision whose list is stored in pieces.
-func (p *eventPage) addLongRevision(revision uint64, record *historyRecord) error {
-	sorted, err := p.sortChanges(revision, record)
-	if err != nil {
-		return err
-	}
-	from := p.records.Start[len(recordSpace):]
-	changes := sorted.changes
-	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].key >= from }):]
-	changes = slices.Clone(changes[:sort.Search(len(changes), func(i int) bool { return !p.matches(changes[i].key, false) })])
-	slices.SortFunc(changes, func(a, b placedChange) int { return cmp.Compare(a.place, b.place) })
-	p.examined += len(changes)
-	for _, c := range changes {
-		if err := p.addEvent(revision, c.kind, c.key); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *eventPage) sortChanges(revision uint64, record *historyRecord) (*sortedChanges, error) {
-	x := &p.store.events
-	x.longMu.Lock()
-	defer x.longMu.Unlock()
-	if sorted := x.long.Value(); sorted != nil && sorted.revision == revision {
-		return sorted, nil
-	}
-	list, err := p.changes(revision, record)
-	if err != nil {
-		return nil, err
-	}
-	sorted := &sortedChanges{revision: revision}
-	err = readChanges(list, func(kind mvccpb.Event_EventType, key string) error {
-		sorted.changes = append(sorted.changes, placedChange{strings.Clone(key), int32(len(sorted.changes)), kind})
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	p.examined += len(sorted.changes)
-	slices.SortFunc(sorted.changes, func(a, b placedChange) int { return strings.Compare(a.key, b.key) })
-	x.long = weak.Make(sorted)
-	return sorted, nil
 }

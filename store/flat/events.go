@@ -3,6 +3,7 @@ package flat
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -60,14 +61,7 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 		}
 	}
 	for p.maxBytes = cmp.Or(q.MaxBytes, defaultPageBytes); next <= last && err == nil && !p.full(); {
-		first := next - next%blockRevisions
-		end := min(last, first+blockRevisions-1)
-		var quiet bool
-		if quiet, err = p.isQuiet(first); quiet {
-			next = end + 1
-		} else if err == nil {
-			next, err = p.addRevisions(next, end)
-		}
+		next, err = p.advance(next, last)
 	}
 	return next, err
 }
@@ -75,24 +69,58 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 // full reports whether the page takes no further revision.
 func (p *eventPage) full() bool { return p.bytes >= p.maxBytes || p.examined >= maxExamined }
 
-// addRevisions adds at least the revision next, and those up to last until the page is full. It returns the
-// first one that it has not added.
-func (p *eventPage) addRevisions(next, last int64) (int64, error) {
-	var failed error
-	full := false
-	err := p.History(uint64(next), uint64(last), func(revision uint64, record string) bool {
-		if revision != uint64(next) {
-			return false
+// advance adds revisions from next on in the cheapest way, and returns the first one that it has not added.
+// A page reads the history itself for as long as that has mostly its own keys.
+func (p *eventPage) advance(next, last int64) (_ int64, err error) {
+	b, found := p.store.events.find(next)
+	changes := b.changes.Value()
+	switch sorts := func() bool { return p.missed >= p.store.limits.missed+len(p.events) }; {
+	case p.discard:
+		return p.addRevisions(next, last, p.full)
+	case found && !slices.ContainsFunc(b.cover, func(prefix string) bool { return p.matches(prefix, true) }):
+		p.examined += len(b.cover)
+		return min(b.last, last) + 1, nil
+	case found && changes != nil:
+	case !sorts():
+		return p.addRevisions(next, last, func() bool { return p.full() || sorts() })
+	default:
+		if b, changes, err = p.sortBlock(next); err != nil || b.last < next {
+			return next, err
 		}
-		failed = p.addRevision(revision, record)
-		next++
-		full = p.full()
-		return failed == nil && !full
-	})
-	if err = cmp.Or(err, failed); err == nil && !full && next <= last {
-		err = lostRevision(next)
 	}
-	return next, err
+	p.examined += len(b.cover)
+	return p.addSorted(changes, next, min(b.last, last))
+}
+
+// addSorted adds the revisions of a block from next to last until the page is full, and returns the first one
+// that it has not added.
+func (p *eventPage) addSorted(changes *blockChanges, next, last int64) (_ int64, err error) {
+	var begun int64
+	for _, i := range changes.matching(p.records, next, last) {
+		c := &changes.list[i]
+		if begun != 0 && c.revision != begun && p.full() {
+			return c.revision, nil
+		}
+		p.examined++
+		if begun = c.revision; !c.long {
+			err = p.addEvent(uint64(c.revision), c.kind, c.key)
+		} else if p.matches(c.key, true) {
+			_, err = p.addRevisions(c.revision, c.revision, p.full)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return last + 1, nil
+}
+
+// addRevisions adds at least the revision next, and those up to last until stop is true. It returns the
+// first one that it has not added.
+func (p *eventPage) addRevisions(next, last int64, stop func() bool) (int64, error) {
+	return p.eachRevision(next, last, func(revision int64, record *historyRecord) (bool, error) {
+		err := p.addRevision(uint64(revision), record)
+		return !stop(), err
+	})
 }
 
 // eventPage is the state of one call of Events.
@@ -105,6 +133,7 @@ type eventPage struct {
 
 	events          []*mvccpb.Event
 	bytes, examined int
+	missed          int   // changes of other keys that it has read
 	last            entry // the last put, which is the previous version for the next event of a busy key
 }
 
@@ -115,20 +144,21 @@ func (p *eventPage) matches(key string, prefix bool) bool {
 		(p.records.End == recordEnd || key < p.records.End[len(recordSpace):])
 }
 
-func (p *eventPage) addRevision(revision uint64, encoded string) error {
-	record, err := decodeHistoryRecord(revision, encoded)
-	if p.examined++; err != nil || record.pieces > 0 && !p.matches(record.list, true) {
-		return err
+func (p *eventPage) addRevision(revision uint64, record *historyRecord) error {
+	if p.examined++; record.pieces > 0 && !p.matches(record.list, true) {
+		p.missed++
+		return nil
 	}
 	if record.pieces > 0 && !p.discard {
-		return p.addLongRevision(revision, &record)
+		return p.addLongRevision(revision, record)
 	}
-	list, err := p.changes(revision, &record)
+	list, err := p.changes(revision, record)
 	if err != nil {
 		return err
 	}
 	return readChanges(list, func(kind mvccpb.Event_EventType, key string) error {
 		if p.examined++; !p.matches(key, false) {
+			p.missed++
 			return nil
 		}
 		return p.addEvent(revision, kind, strings.Clone(key))

@@ -122,6 +122,30 @@ func (v *view) historyRecord(revision uint64) (historyRecord, error) {
 	return record, cmp.Or(err, malformed)
 }
 
+// eachRevision calls each for the records of the revisions from next to last, until it returns false or an error.
+// It returns the first revision that it has not visited.
+func (v *view) eachRevision(next, last int64, each func(revision int64, record *historyRecord) (more bool, err error)) (int64, error) {
+	var (
+		record historyRecord
+		failed error
+	)
+	more := true
+	err := v.History(uint64(next), uint64(last), func(revision uint64, encoded string) bool {
+		if revision != uint64(next) {
+			return false
+		}
+		if record, failed = decodeHistoryRecord(revision, encoded); failed == nil {
+			more, failed = each(next, &record)
+		}
+		next++
+		return failed == nil && more
+	})
+	if err = cmp.Or(err, failed); err == nil && more && next <= last {
+		err = lostRevision(next)
+	}
+	return next, err
+}
+
 // changes returns the whole list of a record.
 func (v *view) changes(revision uint64, r *historyRecord) (string, error) {
 	if r.pieces == 0 {

@@ -46,13 +46,17 @@ type limits struct {
 
 	span   int64 // bytes of the count index for each key
 	recent int64 // bytes of the changes that the count index remembers
+
+	missed     int   // changes of other keys after which a page of the history sorts a block
+	block      int64 // revisions of a block
+	blockBytes int   // of sorted changes, after which a block takes no further revision
 }
 
 // Changing expired or list changes the results of commands, and changing piece the layout. Either needs
 // a new format.
 var defaultLimits = limits{
 	events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20, deleted: 3 << 10,
-	span: 1, recent: 1 << 20,
+	span: 1, recent: 1 << 20, missed: 64, block: 2048, blockBytes: 1 << 20,
 }
 
 func baseOptions(o store.Options) replicated.Options {

@@ -40,40 +40,23 @@ func (s *Store) PlanTrim(revision int64, reason string, stop <-chan struct{}) (T
 func (v *view) deletionsUntil(last int64, interrupted func() error) ([]deletedRange, error) {
 	const batch = 4096 // deletions that are held before they are summarized
 	list, _ := v.head.deleted.decode()
-	add := func(revision uint64, encoded string) error {
-		record, err := decodeHistoryRecord(revision, encoded)
-		if err != nil {
-			return err
+	if v.head.Events == 0 {
+		return list, nil
+	}
+	_, err := v.eachRevision(int64(v.head.Oldest), last, func(revision int64, record *historyRecord) (bool, error) {
+		changes, err := v.changes(uint64(revision), record)
+		if err = cmp.Or(interrupted(), err); err != nil {
+			return false, err
 		}
-		changes, err := v.changes(revision, &record)
-		if err != nil {
-			return err
-		}
-		return readChanges(changes, func(kind mvccpb.Event_EventType, key string) error {
+		return true, readChanges(changes, func(kind mvccpb.Event_EventType, key string) error {
 			if kind == mvccpb.Event_DELETE {
-				if list = append(list, deletionOf(key, int64(revision))); len(list) >= batch {
+				if list = append(list, deletionOf(key, revision)); len(list) >= batch {
 					list = summarize(list, v.store.limits.deleted)
 				}
 			}
 			return nil
 		})
-	}
-	if v.head.Events == 0 {
-		return list, nil
-	}
-	var failed error
-	next := v.head.Oldest
-	err := v.History(next, uint64(last), func(revision uint64, encoded string) bool {
-		if revision != next {
-			return false
-		}
-		next++
-		failed = cmp.Or(interrupted(), add(revision, encoded))
-		return failed == nil
 	})
-	if err = cmp.Or(err, failed); err == nil && next <= uint64(last) {
-		err = lostRevision(int64(next))
-	}
 	return summarize(list, v.store.limits.deleted), err
 }
 
