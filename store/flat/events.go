@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -24,6 +25,7 @@ type EventQuery struct {
 const (
 	defaultPageBytes = 1 << 20
 	maxExamined      = 16 << 10 // changes after which a call of Events begins no further revision
+	batchChanges     = 64       // whose versions are read together
 	eventOverhead    = 192      // bytes of an event in memory beside its keys and values
 )
 
@@ -69,49 +71,110 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 // full reports whether the page takes no further revision.
 func (p *eventPage) full() bool { return p.bytes >= p.maxBytes || p.examined >= maxExamined }
 
-// advance adds revisions from next on in the cheapest way, and returns the first one that it has not added.
-// A page reads the history itself for as long as that has mostly its own keys.
-func (p *eventPage) advance(next, last int64) (_ int64, err error) {
-	b, found := p.store.events.find(next)
-	changes := b.changes.Value()
-	switch sorts := func() bool { return p.missed >= p.store.limits.missed+len(p.events) }; {
-	case p.discard:
+// advance adds revisions from next on, and returns the first one that it has not added. A page reads the history
+// itself where no index helps, for as long as that has mostly its own keys.
+func (p *eventPage) advance(next, last int64) (int64, error) {
+	if p.discard {
 		return p.addRevisions(next, last, p.full)
-	case found && !slices.ContainsFunc(b.cover, func(prefix string) bool { return p.matches(prefix, true) }):
-		p.examined += len(b.cover)
-		return min(b.last, last) + 1, nil
-	case found && changes != nil:
-	case !sorts():
-		return p.addRevisions(next, last, func() bool { return p.full() || sorts() })
-	default:
-		if b, changes, err = p.sortBlock(next); err != nil || b.last < next {
-			return next, err
-		}
 	}
-	p.examined += len(b.cover)
-	return p.addSorted(changes, next, min(b.last, last))
-}
-
-// addSorted adds the revisions of a block from next to last until the page is full, and returns the first one
-// that it has not added.
-func (p *eventPage) addSorted(changes *blockChanges, next, last int64) (_ int64, err error) {
-	var begun int64
-	for _, i := range changes.matching(p.records, next, last) {
-		c := &changes.list[i]
-		if begun != 0 && c.revision != begun && p.full() {
+	changes, end, err := p.findChanges(next, last)
+	switch {
+	case err != nil:
+		return 0, err
+	case end == next:
+		return p.addRevisions(next, last, func() bool { return p.full() || p.needsIndex() })
+	}
+	defer p.DropPrefetched()
+	if err := p.prefetch(changes); err != nil {
+		return 0, err
+	}
+	for i, c := range changes {
+		if i > 0 && c.revision != changes[i-1].revision && p.bytes >= p.maxBytes {
 			return c.revision, nil
 		}
-		p.examined++
-		if begun = c.revision; !c.long {
-			err = p.addEvent(uint64(c.revision), c.kind, c.key)
-		} else if p.matches(c.key, true) {
+		if c.long {
 			_, err = p.addRevisions(c.revision, c.revision, p.full)
+		} else {
+			err = p.addEvent(uint64(c.revision), c.kind, c.key)
 		}
 		if err != nil {
 			return 0, err
 		}
 	}
-	return last + 1, nil
+	return end, nil
+}
+
+func (p *eventPage) needsIndex() bool { return p.missed >= p.store.limits.missed+len(p.events) }
+
+// findChanges returns a batch of the matching changes from the revision next on, and the first revision that it
+// does not cover. It stops where the history has no index, unless the page needs one.
+func (p *eventPage) findChanges(next, last int64) (batch []*indexedChange, _ int64, err error) {
+	for next <= last && len(batch) < batchChanges && !p.full() {
+		b, found := p.store.events.find(next)
+		p.examined += len(b.cover)
+		if found && !slices.ContainsFunc(b.cover, func(prefix string) bool { return p.matches(prefix, true) }) {
+			next = min(b.last, last) + 1
+			continue
+		}
+		changes := b.changes.Value()
+		if !found || changes == nil {
+			if !p.needsIndex() {
+				break
+			}
+			if b, changes, err = p.sortBlock(next); err != nil {
+				return nil, 0, err
+			}
+		}
+		for _, i := range changes.matching(p.records, next, last) {
+			c := &changes.list[i]
+			if n := len(batch); n >= batchChanges && c.revision != batch[n-1].revision {
+				return batch, c.revision, nil
+			}
+			if p.examined++; !c.long || p.matches(c.key, true) {
+				batch = append(batch, c)
+			}
+		}
+		next = max(next, min(b.last, last)+1)
+	}
+	return batch, next, nil
+}
+
+// prefetch reads the records of some changes together, and then as many of their values as fit the page.
+func (p *eventPage) prefetch(changes []*indexedChange) error {
+	records := make([]mvcc.Lookup, 0, len(changes))
+	for _, c := range changes {
+		if c.long {
+			continue
+		}
+		stored := recordSpace + c.key
+		if c.kind == mvccpb.Event_PUT {
+			records = append(records, mvcc.Lookup{Key: stored, At: uint64(c.revision)})
+		}
+		if p.previous && c.revision > p.head.compacted() {
+			records = append(records, mvcc.Lookup{Key: stored, At: uint64(c.revision - 1)})
+		}
+	}
+	if len(records) < 2 {
+		return nil
+	}
+	if err := p.Prefetch(slices.Clone(records)); err != nil {
+		return err
+	}
+	var values []mvcc.Lookup
+	room := p.maxBytes - p.bytes
+	for _, l := range records {
+		var e entry
+		if _, err := p.get(&e, l.Key[len(recordSpace):], l.At); err != nil {
+			return err
+		}
+		if room -= e.size; room < 0 {
+			break
+		}
+		if !e.loaded() {
+			values = append(values, mvcc.Lookup{Key: valueKey(e.key, 0), At: l.At})
+		}
+	}
+	return p.Prefetch(values)
 }
 
 // addRevisions adds at least the revision next, and those up to last until stop is true. It returns the

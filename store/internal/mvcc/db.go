@@ -36,6 +36,7 @@ type DB struct {
 	commit  uint64 // Badger version of the newest checkpoint
 	journal journalParts
 	written atomic.Int64 // see Written
+	windows windowCache
 
 	mu      sync.Mutex
 	pins    map[uint64]int // number of views by their lowest index

@@ -113,28 +113,6 @@ func (d *DB) DropTornSegments(frontier uint64) error {
 	return nil
 }
 
-// window is a range of indexes whose end no pack crosses.
-type window struct {
-	from, to uint64
-	packed   bool // a version in the range may be inside of a newer entry
-}
-
-// windowAt returns the part of a window from index to its end. Above the last window the result
-// covers only index.
-func (d *DB) windowAt(index uint64) window {
-	c := d.segments(index)
-	defer c.close()
-	for c.next() {
-		switch c.it.Item().UserMeta() {
-		case metaWindowEnd:
-			return window{from: index, to: c.end, packed: true}
-		case metaUnpacked:
-			return window{from: index, to: c.end}
-		}
-	}
-	return window{from: index, to: index}
-}
-
 // segmentCursor iterates over the segments on disk.
 type segmentCursor struct {
 	txn     *badger.Txn

@@ -19,8 +19,9 @@ type View struct {
 	low      uint64 // lowest index that is pinned
 	frontier uint64
 	epoch    uint64      // layers.epoch when the view was taken
-	window   window      // cached by searchEnd
 	run      *versionRun // set by ReadBack
+
+	prefetched [][]prefetched // of each call of Prefetch, in the order of compareLookups
 }
 
 // Release ends the view. It must be called exactly once.
@@ -32,6 +33,11 @@ func (v *View) DB() *DB { return v.db }
 // Get returns the version of key that was current at index at. found is false if the key did not
 // exist then.
 func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
+	if v.prefetched != nil {
+		if version, ok := v.getPrefetched(key, at); ok {
+			return version, !version.Tombstone, nil
+		}
+	}
 	version, ok, miss := v.getFromMemory(key, at)
 	if ok {
 		return version, !version.Tombstone, nil
@@ -117,11 +123,8 @@ func (v *View) searchEnd(at, flushed uint64) uint64 {
 	if at >= flushed {
 		return at
 	}
-	if at < v.window.from || at > v.window.to {
-		v.window = v.db.windowAt(at)
+	if w := v.db.windowAt(at, flushed); w.packed {
+		return w.to
 	}
-	if !v.window.packed {
-		return at
-	}
-	return v.window.to
+	return at
 }
