@@ -17,6 +17,9 @@ const (
 
 	// changePause is the time between two changes of a registry that is never at rest.
 	changePause = 5 * time.Millisecond
+
+	// restPause is the time before a change that finds the member at rest.
+	restPause = 300 * time.Millisecond
 )
 
 // dnsWorkloads returns the workloads of --dns. Their keys are services, and their connections are sockets.
@@ -25,15 +28,24 @@ func dnsWorkloads() []workload {
 		return workload{name: name, label: label, series: "dns", prepare: registerServices, measure: m, unit: unit,
 			parameters: parameters{members: 1, connections: connections, keys: 1000}}
 	}
+	larger := func(w workload) workload {
+		w.name, w.label, w.keys = w.name+"-10x", w.label+", with ten times the services", 10*w.keys
+		return w
+	}
+	delay := row("delay", "from sending a change until DNS shows it", 0, measureDelay, inMilliseconds)
+	cost := row("cpu-change", "CPU for one change, its write included", 0, measureChangeCPU, inMicroseconds)
 	return []workload{
 		row("a", "A by UDP", usualConnections, queries("udp", dns.TypeA), nil),
 		row("srv", "SRV by UDP", usualConnections, queries("udp", dns.TypeSRV), nil),
 		row("tcp", "A by TCP", usualConnections, queries("tcp", dns.TypeA), nil),
 		row("lone", "A by UDP", 1, queries("udp", dns.TypeA), nil),
 		row("changing", "A by UDP while services change", usualConnections, whileChanging(queries("udp", dns.TypeA)), nil),
-		row("delay", "from sending a change until DNS shows it", 0, measureDelay, inMilliseconds),
+		delay,
+		cost,
 		row("delay-changing", "the same while other services change", 0, whileChanging(measureDelay), inMilliseconds),
 		row("cpu-changing", "share of a core for those changes, their writes included", 0, whileChanging(measureIdleCPU), inPercent),
+		larger(delay),
+		larger(cost),
 	}
 }
 
@@ -107,7 +119,7 @@ func whileChanging(m measurement) measurement {
 // enough apart for each to find the member at rest, unless others go on.
 func measureDelay(ctx context.Context, t *target, u turn) (s sample, err error) {
 	for until := time.Now().Add(u.duration); s.Cost == 0 || time.Now().Before(until); {
-		if err := pause(ctx, min(u.duration, 300*time.Millisecond)); err != nil {
+		if err := pause(ctx, min(u.duration, restPause)); err != nil {
 			return s, err
 		}
 		delay, err := t.showChange(ctx)
@@ -117,6 +129,26 @@ func measureDelay(ctx context.Context, t *target, u turn) (s sample, err error) 
 		s.Cost = max(s.Cost, delay.Seconds())
 	}
 	return s, nil
+}
+
+// measureChangeCPU measures the member's CPU time in µs for a change, until DNS shows it. It includes the
+// queries that ask for it meanwhile.
+func measureChangeCPU(ctx context.Context, t *target, u turn) (sample, error) {
+	var used time.Duration
+	changes := 0
+	for until := time.Now().Add(u.duration); changes == 0 || time.Now().Before(until); changes++ {
+		if err := pause(ctx, min(u.duration, restPause)); err != nil {
+			return sample{}, err
+		}
+		before, errBefore := total(t.cluster, processCPU)
+		_, err := t.showChange(ctx)
+		after, errAfter := total(t.cluster, processCPU)
+		if err := errors.Join(errBefore, err, errAfter); err != nil {
+			return sample{}, err
+		}
+		used += after - before
+	}
+	return sample{Cost: microseconds(used) / float64(changes)}, nil
 }
 
 // showChange registers a new service, and returns the time from sending that until DNS has it.
