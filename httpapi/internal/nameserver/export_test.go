@@ -5,6 +5,8 @@ import (
 
 	"github.com/miekg/dns"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/service"
 )
 
 // FollowWithoutPort follows source until the test ends. lookup returns the addresses of the service
@@ -19,5 +21,17 @@ func FollowWithoutPort(t *testing.T, c Config, log zerolog.Logger, source Source
 			return dns.RcodeToString[m.Rcode]
 		}
 		return data(m.Answer)
+	}
+}
+
+// RandomValue is for tests with a cluster.
+var RandomValue = randomValue
+
+// Updated returns a function that updates one zone, and returns all that it then holds.
+func Updated() func(Snapshot) string {
+	z := zoneOf(service.Listing{})
+	return func(s Snapshot) string {
+		z.update(s)
+		return dump(z)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,8 +14,10 @@ import (
 )
 
 const (
-	// rebuildInterval is the least time between two zones. All changes within it cost one rebuild.
-	rebuildInterval = 200 * time.Millisecond
+	// All changes during the pause after a read cost one more read. It lasts pauseFactor times as long as that
+	// read did, and at most maxPause. So frequent changes of a large service do not take a whole processor.
+	pauseFactor = 20
+	maxPause    = 200 * time.Millisecond
 
 	// retryInterval is the time between a failure and the next attempt.
 	retryInterval = 500 * time.Millisecond
@@ -32,7 +35,7 @@ const (
 
 // Source supplies the services that the user of DNS may read. One goroutine uses it.
 type Source interface {
-	// Next returns the services: at once on the first call and after an error, and otherwise when they
+	// Next returns all services at once on the first call and after an error, and otherwise returns when some
 	// may have changed. If confirmAfter is not 0, it waits no longer than that, and reads with a quorum.
 	Next(ctx context.Context, confirmAfter time.Duration) (Snapshot, error)
 }
@@ -40,6 +43,9 @@ type Source interface {
 // Snapshot is the services at one moment.
 type Snapshot struct {
 	service.Listing
+
+	// Partial means that Services has only those that may have changed. One that is gone has no instances.
+	Partial bool
 
 	// AsOf is a time before the read began. So a read with a quorum has every change that was
 	// committed by then, even if the member lags or wrongly thinks that it leads.
@@ -65,11 +71,14 @@ func (s *Server) Follow(source Source) {
 			snapshot, err := source.Next(s.closing, s.config.MaxStale/readsPerMaxStale)
 			pause := retryInterval
 			switch {
-			case s.closing.Err() != nil:
+			case err != nil && s.closing.Err() != nil: // a Source holds nothing after an error
 				return
 			case err == nil:
 				s.publish(snapshot, stale || failures >= failuresToLog)
-				failures, stale, pause = 0, false, rebuildInterval
+				failures, stale, pause = 0, false, maxPause
+				if snapshot.Partial {
+					pause = min(pauseFactor*time.Since(snapshot.AsOf), maxPause)
+				}
 			case errors.Is(err, errRejected):
 				if s.state.Swap(&state{rcode: dns.RcodeRefused}).rcode != dns.RcodeRefused {
 					s.log.Warn().Err(err).Msg("DNS refuses all queries")
@@ -92,13 +101,19 @@ func (s *Server) Follow(source Source) {
 
 // publish responds from a snapshot from now on. recovered is set if a failure has been logged since the last.
 func (s *Server) publish(snapshot Snapshot, recovered bool) {
-	z := newZone(s.config, s.self, snapshot.Listing)
-	old := s.state.Swap(&state{zone: z, asOf: snapshot.AsOf}).zone
-	if old == nil || recovered {
+	z := s.state.Load().zone
+	first := z == nil
+	if first {
+		z = newZone(s.config, s.self)
+	}
+	leftOutChanged := z.update(snapshot)
+	s.state.Store(&state{zone: z, asOf: snapshot.AsOf})
+	if first || recovered {
 		s.log.Info().Int("services", len(snapshot.Services)).Msg("DNS has the current services")
 	}
-	if len(z.leftOut) > 0 && (old == nil || !slices.Equal(old.leftOut, z.leftOut)) {
-		s.log.Warn().Int("count", len(z.leftOut)).Strs("services", z.leftOut[:min(len(z.leftOut), maxLoggedNames)]).
+	if leftOutChanged && len(z.leftOut) > 0 {
+		names := slices.Sorted(maps.Keys(z.leftOut))
+		s.log.Warn().Int("count", len(names)).Strs("services", names[:min(len(names), maxLoggedNames)]).
 			Msg("DNS leaves out services whose names are not DNS labels")
 	}
 }

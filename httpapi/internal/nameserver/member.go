@@ -2,7 +2,6 @@ package nameserver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -13,56 +12,40 @@ import (
 // memberSource reads a member's own copy of the keys, under its own copy of the users. It needs a
 // quorum only if it is asked to confirm: by default, names resolve also while the network is broken.
 type memberSource struct {
-	keys  services.Source
-	guard *access.Guard
-	user  string
-
-	since services.Since // the last listing; zero if there is none
+	follower *services.Follower
+	guard    *access.Guard
+	user     string
 }
 
 // NewMemberSource returns the Source of a member. An empty user means guests.
 func NewMemberSource(keys services.Source, guard *access.Guard, user string) Source {
-	return &memberSource{keys: keys, guard: guard, user: user}
+	grant := func() access.Grant { return guard.LastKnownGrant(user) }
+	return &memberSource{follower: services.NewFollower(keys, guard, grant), guard: guard, user: user}
 }
 
 // Next implements Source.
-func (m *memberSource) Next(ctx context.Context, confirmAfter time.Duration) (Snapshot, error) {
-	err := m.await(ctx, confirmAfter)
-	m.since = services.Since{}
-	if err != nil {
-		return Snapshot{}, err
-	}
-	if m.guard.V2KeysLocked() {
-		return Snapshot{}, fmt.Errorf("%w: %s", errRejected, access.KeysLocked(access.V2))
-	}
-	rights, begun := services.RightsOf(m.guard, m.grant()), time.Now()
-	listing, err := services.Read(ctx, m.keys, services.Query{Rights: rights, Quorum: confirmAfter > 0})
-	if err != nil {
-		return Snapshot{}, err
-	}
-	if listing.View == "" {
-		return Snapshot{}, rejectedUser(m.user, "does not exist or may read no service")
-	}
-	m.since = services.Since{Index: listing.Index + 1, View: listing.View}
-	return Snapshot{listing, begun}, nil
-}
-
-func (m *memberSource) grant() access.Grant { return m.guard.LastKnownGrant(m.user) }
-
-// await returns when the keys or the permissions may differ from those of the last listing, or
-// after timeout, unless that is 0.
-func (m *memberSource) await(ctx context.Context, timeout time.Duration) error {
-	if m.since.Index == 0 {
-		return nil
-	}
-	errReadAgain := errors.New("it is time to read again")
-	if timeout > 0 {
+func (m *memberSource) Next(ctx context.Context, confirmAfter time.Duration) (s Snapshot, err error) {
+	defer func() {
+		if err != nil {
+			m.follower.Reset()
+		}
+	}()
+	waiting := ctx
+	if confirmAfter > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, timeout, errReadAgain)
+		waiting, cancel = context.WithTimeout(ctx, confirmAfter)
 		defer cancel()
 	}
-	if err := services.Await(ctx, m.keys, m.guard, m.grant, services.Query{}, m.since); !errors.Is(err, errReadAgain) {
-		return err
+	if m.follower.Await(waiting); ctx.Err() != nil {
+		return s, ctx.Err()
 	}
-	return nil
+	if m.guard.V2KeysLocked() {
+		return s, fmt.Errorf("%w: %s", errRejected, access.KeysLocked(access.V2))
+	}
+	s.AsOf = time.Now()
+	s.Listing, s.Partial, err = m.follower.Read(ctx, confirmAfter > 0)
+	if err == nil && s.View == "" {
+		err = rejectedUser(m.user, "does not exist or may read no service")
+	}
+	return s, err
 }

@@ -111,10 +111,14 @@ func (s *Server) resolve(m *dns.Msg, size int) {
 		m.Rcode = state.rcode
 	case s.isStale(state):
 		m.Rcode = dns.RcodeServerFailure
-	case inside:
-		state.zone.resolve(m, local, size)
 	default:
-		state.zone.resolveReverse(m, addr, size)
+		state.zone.mu.RLock()
+		defer state.zone.mu.RUnlock()
+		if inside {
+			state.zone.resolve(m, local, size)
+		} else {
+			state.zone.resolveReverse(m, addr, size)
+		}
 	}
 }
 

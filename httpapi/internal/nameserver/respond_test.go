@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -178,7 +179,7 @@ func TestAnswers(t *testing.T) {
 			}
 		}
 	}
-	if got := s.state.Load().zone.leftOut; !slices.Equal(got, []string{"x.web", "a b", "\u212aelvin"}) {
+	if got := slices.Sorted(maps.Keys(s.state.Load().zone.leftOut)); !slices.Equal(got, []string{"a b", "x.web", "\u212aelvin"}) {
 		t.Errorf("left out: %q", got)
 	}
 }
@@ -290,7 +291,7 @@ func TestDrawFollowsWeights(t *testing.T) {
 	weighted := func(address string, weight int) string {
 		return fmt.Sprintf(`{"address":%q,"weight":%d}`, address, weight)
 	}
-	z := newZone(Config{Domain: "witan."}, netip.Addr{}, service.Listing{Services: []service.Service{serviceOf(t, "web",
+	z := zoneOf(service.Listing{Services: []service.Service{serviceOf(t, "web",
 		weighted("10.0.0.1:80", 1), weighted("10.0.0.2:80", 1), weighted("10.0.0.2:81", 2), weighted("10.0.0.3:80", 6), weighted("10.0.0.4:80", 0))}})
 	r := z.names["web.service"]
 
@@ -473,6 +474,6 @@ func BenchmarkNewZone(b *testing.B) {
 		l.Services = append(l.Services, serviceOf(b, fmt.Sprint("service-", i), entry(1), entry(2), entry(3)))
 	}
 	for b.Loop() {
-		newZone(Config{Domain: "witan."}, netip.Addr{}, l)
+		zoneOf(l)
 	}
 }

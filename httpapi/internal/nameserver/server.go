@@ -1,7 +1,7 @@
 // Package nameserver responds to DNS queries for the services of a cluster (docs/dns.md).
 //
-// A query is served from a zone in memory that never changes, so it waits for nothing. A [Source]
-// supplies listings of the services, and each becomes a new zone.
+// A query is served from a zone in memory, so it waits for no disk and no member. A [Source] supplies
+// the services, and the zone replaces the parts of those that have changed.
 package nameserver
 
 import (

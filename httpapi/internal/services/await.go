@@ -22,18 +22,18 @@ const v3Retry = time.Second
 
 var errChanged = errors.New("the services may have changed")
 
-// Since is where a wait begins. A zero field means from now on.
-type Since struct {
+// position is where a wait begins. A zero field means from now on.
+type position struct {
 	Index uint64 // the first of v2 that the reader has not seen
 	View  string // of the reader's last listing
 }
 
-// Await returns nil when the result of q may have changed, and the cause of ctx if that ends first.
+// awaitChange returns nil when the result of q may have changed, and the cause of ctx if that ends first.
 // It needs no quorum. grant returns the reader's permissions without waiting, and stands for q.Rights.
 //
 // A change of those permissions counts. Heartbeats do not, nor do changes of keys that are not shown. If a
 // history does not reach back far enough, it returns at once: the caller reads again, and so misses nothing.
-func Await(ctx context.Context, src Source, guard *access.Guard, grant func() access.Grant, q Query, since Since) error {
+func awaitChange(ctx context.Context, src Source, guard *access.Guard, grant func() access.Grant, q Query, since position) error {
 	q.Rights = RightsOf(guard, grant())
 	digest, revision := parseView(since.View)
 	if since.View != "" && digest != q.Rights.digest() {
@@ -95,8 +95,7 @@ func awaitV3(ctx context.Context, space v3kv.Space, q Query, revision int64) err
 		var events []*mvccpb.Event
 		events, err = w.Next(ctx)
 		for _, e := range events {
-			same := e.Type == mvccpb.PUT && e.PrevKv != nil && bytes.Equal(e.PrevKv.Value, e.Kv.Value)
-			if _, _, shown := q.splitV3(string(e.Kv.Key)); shown && !same {
+			if _, changed := q.changedByV3(e); changed {
 				return errChanged
 			}
 		}
@@ -105,6 +104,13 @@ func awaitV3(ctx context.Context, space v3kv.Space, q Query, revision int64) err
 		return errChanged
 	}
 	return err
+}
+
+// changedByV3 returns the service in the key of an event, and whether the event changes the result of q.
+func (q Query) changedByV3(e *mvccpb.Event) (name string, changed bool) {
+	same := e.Type == mvccpb.PUT && e.PrevKv != nil && bytes.Equal(e.PrevKv.Value, e.Kv.Value)
+	name, _, shown := q.splitV3(string(e.Kv.Key))
+	return name, shown && !same
 }
 
 // awaitV2 returns nil after a change at the index from or later, or from now on if that is 0.

@@ -61,7 +61,9 @@ func Read(ctx context.Context, src Source, q Query) (service.Listing, error) {
 		return service.Listing{}, err
 	}
 	defer r.close()
-	return collect(ctx, r, q, &budget.Share{})
+	c := collector{query: q, share: &budget.Share{}}
+	err = c.collect(ctx, r)
+	return c.Listing, err
 }
 
 // reading is a read that waits for no other member any more.
@@ -99,17 +101,16 @@ type collector struct {
 	hasUnguarded bool   // Skipped has the one entry for all unguarded keys of v2
 }
 
-// collect turns the result of open into a listing, and charges its memory to share.
-func collect(ctx context.Context, r reading, q Query, share *budget.Share) (service.Listing, error) {
-	c := collector{query: q, share: share}
-	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: q.Rights.apis()}
+// collect turns the result of open into the listing, and charges its memory to the share.
+func (c *collector) collect(ctx context.Context, r reading) error {
+	c.Listing = service.Listing{Index: r.v2.Index, Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: c.query.Rights.apis()}
 	var revision int64
 	err := c.addV2(ctx, r.v2)
 	if err == nil && r.v3 != nil {
 		revision, err = c.addV3(ctx, r.v3)
 	}
-	c.View = q.Rights.view(revision)
-	return c.Listing, err
+	c.View = c.query.Rights.view(revision)
+	return err
 }
 
 func (c *collector) addV2(ctx context.Context, a cluster.Answer) error {

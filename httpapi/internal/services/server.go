@@ -1,5 +1,5 @@
 // Package services reads the keys below /services of both APIs as services and instances, and serves them at
-// /v2/services (docs/services.md), where an instance is also registered, changed and removed. [Read] and [Await]
+// /v2/services (docs/services.md), where an instance is also registered, changed and removed. [Read] and [Follower]
 // also serve other views of them.
 package services
 
@@ -156,8 +156,8 @@ func (s *Server) await(r *http.Request, req request) error {
 		return err
 	}
 	defer clientconn.OnDisconnect(r, func() { cancel(nil) })()
-	guard, since := s.config.Guard, Since{req.waitIndex, cmp.Or(req.view, rights.digest())}
-	err = Await(ctx, s.source, guard, guard.CallerOf(ctx).LocalGrant, req.Query, since)
+	guard, since := s.config.Guard, position{req.waitIndex, cmp.Or(req.view, rights.digest())}
+	err = awaitChange(ctx, s.source, guard, guard.CallerOf(ctx).LocalGrant, req.Query, since)
 	if errors.Is(err, errWaitOver) {
 		return nil
 	}
@@ -177,14 +177,14 @@ func (s *Server) encode(ctx context.Context, req request, share *budget.Share) (
 	case <-ctx.Done():
 		return nil, 0, ctx.Err()
 	}
-	l, err := collect(ctx, r, req.Query, share)
-	if err != nil {
+	c := collector{query: req.Query, share: share}
+	if err := c.collect(ctx, r); err != nil {
 		return nil, 0, err
 	}
-	body, err := json.Marshal(req.document(l))
+	body, err := json.Marshal(req.document(c.Listing))
 	share.Close()
 	share.Force(cap(body))
-	return append(body, '\n'), l.Index, err
+	return append(body, '\n'), c.Index, err
 }
 
 // document returns the listing in the shape that the request asks for.
