@@ -1,6 +1,7 @@
 package grpcserver
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -30,6 +31,7 @@ type conn struct {
 	opening *opening    // nil once the first request has been read; owned by the reader
 	opened  atomic.Bool // opening is nil
 	moved   atomic.Bool // the relay has the connection, so grpc-go must leave it alone; set under writeMu
+	frames  frames
 	unsent  unsent
 	backlog *clientconn.Backlog // reads Conn
 
@@ -39,7 +41,8 @@ type conn struct {
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
 	ack        delayedAck
-	acks       int // of settings, that were written before opened
+	acks       int    // of settings, that were written before opened
+	credit     uint32 // is added to the window of the connection with the first write; see connWindow
 
 	mu        sync.Mutex // taken before writeMu
 	idleTimer *time.Timer
@@ -48,13 +51,14 @@ type conn struct {
 }
 
 func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
-	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
+	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String(), credit: uint32(s.streamWindow())}
 	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
 	c.tlsState = sync.OnceValue(func() *tls.ConnectionState { return tlsStateOf(nc) })
 	c.backlog = s.config.Pauses.NewBacklog(nc)
 	c.turns.Relayed.Store(piped)
 	c.opening = newOpening(c, bytes.Clone(read))
 	c.opening.over = piped
+	c.frames = frames{server: s, source: bufio.NewReaderSize(readerFunc(c.read), readBuffer), left: len(http2.ClientPreface), streams: map[uint32]*unread{}}
 	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +66,13 @@ func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
 	return c
 }
 
-func (c *conn) Read(p []byte) (n int, err error) {
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func (c *conn) Read(p []byte) (int, error) { return c.frames.Read(p) }
+
+func (c *conn) read(p []byte) (n int, err error) {
 	if c.opening != nil {
 		n, err = c.opening.read(p)
 	} else {
@@ -88,6 +98,12 @@ func (c *conn) Write(p []byte) (int, error) {
 		c.writeTimer = time.Now().Add(timeout + timeout/8)
 		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
 	}
+	given := len(p)
+	if c.credit > 0 {
+		more := bytes.NewBuffer(bytes.Clone(p))
+		_ = http2.NewFramer(more, nil).WriteWindowUpdate(0, c.credit) // a buffer does not fail
+		p, c.credit = more.Bytes(), 0
+	}
 	n, err := c.writeLocked(p)
 	if err != nil {
 		_ = c.Conn.Close() // grpc-go waits for its reader to fail
@@ -95,7 +111,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	c.active.Store(true)
 	c.turns.Written.Add(int64(n))
 	c.server.config.Observer.ObserveCallBytes(0, n)
-	return n, err
+	return min(n, given), err
 }
 
 // SetDeadline limits only reads, since Write limits itself.
