@@ -6,11 +6,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
@@ -87,4 +89,22 @@ func TestExport(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A change of users that was acknowledged is in the export of a member that is killed at that moment.
+func TestExportAfterCrashHasUsers(t *testing.T) {
+	t.Parallel()
+	for _, members := range []int{1, 3} {
+		simtest.Run(t, func(t *testing.T) {
+			c := clustertest.Start(t, clustertest.Options{Members: members})
+			time.Sleep(10*time.Second + 70*time.Millisecond)
+			_, _, err := c.Nodes[members-1].ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: "last"})
+			must(t, err)
+			time.Sleep(10 * time.Millisecond) // no file is being written
+			file, _ := exportDir(t, c.CopyData(members-1))
+			if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || !strings.Contains(r.Auth, "last") {
+				t.Errorf("%d members: the users are %s, %v", members, r.Auth, err)
+			}
+		})
+	}
 }
