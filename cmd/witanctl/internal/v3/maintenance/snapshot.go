@@ -159,12 +159,15 @@ or on PATH.`,
 	flags.Uint64("bump-revision", 0, "the least distance of new revisions from the file's; needs --mark-compacted")
 	flags.Bool("mark-compacted", false, "older revisions count as compacted, as after every restore")
 	flags.Bool("skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is missing or wrong")
-	flags.String("identity", "", "decrypt with the private key in this `file`")
 	flags.String("wal-dir", "", "has no effect")
 	flags.Uint64("initial-memory-map-size", 0, "has no effect")
 	cmd.Flags().AddFlagSet(flags)
+	identityFiles := cmd.Flags().StringArray("identity", nil, "decrypt with the private key in this `file`; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		line := []string{"restore"}
+		for _, file := range *identityFiles {
+			line = append(line, "--identity="+file)
+		}
 		flags.VisitAll(func(f *pflag.Flag) {
 			if f.Changed {
 				line = append(line, "--"+f.Name+"="+f.Value.String())
