@@ -191,7 +191,11 @@ func askHealth(ctx context.Context, client *http.Client, endpoint, path string) 
 		return nil
 	}
 	var response struct{ Reasons []string }
-	if json.NewDecoder(io.LimitReader(resp.Body, maxHealthBody)).Decode(&response) != nil || len(response.Reasons) == 0 {
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxHealthBody)) // the status says enough without it
+	if json.Unmarshal(body, &response) != nil || len(response.Reasons) == 0 {
+		if line, _, _ := strings.Cut(string(body), "\n"); line != "" { // such as that the port speaks TLS
+			return fmt.Errorf("%s answers %s: %.100q", req.URL.Path, resp.Status, line)
+		}
 		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
 	}
 	return errors.New(strings.Join(response.Reasons, "; "))

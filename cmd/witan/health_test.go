@@ -23,7 +23,7 @@ func TestHealthCommand(t *testing.T) {
 		{"--wait 1m --live --endpoints " + waiting, "", exitOK, waiting + " is healthy"},
 		{"--timeout 1m --endpoints " + waiting, "", exitFailed, waiting + " is unhealthy: …start…"},
 		{"--timeout 1m --live --endpoints " + dead + "," + ready, "", exitFailed, dead + " is unhealthy: …refused\n" + ready + " is healthy"},
-		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, "… is unhealthy: /x/readyz answers 404 Not Found"},
+		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, `… is unhealthy: /x/readyz answers 404 Not Found: "404 page not found"`},
 		{"--endpoints localhost:2379", "", exitUsage, "witan: --endpoints: … is not a URL; …\n…"},
 		{ready, "", exitUsage, "witan: … is not a flag; …\n…"},
 		{"--ca-file health.go", "", exitFailed, "witan: --ca-file: health.go has no certificate: the file is neither PEM nor DER"},

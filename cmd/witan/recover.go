@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/shell"
 )
 
@@ -90,6 +91,9 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 		if best == nil || s.Missing.Count < best.Missing.Count || s.Missing.Count == best.Missing.Count && lag(s) < lag(best) {
 			best = s
 		}
+	}
+	if best == nil && slices.ContainsFunc(all, func(s offline.Survivor) bool { return errors.Is(s.Err, durable.ErrLocked) }) {
+		return errors.New("stop all members, and run witan recover again")
 	}
 	if best == nil {
 		return errors.New("no directory can be used; if that cannot be mended, restore a backup with witan restore")

@@ -55,6 +55,7 @@ func TestE2ERecover(t *testing.T) {
 	change(t, members[0], `PUT /v2/auth/users/root {"user":"root","password":"secret"}`, "PUT /v2/auth/enable") // guests keep all keys
 	mustSetKey(t, members[1], "/k/early")
 	wantSubcommand(t, []string{"recover", "--apply", a}, exitFailed, "stop the member first")
+	wantSubcommand(t, []string{"recover", a}, exitFailed, "stop all members")
 	members[1].Stop(t, syscall.SIGTERM)
 	mustSetKey(t, members[0], "/k/late")
 	for _, i := range []int{0, 2} {

@@ -55,7 +55,7 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	for i := range running {
 		expected := func(m peer.Member) bool { return membership.SameURLs(m.PeerURLs, c.PeerURLs) }
 		if slices.ContainsFunc(running[i].Members, expected) {
-			return reject(&running[i], "it expects this member; "+healthlog.InitialMembersAdvice)
+			return reject(&running[i], "it expects this member; if witanctl member add has added this member, set --initial-cluster-state existing; otherwise "+healthlog.InitialMembersAdvice)
 		}
 	}
 	if left := all - len(running); left < all/2+1 {

@@ -55,7 +55,7 @@ that switches should use --follow --until-quiet.
 To switch: stop the writers, wait for "Safe to switch", end this command, and
 start the clients on the destination. See docs/migrate.md.`,
 		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
-  witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
+  witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate-v3.json
   witanctl migrate --to-api 3 --from http://witan:2379 --to http://witan:2379 /app`,
 	}
 	o := &options{migrate: true}
