@@ -40,6 +40,9 @@ type Entry struct {
 	RangeEnd string `json:"rangeEnd,omitempty"`
 	Code     string `json:"code,omitempty"` // of gRPC, by name
 	Revision int64  `json:"revision,omitempty"`
+
+	// Repeats is how many equal reads the line stands for, if they were counted (RecordPoll).
+	Repeats int `json:"repeats,omitempty"`
 }
 
 // Change is what a request asks of users, roles or members. Entry.Outcome says whether it was done.
@@ -69,7 +72,8 @@ type Log struct {
 
 	mu      sync.Mutex
 	lines   []byte
-	dropped int // lines that were lost and not yet reported in the audit log
+	dropped int               // lines that were lost and not yet reported in the audit log
+	polls   map[pollID]*Entry // the last repeat of each polled read; empty if it has had none since its last line
 }
 
 // Open appends to the file at path, which it creates with mode 0600, or writes to standard output
@@ -93,7 +97,7 @@ func start(open func() (io.WriteCloser, error), logger zerolog.Logger) (*Log, er
 		return nil, err
 	}
 	l := &Log{
-		open: open, out: out,
+		open: open, out: out, polls: map[pollID]*Entry{},
 		logger: logger.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 		wake:   make(chan struct{}, 1), reopen: make(chan struct{}, 1),
 		stop: make(chan struct{}), done: make(chan struct{}),
@@ -135,14 +139,19 @@ func (l *Log) Close() {
 
 func (l *Log) run() {
 	defer close(l.done)
+	window := time.NewTicker(repeatWindow)
+	defer window.Stop()
 	for {
 		select {
+		case <-window.C:
+			l.recordRepeats()
 		case <-l.wake:
 			l.flush()
 		case <-l.reopen:
 			l.flush()
 			l.rotate()
 		case <-l.stop:
+			l.recordRepeats()
 			l.flush()
 			l.report(l.out.Close())
 			return

@@ -18,6 +18,9 @@ import (
 // maxAuditText is the longest client-supplied field of an audit entry, in bytes.
 const maxAuditText = 512
 
+// headerPoll marks the requests of a client that reads the same again and again, such as the console.
+const headerPoll = "X-Witan-Poll"
+
 // Record collects the audit entry of a request, and wraps the response to capture its status.
 // It is nil for a request that is not audited; the methods that set fields then do nothing.
 type Record struct {
@@ -26,6 +29,7 @@ type Record struct {
 	entry  audit.Entry
 	code   codes.Code // of a call of the v3 API
 	denied bool       // the call was rejected for its credentials, whatever its code
+	polled bool       // the request has headerPoll
 }
 
 type auditKey struct{}
@@ -57,7 +61,7 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 			}
 			a.SetRange([]byte(key), nil)
 		}
-		defer g.config.Audit.Record(&a.entry)
+		defer a.finish()
 		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))
 		a.setOutcome()
 		a.entry.Index, _ = strconv.ParseUint(w.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
@@ -65,12 +69,23 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 }
 
 func (g *Guard) newRecord(w http.ResponseWriter, r *http.Request) *Record {
-	return &Record{ResponseWriter: w, log: g.config.Audit, entry: audit.Entry{
+	return &Record{ResponseWriter: w, log: g.config.Audit, polled: r.Header.Get(headerPoll) == "true", entry: audit.Entry{
 		Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
 		Certificate: certificateName(r), Address: r.RemoteAddr, ForwardedFor: Clip(forwardedFor(r)),
 		Method: Clip(r.Method), Path: Clip(route.Path(r.URL.Path)),
 		Status: http.StatusOK, Outcome: "aborted", // if the handler panics
 	}}
+}
+
+func (a *Record) finish() { record(a.log, &a.entry, a.polled) }
+
+// record adds e to the log. Whatever the client says, only a successful read can be counted as the repeat of a poll.
+func record(log *audit.Log, e *audit.Entry, polled bool) {
+	if polled && e.Outcome == "ok" && (e.Method == http.MethodGet || route.OfCall(route.Named(e.Path).Call).Effect == route.Reads) {
+		log.RecordPoll(e)
+	} else {
+		log.Record(e)
+	}
 }
 
 // setOutcome sums up the response. A gRPC code goes first: a stream over HTTP/1 has sent its status long

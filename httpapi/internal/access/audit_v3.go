@@ -24,7 +24,7 @@ const maxAuditedKeys = 1024
 func (g *Guard) AuditCall(r *http.Request, serve func(context.Context) codes.Code) {
 	a := g.newRecord(reply.Discard{}, r)
 	a.entry.Call = a.entry.Path
-	defer g.config.Audit.Record(&a.entry)
+	defer a.finish()
 	code := serve(context.WithValue(r.Context(), auditKey{}, a))
 	a.code, a.entry.Code, a.entry.Status = code, code.String(), reply.HTTPStatusOf(code)
 	a.setOutcome()
@@ -85,8 +85,9 @@ func keyText(key []byte) string {
 // StreamRecord records the watches of a stream as they are asked for, since the stream's own entry comes
 // only at its end. It is safe for concurrent use.
 type StreamRecord struct {
-	log   *audit.Log
-	entry audit.Entry // the fields that all entries share
+	log    *audit.Log
+	entry  audit.Entry // the fields that all entries share
+	polled bool
 }
 
 // Stream returns the StreamRecord of a request that calls method. It is nil if a is.
@@ -94,7 +95,7 @@ func (a *Record) Stream(method string) *StreamRecord {
 	if a == nil {
 		return nil
 	}
-	s := &StreamRecord{log: a.log, entry: a.entry}
+	s := &StreamRecord{log: a.log, entry: a.entry, polled: a.polled}
 	s.entry.Call, s.entry.Outcome = method, "ok"
 	return s
 }
@@ -106,5 +107,5 @@ func (s *StreamRecord) Watch(key, end []byte, forbidden error) {
 		entry.Outcome, entry.Code = "denied", status.Code(forbidden).String()
 	}
 	entry.Time, entry.Key, entry.RangeEnd = time.Now().UTC(), keyText(key), keyText(end)
-	s.log.Record(&entry)
+	record(s.log, &entry, s.polled)
 }
