@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -86,6 +87,16 @@ func TestClusterReport(t *testing.T) {
 			if _, text := awaitReport(t, address, tt.user, "quorum=true", tt.shown); strings.Contains(text, tt.hidden) {
 				t.Errorf("%q is told: %s", tt.user, text)
 			}
+		}
+		// An open console asks every two seconds, and must not cause a read of all services each time.
+		apitest.Expect(t, address, "DELETE /v2/keys/services/web/a", "", http.StatusOK, "", "Authorization: Basic cm9vdDpwdw==")
+		time.Sleep(2 * time.Second)
+		if _, text := awaitReport(t, address, "root:pw"); !strings.Contains(text, "/services/web/a") {
+			t.Error("the services were read again at once")
+		}
+		time.Sleep(30 * time.Second)
+		if _, text := awaitReport(t, address, "root:pw", "/services/secret/b"); strings.Contains(text, "/services/web/a") {
+			t.Error("the services were not read again")
 		}
 		resp, err := apitest.HTTPClient(t).Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
 		if err != nil || resp.StatusCode != http.StatusUnauthorized {

@@ -25,6 +25,7 @@ info:
 
     **Request ids.** Any request may have an `X-Request-Id` header. The response repeats it, and the access log, the audit log and traces
     show it. The server generates one for a request that it logs or traces and that has none.
+    A client that polls may send `X-Witan-Poll: true`. The audit log then counts its repeated reads, and gives them one line in ten minutes.
 
     **Errors** have a code that is more specific than the status:
 
@@ -1587,6 +1588,7 @@ paths:
       description: >-
         Not in etcd. The member asks the others on their peer ports. It answers within about two seconds, also without a quorum, and
         callers share one report for a second. It needs no credentials. They only decide which entries below `/services` the findings name.
+        Those findings can be 30 seconds old.
       responses:
         '200':
           description: The report.

@@ -31,6 +31,8 @@ const (
 	ownPatience = 5 * time.Second
 	// freshFor is how long a report is served again. It bounds the load that callers can cause.
 	freshFor = time.Second
+	// servicesFreshFor is that for the findings about services, which take a read of all of them.
+	servicesFreshFor = 30 * time.Second
 )
 
 // Backend is the member that reports.
@@ -61,6 +63,7 @@ type Server struct {
 	self    string
 	own     shared[[]byte]
 	reports shared[result]
+	surveys shared[service.Listing]
 }
 
 // result is what the callers of one survey share.
@@ -74,6 +77,7 @@ func New(b Backend, c Config) *Server {
 	s := &Server{backend: b, config: c, self: strconv.FormatUint(b.Status().ID, 16)}
 	s.own.run = s.collect
 	s.reports.run, s.reports.keep = s.examine, freshFor
+	s.surveys.run, s.surveys.keep = s.surveyServices, servicesFreshFor
 	return s
 }
 
@@ -109,7 +113,7 @@ func (s *Server) examine() (found result) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	var reading sync.WaitGroup
-	reading.Go(func() { found.services, _ = services.Survey(ctx, s.backend, s.config.Guard) }) // a read that is cut short has found a part
+	reading.Go(func() { found.services, _ = s.surveys.get(context.WithoutCancel(ctx)) }) // it ends by itself
 	var list []doctor.Identity
 	for _, m := range s.backend.Members() {
 		list = append(list, doctor.Identity{

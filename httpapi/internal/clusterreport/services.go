@@ -14,6 +14,13 @@ import (
 // loginPatience is how long a report waits for the check of a password.
 const loginPatience = 500 * time.Millisecond
 
+func (s *Server) surveyServices() service.Listing {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	found, _ := services.Survey(ctx, s.backend, s.config.Guard) // a read that is cut short has found a part
+	return found
+}
+
 // readableBy returns the entries below /services that the sender of r may read: none if the credentials
 // are wrong, or cannot be checked now. They are the one part of a report that is not public.
 func (s *Server) readableBy(r *http.Request, all service.Listing) (readable service.Listing) {

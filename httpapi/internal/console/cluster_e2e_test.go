@@ -35,6 +35,7 @@ func TestE2EClusterOutages(t *testing.T) {
 	banner := p.within("#banner")
 	p.see("Healthy", "Survives the loss of 1 member")
 	p.waitFor(`/leads [^.]*v2/.test(` + clusterPicture + `)`)
+	p.within(".members").see("leader")
 	p.shot("cluster")
 
 	c[2].Kill()
@@ -75,7 +76,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	p := openPage(t, witantest.StartGateway(t, m).URL, "#/cluster")
 	p.expectOutage() // a rejection of a change has status 500
 	p.expectStatus(http.StatusConflict)
-	p.see("No member to spare")
+	p.see("No member to spare", "m0 leader this member")
 	if p.offers("Remove m0") {
 		t.Error("the last voter can be removed")
 	}
@@ -122,11 +123,12 @@ func TestE2EClusterMembers(t *testing.T) {
 func TestE2EClusterFindingsAndGraphs(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t, "--backup-dir", t.TempDir(), "--peer-auto-tls")
+	send(t, "PUT", m.URL+"/v2/keys/services/web/%3Cimg%20src=x%3E", "value=%7Bbroken")
 	p := openPage(t, m.URL, "#/cluster")
 	p.see("0 reads", "0 writes", "No requests for keys") // although the page polls
 
 	p.retry("writing until the graphs show it", func() error {
-		send(t, "PUT", m.URL+"/v2/keys/services/web/%3Cimg%20src=x%3E", "value=%7Bbroken")
+		send(t, "PUT", m.URL+"/v2/keys/k", "value=v")
 		return p.tryEval(`if (!document.querySelector(".graph .warn .line")) throw new Error("no latency")`, nil)
 	})
 	p.see("/services/web/<img src=x> is left out", "Every 1d, by m0")
