@@ -3,12 +3,18 @@
 package console_test
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/witan-kv/witan/openapi/client/witantest"
@@ -30,10 +36,34 @@ func (p *page) visitEveryView() {
 	}
 }
 
+// checkAuditLog repeats requests as an open tab does. Of reads, only the first may get a line at once.
+func (p *page) checkAuditLog(file string) {
+	p.t.Helper()
+	p.eval(`import("./core/api.js").then(async ({ send }) => {
+		const calls = [
+			{ path: "v2/keys/greeting", query: { quorum: true } }, { path: "v3/keys/w", query: { wait: true, revision: 1 } },
+			{ path: "v3/lease/leases", method: "POST", json: {} }, { path: "v3/kv/put", method: "POST", json: { key: "dw==" } },
+		];
+		for (let i = 0; i < 3; i++) for (const call of calls.toReversed()) await send(call);
+		await send({ path: "v3/keys/w", method: "DELETE" });
+	})`, nil)
+	p.retry("reading the audit log", func() error {
+		text, err := os.ReadFile(file)
+		count := func(part string) int { return bytes.Count(text, []byte(part)) }
+		if err != nil || count(`"DELETE"`) != 1 || count(`"/v3/kv/put"`) != 3 || count(`"/v3/lease/leases"`) != 1 ||
+			count(`"GET","path":"/v2/keys","key":"/greeting"`) != 1 || count(`"GET","path":"/v3/keys","key":"w"`) > 2 ||
+			count(`"/v2/auth/whoami"`) != 1 {
+			return errors.Join(err, fmt.Errorf("it has:\n%s", text))
+		}
+		return nil
+	})
+}
+
 // TestE2EEveryView logs the list of requests. The harness fails it if one leaves the server's URL, or the console has an error.
 func TestE2EEveryView(t *testing.T) {
 	t.Parallel()
-	m := witantest.Start(t)
+	auditLog := filepath.Join(t.TempDir(), "audit.log")
+	m := witantest.Start(t, "--audit-log", auditLog)
 	send(t, "PUT", m.URL+"/v2/keys/greeting", "value=hello")
 
 	t.Run("member", func(t *testing.T) {
@@ -41,6 +71,7 @@ func TestE2EEveryView(t *testing.T) {
 		p.visitEveryView()
 		requests := slices.Compact(slices.Sorted(slices.Values(p.requested())))
 		t.Logf("%d different requests:\n%s", len(requests), strings.ReplaceAll(strings.Join(requests, "\n"), m.URL, ""))
+		p.checkAuditLog(auditLog)
 	})
 	t.Run("below a path", func(t *testing.T) {
 		member, err := url.Parse(m.URL)
@@ -49,12 +80,30 @@ func TestE2EEveryView(t *testing.T) {
 		}
 		proxy := httputil.NewSingleHostReverseProxy(member)
 		proxy.ErrorHandler = badGateway
-		site := httptest.NewServer(http.StripPrefix("/tools/kv", proxy))
+		var lost atomic.Value // the name of a file
+		site := httptest.NewServer(http.StripPrefix("/tools/kv", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if lost.Load() == r.URL.Path {
+				badGateway(w, r, nil)
+			} else {
+				proxy.ServeHTTP(w, r)
+			}
+		})))
 		t.Cleanup(site.Close)
 		p := newPage(t, site.URL+"/tools/kv")
 		p.visitEveryView()
 		p.click("API docs")
 		p.click("← Console")
+		p.see("greeting")
+
+		p.expectOutage()
+		for _, file := range []string{"core/dom.js", "views/keys/list.js", "style/keys.css"} {
+			lost.Store("/ui/" + file)
+			p.reload()
+			p.see("The console has not loaded all of its files")
+		}
+		lost.Store("")
+		p.click("Try again")
+		p.gone("has not loaded")
 		p.see("greeting")
 	})
 	t.Run("gateway", func(t *testing.T) {

@@ -9,6 +9,8 @@ import { empty, errorNotice } from "./core/widgets.js";
 
 /** @typedef {import("./core/router.js").View} View */
 
+const INCOMPLETE = "The console has not loaded all of its files.";
+
 const root = /** @type {HTMLElement} */ (document.getElementById("view"));
 
 /** @type {{name: string, life: AbortController, view?: View | void} | undefined} */
@@ -39,7 +41,7 @@ async function mount() {
     return;
   }
   try {
-    const module = await section.load();
+    const module = await section.load().catch(() => Promise.reject(new Error(INCOMPLETE)));
     if (!signal.aborted) {
       fill(root);
       next.view = module.mount(root, currentRoute().params, signal);
@@ -50,6 +52,23 @@ async function mount() {
   }
 }
 
+/**
+ * @param {HTMLLinkElement} link
+ * @returns {boolean} whether its style sheet has come. Browsers show a failure as no sheet, no rules, or rules that may not be read
+ */
+function hasRules(link) {
+  try {
+    return Boolean(link.sheet?.cssRules.length);
+  } catch {
+    return false;
+  }
+}
+
+// If a module that is imported above is missing, nothing here runs, and the text of index.html stays.
+fill(root);
+if (![...document.querySelectorAll("link")].every((link) => link.rel !== "stylesheet" || hasRules(link))) {
+  root.before(errorNotice(INCOMPLETE, () => location.reload()));
+}
 showSidebar(/** @type {HTMLElement} */ (document.getElementById("sidebar")), root);
 watchHealth(/** @type {HTMLElement} */ (document.getElementById("banner")));
 await startSession();

@@ -68,3 +68,22 @@ function tell(next) {
 export function nameOf(member) {
   return printable(member.name || member.id);
 }
+
+/**
+ * @param {Group} group
+ * @param {Group[]} all
+ * @returns {string} its name for people: that of its API, unless v2 has several groups
+ */
+export function labelOf({ name }, all) {
+  return name === "flat" ? "v3" : name === "0" && !all.some((g) => g.name === "1") ? "v2" : name;
+}
+
+/**
+ * @param {Member} member
+ * @param {Group} group
+ * @returns {"leader" | "follower" | "silent"}
+ */
+export function roleOf(member, group) {
+  if (member.state === "unreachable") return "silent"; // the others may still take it for their leader
+  return group.leader === member.id ? "leader" : group.voters.includes(member.id) ? "follower" : "silent";
+}

@@ -1,11 +1,10 @@
 // The picture of who leads which raft group: a box for each member, with a tile for its replica of each group.
 
 import { h, svg } from "../../core/dom.js";
-import { nameOf } from "../../core/report.js";
+import { labelOf, nameOf, roleOf } from "../../core/report.js";
 import { stateOf } from "./members.js";
 
 /** @typedef {import("../../core/report.js").Report} Report */
-/** @typedef {import("../../core/report.js").Member} Member */
 /** @typedef {import("../../core/report.js").Group} Group */
 
 const GAP = 12; // between boxes, and inside their edges
@@ -31,7 +30,7 @@ export function leaderPicture({ members, groups }, width) {
   const step = (boxWidth - 2 * GAP + SPACE) / perRow;
   const boxHeight = HEAD + Math.ceil(groups.length / perRow) * (tileHeight + SPACE) - SPACE + GAP;
   /** @type {(group: Group) => string} */
-  const label = ({ name }) => (name === "flat" ? "v3" : name === "0" && !groups.some((g) => g.name === "1") ? "v2" : name);
+  const label = (group) => labelOf(group, groups);
 
   const boxes = members.map((member, i) => {
     const name = [...nameOf(member)];
@@ -54,14 +53,4 @@ export function leaderPicture({ members, groups }, width) {
   if (leaderless.length > 0) sentences.push(`Without a leader: ${leaderless.map(label).join(", ")}.`);
   const height = rows * (boxHeight + GAP) - GAP;
   return svg("svg", { class: `leaders${groups.length > 8 ? " dense" : ""}`, viewBox: `0 0 ${width} ${height}`, role: "img", "aria-label": sentences.join(" ") }, boxes);
-}
-
-/**
- * @param {Member} member
- * @param {Group} group
- * @returns {"leader" | "follower" | "silent"}
- */
-function roleOf(member, group) {
-  if (member.state === "unreachable") return "silent"; // the others may still take it for their leader
-  return group.leader === member.id ? "leader" : group.voters.includes(member.id) ? "follower" : "silent";
 }

@@ -7,7 +7,7 @@ import { openDialog } from "../../core/dialog.js";
 import { h } from "../../core/dom.js";
 import { formatBytes, formatCount } from "../../core/format.js";
 import { icon } from "../../core/icons.js";
-import { nameOf, pollNow } from "../../core/report.js";
+import { labelOf, nameOf, pollNow, roleOf } from "../../core/report.js";
 import { rootApi } from "../../core/session.js";
 import { badge, card, notice, table, toast } from "../../core/widgets.js";
 import { addMember } from "./add.js";
@@ -41,7 +41,7 @@ export function membersCard(report) {
   latest = report;
   const rows = report.members.map((m) => [
     [h("div", { class: "row" }, h("strong", { title: `ID ${m.id}` }, nameOf(m)),
-      m.id === report.self && badge("plain", "this member"), m.isLearner && badge("info", "learner")),
+      leaderBadge(m, report), m.id === report.self && badge("plain", "this member"), m.isLearner && badge("info", "learner")),
     h("small", {}, printable(m.clientURLs[0] ?? m.peerURLs[0]))],
     [badge(...stateOf(m)), m.state !== "reachable" && m.reason && h("small", { class: "reason" }, m.reason)],
     ...figuresOf(m),
@@ -49,6 +49,17 @@ export function membersCard(report) {
   ]);
   return card("Members", null, h("div", { class: "members" }, table(["Name", "State", "Version", "Lag", "Size", "Memory", ...(rootApi() ? [""] : [])],
     rows.map((cells) => (rootApi() ? cells : cells.slice(0, -1))))));
+}
+
+/**
+ * @param {Member} member
+ * @param {Report} report
+ * @returns {HTMLElement | false} each group has a leader of its own, so it names the groups unless the member leads all
+ */
+function leaderBadge(member, { groups }) {
+  const led = groups.filter((group) => roleOf(member, group) === "leader");
+  if (led.length === groups.length) return led.length > 0 && badge("good", "leader");
+  return led.length > 0 && badge("good", "leader of ", led.length > 2 ? formatCount(led.length, "group") : led.map((group) => labelOf(group, groups)).join(", "));
 }
 
 /**

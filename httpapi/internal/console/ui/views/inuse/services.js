@@ -25,6 +25,23 @@ const serving = (instances) => instances.filter(({ weight }) => weight > 0).leng
 /** @type {(instance: Instance) => string[]} */
 const pairs = ({ meta }) => Object.entries(meta).map((pair) => pair.join("="));
 
+/** @type {(instances: Instance[]) => Instance[]} */
+const byAddress = (instances) => instances.map((one) => ({ one, key: sortKey(one.address) }))
+  .sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key)).map(({ one }) => one);
+
+/**
+ * @param {string} address
+ * @returns {string} a text in which all numbers have one width, so that 10.0.0.9 comes before 10.0.0.10
+ */
+function sortKey(address) {
+  return address.replace(/\[([\da-f:]+)\]|\d+/gi, (number, /** @type {string | undefined} */ ipv6) => {
+    if (!ipv6) return number.padStart(10, "0");
+    const [head, tail] = `${ipv6.toLowerCase()}::`.split("::").map((half) => half.split(":").filter(Boolean));
+    const zeros = Array(Math.max(8 - head.length - tail.length, 0)).fill("");
+    return `[${[...head, ...zeros, ...tail].map((group) => group.padStart(4, "0")).join("")}`;
+  });
+}
+
 /** @type {import("./parts.js").Use} */
 export const services = {
   id: "services",
@@ -47,7 +64,7 @@ export const services = {
       /** @type {Service & {skipped: Skipped}} */
       const { instances, skipped } = await read(pathOf("services", name), signal);
       return {
-        items: select(instances, cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
+        items: select(byAddress(instances), cursor, (one) => [one.id, one.address, ...one.tags, ...pairs(one)].join("\n")),
         above: [figures({ Serving: serving(instances), Draining: instances.length - serving(instances) }), readOnly(`/services/${name}`, "drain an instance")],
         below: leftOut(skipped),
       };
