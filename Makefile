@@ -135,6 +135,10 @@ TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
 e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
 	BUILD_FLAGS= $(QUICK) go test -timeout 20m $(call TAGGED,TestE2E)
 
+.PHONY: firefox
+firefox: ## run the tests of the console in Firefox (Debian's firefox-esr)
+	BUILD_FLAGS= $(QUICK) go test -timeout 20m -tags e2e -vet=off -run '^TestE2E' -parallel 1 ./httpapi/internal/console -firefox $(ARGS)
+
 SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
 
 .PHONY: simulate
@@ -168,7 +172,7 @@ check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes: e2e test-large conformance v3test torture
 
 .PHONY: long
-long: kubernetes deploytest simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
+long: kubernetes deploytest firefox simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -260,7 +264,11 @@ soak: bin/torture bin/witan-torture ## an hour of faults on one cluster, with TL
 	bin/torture soak $(ARGS)
 
 .PHONY: bench
-bench: build bin/bench bin/witan-$(RELEASE) ## compare performance with etcd 3.4 and the last release, in about ten minutes
+bench: build bin/bench ## compare the v2 API with etcd 3.4, in about five minutes
+	bin/bench $(ARGS)
+
+.PHONY: bench-release
+bench-release: build bin/bench bin/witan-$(RELEASE) ## the same, and with the last release (ARGS=--v3 needs bin/etcd-3.7)
 	bin/bench --against bin/witan-$(RELEASE) $(ARGS)
 
 .PHONY: bench-v3

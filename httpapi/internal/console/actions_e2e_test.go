@@ -228,7 +228,8 @@ func (p *page) download(name string) (file string, content []byte) {
 	p.click(name)
 	p.retry("downloading", func() error {
 		entries, err := os.ReadDir(p.downloads)
-		if err != nil || len(entries) != 1 || strings.HasSuffix(entries[0].Name(), ".crdownload") || strings.Contains(entries[0].Name(), "org.chromium.") {
+		if err != nil || len(entries) != 1 || strings.HasSuffix(entries[0].Name(), ".crdownload") || strings.HasSuffix(entries[0].Name(), ".part") ||
+			strings.Contains(entries[0].Name(), "org.chromium.") {
 			return errors.Join(fmt.Errorf("the directory has %v", entries), err)
 		}
 		file = entries[0].Name()
@@ -246,6 +247,10 @@ func (p *page) upload(name string, content []byte) {
 		p.t.Fatal(err)
 	}
 	p.click(name)
+	if p.tab != nil {
+		p.retry("uploading", func() error { return p.tab.chooseFile(file) })
+		return
+	}
 	var input int64
 	p.retry("uploading", func() error {
 		p.mu.Lock()

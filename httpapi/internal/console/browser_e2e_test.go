@@ -2,7 +2,8 @@
 
 package console_test
 
-// This file drives Chromium, and fails a test whose page misbehaves. What a user can do on a page is in actions_e2e_test.go.
+// This file drives Chromium, or with -firefox hands its commands to firefox_e2e_test.go, and fails a test whose page misbehaves.
+// What a user can do on a page is in actions_e2e_test.go.
 
 import (
 	"context"
@@ -48,6 +49,7 @@ func TestMain(m *testing.M) {
 	if chromium.stop != nil {
 		chromium.stop()
 	}
+	firefox.stop()
 	os.Exit(code)
 }
 
@@ -77,6 +79,7 @@ type window struct {
 	width     int
 	height    int
 	scheme    string
+	tab       *firefoxTab // nil in Chromium
 
 	mu       sync.Mutex // guards the fields below, which the browser's events write
 	requests []string   // "METHOD URL"
@@ -97,18 +100,32 @@ func openPage(t *testing.T, base, route string) *page {
 // newPage returns an empty window for the server at base.
 func newPage(t *testing.T, base string) *page {
 	t.Helper()
+	p := &page{t: t, window: &window{base: base}}
+	if *inFirefox {
+		p.openInFirefox()
+	} else {
+		p.openInChromium()
+	}
+	t.Cleanup(func() {
+		_ = p.try("Runtime.evaluate", params{"expression": "0"}, nil) // its answer comes after all earlier events
+		p.report()
+	})
+	p.cdp("Page.addScriptToEvaluateOnNewDocument", params{"source": userScript + auditScript}, nil)
+	p.resize(1280, 800)
+	p.colorScheme("light")
+	return p
+}
+
+func (p *page) openInChromium() {
+	t := p.t
+	t.Helper()
 	program := witantest.Program(t, "chromium")
 	if chromium.once.Do(func() { startChromium(program) }); chromium.err != nil {
 		t.Fatalf("starting Chromium: %v", chromium.err)
 	}
-	p := &page{t: t, window: &window{base: base, downloads: t.TempDir()}}
 	ctx, closeWindow := chromedp.NewContext(chromium.ctx, chromedp.WithNewBrowserContext(), chromedp.WithListener(p.record))
-	p.ctx = ctx
-	t.Cleanup(func() {
-		_ = p.try("Runtime.evaluate", params{"expression": "0"}, nil) // its answer comes after all earlier events
-		p.report()
-		closeWindow()
-	})
+	p.ctx, p.downloads = ctx, t.TempDir()
+	t.Cleanup(closeWindow)
 	if err := chromedp.Do(ctx); err != nil {
 		t.Fatalf("opening a window: %v", err)
 	}
@@ -116,12 +133,8 @@ func newPage(t *testing.T, base string) *page {
 	if err := c.Browser.Call(ctx, "Browser.setDownloadBehavior", params{"behavior": "allow", "downloadPath": p.downloads, "browserContextId": c.BrowserContextID}, nil); err != nil {
 		t.Fatal(err)
 	}
-	p.cdp("Page.addScriptToEvaluateOnNewDocument", params{"source": userScript + auditScript}, nil)
 	p.cdp("Page.setInterceptFileChooserDialog", params{"enabled": true}, nil)
 	p.cdp("Emulation.setFocusEmulationEnabled", params{"enabled": true}, nil)
-	p.resize(1280, 800)
-	p.colorScheme("light")
-	return p
 }
 
 // record notes an event of the browser. It must not call the browser.
@@ -130,11 +143,7 @@ func (p *page) record(event any) {
 	defer p.mu.Unlock()
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
-		url := e.Request.URL
-		p.requests = append(p.requests, e.Request.Method+" "+url)
-		if !strings.HasPrefix(url, p.base+"/") && !strings.HasPrefix(url, "blob:") && !strings.HasPrefix(url, "data:") {
-			p.problems = append(p.problems, "a request outside "+p.base+": "+url)
-		}
+		p.noteRequest(e.Request.Method, e.Request.URL)
 	case *runtime.EventExceptionThrown:
 		p.problems = append(p.problems, "an exception: "+(&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
 	case *runtime.EventConsoleAPICalled:
@@ -156,6 +165,14 @@ func (p *page) record(event any) {
 		go func() { _ = p.try("Page.handleJavaScriptDialog", params{"accept": true}, nil) }()
 	case *cdppage.EventFileChooserOpened:
 		p.chooser = int64(e.BackendNodeID)
+	}
+}
+
+// noteRequest is called with p.mu held.
+func (p *page) noteRequest(method, url string) {
+	p.requests = append(p.requests, method+" "+url)
+	if !strings.HasPrefix(url, p.base+"/") && !strings.HasPrefix(url, "blob:") && !strings.HasPrefix(url, "data:") {
+		p.problems = append(p.problems, "a request outside "+p.base+": "+url)
 	}
 }
 
@@ -208,6 +225,9 @@ type params = map[string]any
 
 // try sends a command of the DevTools protocol. result may be nil.
 func (p *page) try(method string, with params, result any) error {
+	if p.tab != nil {
+		return p.tab.try(method, with, result)
+	}
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
 	var raw any

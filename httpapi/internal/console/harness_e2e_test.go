@@ -56,10 +56,11 @@ func TestE2EHarness(t *testing.T) {
 	p.press("Enter")
 	p.see("done")
 	found := strings.Join(append(p.unnamed(), p.illegible()...), "\n")
-	for _, want := range []string{
-		"a button has no name", `"pale" has a contrast of 2.85`, "<html> overflows",
-		"logged", "asked", "Content Security Policy", "a status of 404", "/elsewhere", "thrown",
-	} {
+	faults := []string{`"pale" has a contrast of 2.85`, "<html> overflows", "logged", "asked", "Content Security Policy", "a status of 404", "/elsewhere", "thrown"}
+	if !*inFirefox {
+		faults = append(faults, "a button has no name")
+	}
+	for _, want := range faults {
 		p.retry("looking for faults", func() error {
 			if found += strings.Join(p.takeProblems(), "\n"); !strings.Contains(found, want) {
 				return fmt.Errorf("%q is not in:\n%s", want, found)
