@@ -7,10 +7,10 @@
 // Times on a shared machine are noisy, so look at the server's CPU time per request and its ratio
 // to etcd's in the same run.
 //
-//	make bench                                  etcd, the last release and bin/witan
+//	make bench                                  the v2 API, beside etcd 3.4
 //	make bench ARGS="--write"                   the same, into docs/performance.md as well
 //	make bench ARGS="--workloads put,get"       some rows
-//	make bench ARGS="--against OLD_BINARY"      another witan in place of the release
+//	make bench ARGS="--against OLD_BINARY"      beside another witan too
 //	make bench-v3                               the v3 API over gRPC, beside etcd 3.7
 //	make bench-v3 ARGS=--auth                   what its auth costs
 //	make bench-dns                              DNS queries, and the time until a change shows
@@ -20,5 +20,5 @@
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
-// uses.go those of --uses, and pages.go writes tables into the manual.
+// uses.go those of --uses, and pages.go writes tables and pictures into the manual.
 package main

@@ -3,17 +3,41 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 )
 
-// The pages in which --write replaces a section, and the section of the README.
+// The pages in which --write replaces a section.
 const (
-	reportFile      = "docs/performance.md"
-	readmeFile      = "README.md"
-	headlineSection = "headline"
+	reportFile = "docs/performance.md"
+	readmeFile = "README.md"
 )
 
-// writePages writes the tables and the facts to reportFile, and the headline, if any, to readmeFile.
+// summary says how a comparison with etcd is summed up.
+type summary struct {
+	title   string      // of its picture
+	picture string      // the file
+	section string      // of readmeFile
+	rows    [][2]string // of that section: the name of a workload, and its title there
+}
+
+// summaries has the summary of each section of reportFile that has one.
+var summaries = map[string]summary{
+	"result": {"The v2 API: witan's cost, divided by that of etcd 3.4", "docs/performance-v2.svg", "headline", [][2]string{
+		{"put", "CPU per write, 64 connections"},
+		{"get", "CPU per read, 64 connections"},
+		{"watch-memory", "memory per waiting watch"},
+		{"disk-4k", "bytes written to disk per byte stored, values of 4 KiB"},
+	}},
+	"v3": {"The v3 API: witan's cost, divided by that of etcd 3.7", "docs/performance-v3.svg", "headline-v3", [][2]string{
+		{"put", "CPU per write, 64 callers"},
+		{"get", "CPU per read, 64 callers"},
+		{"idle-memory", "memory of an idle member"},
+		{"memory", "memory after writing 2 GB"},
+	}},
+}
+
+// writePages writes the tables and the facts to reportFile, and the picture and the headline if the run has them.
 func (r report) writePages() error {
 	var text strings.Builder
 	for _, t := range r.tables() {
@@ -26,33 +50,37 @@ func (r report) writePages() error {
 	if err := replaceSection(reportFile, r.options.section(), text.String()); err != nil {
 		return err
 	}
-	headline := r.headline()
-	if headline == nil || r.options.v3 {
+	s, has := summaries[r.options.section()]
+	picture := r.picture(s.title)
+	if !has || picture == "" {
+		return nil
+	}
+	if err := os.WriteFile(s.picture, []byte(picture), 0o644); err != nil {
+		return err
+	}
+	headline := r.headline(s.rows)
+	if headline == nil {
 		return nil
 	}
 	text.Reset()
 	headline.markdown(&text)
-	return replaceSection(readmeFile, headlineSection, text.String())
+	return replaceSection(readmeFile, s.section, text.String())
 }
 
-// headline returns the README's table, or nil unless all its rows were measured as it describes them.
-func (r report) headline() *table {
-	titles := map[string]string{
-		"put":          "server CPU per write, 64 connections",
-		"get":          "server CPU per read, 64 connections",
-		"mixed":        "server CPU per request of a registry with heartbeats, listings, watchers and locks",
-		"watch-memory": "memory per waiting watch",
+// headline returns a table of the README, or nil unless all its rows were measured as it describes them.
+func (r report) headline(rows [][2]string) *table {
+	if r.options.replace != (parameters{}) {
+		return nil
 	}
 	t := &table{header: []string{"", witanName, etcdName}}
-	for _, w := range workloads() {
-		if titles[w.name] == "" {
-			continue
-		}
-		ours, theirs := r.figures(w.name, witanName, costOf), r.figures(w.name, etcdName, costOf)
-		if len(ours) == 0 || len(theirs) == 0 || w.replacedBy(r.options.replace) != w.parameters {
+	all := r.options.all()
+	for _, row := range rows {
+		ours, theirs := r.figures(row[0], witanName, costOf), r.figures(row[0], etcdName, costOf)
+		if len(ours) == 0 || len(theirs) == 0 {
 			return nil
 		}
-		t.add(titles[w.name], w.format(spreadOf(ours).Median), w.format(spreadOf(theirs).Median))
+		w := all[slices.Index(namesOf(all), row[0])]
+		t.add(row[1], w.format(spreadOf(ours).Median), w.format(spreadOf(theirs).Median))
 	}
 	return t
 }

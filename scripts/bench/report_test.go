@@ -2,10 +2,13 @@ package main
 
 import (
 	"bytes"
+	"encoding/xml"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -99,6 +102,19 @@ func TestWriteReplacesOnlyItsSection(t *testing.T) {
 	if diff := cmp.Diff(want, string(got)); diff != "" {
 		t.Errorf("page (-want +got):\n%s", diff)
 	}
+	var picture struct {
+		Texts []string `xml:"text"`
+		Bars  []struct {
+			Width string `xml:"width,attr"`
+		} `xml:"rect"`
+	}
+	file, err := os.ReadFile(summaries["result"].picture)
+	if err := errors.Join(err, xml.Unmarshal(file, &picture)); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(picture.Texts[2:], picture.Bars[1:]); got != "[PUT of 64 B, 64 connections, 10 keys 0.56 from kill -9 to a quorum read, 10 keys of 1,000 B 1.50 etcd = 1] [{78} {210}]" {
+		t.Errorf("the picture has %s", got)
+	}
 }
 
 func TestWriteFillsTheReadme(t *testing.T) {
@@ -122,8 +138,15 @@ func TestWriteFillsTheReadme(t *testing.T) {
 }
 
 func TestPagesHaveTheirMarks(t *testing.T) {
-	if _, _, err := splitPage("../../"+readmeFile, headlineSection); err != nil {
-		t.Error(err)
+	for section, s := range summaries {
+		if _, _, err := splitPage("../../"+readmeFile, s.section); err != nil {
+			t.Error(err)
+		}
+		for _, row := range s.rows {
+			if !slices.Contains(namesOf(options{v3: section == "v3"}.all()), row[0]) {
+				t.Errorf("the README's %s names the workload %s, which does not exist", s.section, row[0])
+			}
+		}
 	}
 	for _, o := range []options{{}, {sizing: true}, {uses: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
