@@ -3,6 +3,7 @@
 package console_test
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,7 +16,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 	t.Parallel()
 	forBothAPIs(t, witantest.Start(t), func(t *testing.T, k keysAPI) {
 		p := openPage(t, k.base, k.route("keys", ""))
-		p.see("No keys yet", "New key")
+		p.see("No keys yet", "New key", k.api+" empty")
 		p.shot("keys-empty-" + k.api)
 		var commands []string
 		p.eval(`[...document.querySelectorAll(".command pre")].map((e) => e.textContent)`, &commands)
@@ -39,6 +40,10 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.eval(`document.querySelector(".key-list").focus()`, nil)
 		p.press("Home", "Enter")
 		p.keysListed("config", k.dirName("db"), "leader", "motd")
+		p.waitFor(`document.querySelector('.key-header [aria-current="true"]').title === "` + k.api + ` has keys"`)
+		p.within(".key-values").see(`config {"debug":true,"workers":8} 26 B`, "motd Hello")
+		k.put("app/motd", "Welcome")
+		p.within(".key-values").see("motd Welcome")
 		p.press("Enter")
 		p.within(".key-detail").see("workers")
 		p.waitFor(`document.querySelector('.key-list [aria-selected="true"]').textContent === "config"`)
@@ -60,6 +65,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.within(".key-detail").see("workers")
 		p.keysActive("config")
 		p.shot("keys-" + k.api)
+		p.resizePanes()
 		p.keysJump("app/db/port")
 		p.within(".key-detail").see("5432")
 		k.put("app/db/port", "6543")
@@ -101,6 +107,29 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.click("End the search")
 		p.keysListed("zone")
 	})
+}
+
+// resizePanes moves the bar between the panes with a mouse, a finger and the keyboard.
+func (p *page) resizePanes() {
+	p.t.Helper()
+	const middle = `((box) => box.x + box.width / 2)(document.querySelector(".key-divider").getBoundingClientRect())`
+	var x float64
+	p.eval(middle, &x)
+	movedBy := func(pixels int) {
+		p.t.Helper()
+		p.waitFor(fmt.Sprintf("Math.abs(%s - %f - %d) < 2", middle, x, pixels))
+	}
+	for i, kind := range []string{"mousePressed", "mouseMoved", "mouseReleased"} {
+		p.cdp("Input.dispatchMouseEvent", params{"type": kind, "x": x + float64(100*min(i, 1)), "y": 400, "button": "left", "clickCount": 1}, nil)
+	}
+	movedBy(100)
+	for i, kind := range []string{"touchStart", "touchMove", "touchEnd"} {
+		p.cdp("Input.dispatchTouchEvent", params{"type": kind, "touchPoints": []params{{"x": x + float64(100+100*min(i, 1)), "y": 400}}}, nil)
+	}
+	movedBy(200)
+	p.eval(`document.querySelector(".key-divider").focus()`, nil)
+	p.press("Enter", "ArrowRight")
+	movedBy(20)
 }
 
 func TestE2EKeysWithOddNames(t *testing.T) {

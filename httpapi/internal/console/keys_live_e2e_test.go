@@ -92,7 +92,7 @@ func TestE2EKeysOfALargeDirectory(t *testing.T) {
 			t.Helper()
 			pages, rows := 0, 0
 			for _, request := range p.requested() {
-				if strings.Contains(request, "/keys/large") && strings.Contains(request, "limit=") {
+				if strings.Contains(request, "/keys/large") && strings.Contains(request, "limit=") && strings.Contains(request, "keysOnly=") {
 					pages++
 				}
 			}
@@ -108,6 +108,9 @@ func TestE2EKeysOfALargeDirectory(t *testing.T) {
 			return performance.now() - start;
 		})()`, &opened)
 		expectCost("at first", 1)
+		p.within(".key-detail").click("Next")
+		p.within(".key-detail").see("Page 2", "Size k000050 1 1 B")
+		p.waitFor(`document.querySelectorAll(".key-values tbody tr").length === 50`)
 
 		p.eval(`document.querySelector(".key-list").focus()`, nil)
 		p.press("End")

@@ -151,7 +151,7 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		s.holds("/t/c/sub/key", "meanwhile")
 
 		p.click("Delete" + noun)
-		dialog.see("3 keys will be deleted")
+		dialog.see("from "+s.api, "3 keys will be deleted")
 		if s.api == "v2" {
 			p.shot("value-delete")
 		}
@@ -184,12 +184,14 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		p.within(".value-panel").see("/t/moved", "yyy")
 		s.holds("/t/one", noKey)
 		p.click("Delete key")
-		dialog.see("1 key will be deleted")
+		dialog.see("Delete /t/moved from "+s.api, "1 key will be deleted")
 		s.put("/t/moved", "newer")
 		dialog.click("Delete")
 		dialog.see("so it was not deleted", "newer")
 		p.confirm("Delete")
 		s.holds("/t/moved", noKey)
+
+		s.exchangeDumps(p)
 	}, "--max-batch-bytes=8192", "--max-txn-ops=16")
 }
 
@@ -218,6 +220,14 @@ func TestE2EValueMovesBetweenGroups(t *testing.T) {
 	p.confirm("Move")
 	s.holds("/a/key", noKey)
 	s.holds(other+"/key", "second")
+
+	// No batch spans two groups, so an import splits it.
+	p.upload("Import a dump", []byte(`{"format":"witan-dump/1","nodes":[{"key":"/a/key","value":"1"},{"key":"`+other+`/key","value":"2"}],"index":1}`))
+	p.fill("Into", "/")
+	p.see("1 key will be created and 1 overwritten")
+	p.confirm("Import")
+	s.holds("/a/key", "1")
+	s.holds(other+"/key", "2")
 }
 
 func TestE2EValueCurl(t *testing.T) {

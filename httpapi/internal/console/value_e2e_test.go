@@ -26,6 +26,21 @@ func TestE2EValueIsShown(t *testing.T) {
 		panel.click("Hex")
 		panel.see("000000 7b 22 73 65")
 
+		panel.click("Edit")
+		formatted := panel.value("Value")
+		panel.fill("Value", strings.Replace(formatted, `"replicas": 3,`, `"replicas": 4`, 1))
+		panel.see("Line 4, column 3: expected a comma")
+		panel.click("Go there")
+		p.press("ArrowLeft")
+		p.typeText(",")
+		panel.click("Review and save")
+		p.confirm("Save")
+		s.holds("/app/config", strings.Replace(valueConfig, `"replicas":3`, `"replicas":4`, 1))
+
+		s.put("/app/config", "k8s\x00\n\t\n\x02v1\x12\x03Pod\x12\x07\x12\x05\n\x03web")
+		panel.click("Protobuf")
+		panel.see(`apiVersion: v1 kind: Pod 2: 1: "web"`)
+
 		s.put("/"+valueMarkup, valueMarkup+"\u202e")
 		p.open(s.route("/" + valueMarkup))
 		panel.see("/"+valueMarkup, valueMarkup+`\u202e`)

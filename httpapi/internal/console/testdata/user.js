@@ -5,7 +5,9 @@ window.tester = (() => {
   const FIELDS = "input, select, textarea";
   const squeeze = (text) => (text ?? "").replace(/\s+/g, " ").trim();
   const visible = (element) => element.checkVisibility({ visibilityProperty: true });
-  const textOf = (element) => squeeze(element.innerText ?? element.textContent);
+  // innerText puts a newline between the halves of a long name, which are shown without a gap.
+  const textOf = (element) => squeeze([element, ...element.querySelectorAll(".halves")].filter((e) => e.matches(".halves"))
+    .reduce((text, name) => text.replace(name.innerText, () => name.textContent), element.innerText ?? element.textContent));
   const fail = (message) => { throw new Error(message); };
 
   // The address changes at once, and the page hears of it later. Until then it shows the previous place.

@@ -5,6 +5,7 @@ import { h } from "../../core/dom.js";
 import { formatBytes, formatTime } from "../../core/format.js";
 import { href, keyHref } from "../../core/router.js";
 import { badge } from "../../core/widgets.js";
+import { clippedName } from "../keys/names.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../keys/changes.js").Change} Change */
@@ -24,7 +25,7 @@ export function changeRow(api, { action, removes, entry, node }) {
   return h("li", {},
     arrival(),
     h("span", {}, badge(action === "expire" ? "warn" : removes ? "bad" : created ? "good" : "info", action)),
-    h("a", { class: "clip mono", href: link, title: printable(entry.key) }, printable(entry.key)),
+    h("a", { class: "clip mono", href: link }, clippedName(printable(entry.key))),
     h("span", { class: "clip mono muted" }, entry.dir ? h("i", {}, "directory") : !removes && preview(node)),
     h("small", { class: "number", title: api === "v2" ? "Index" : "Revision" }, number));
 }

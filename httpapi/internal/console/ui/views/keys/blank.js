@@ -5,10 +5,10 @@ import { toBytes } from "../../core/bytes.js";
 import { curl, quote } from "../../core/curl.js";
 import { h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
-import { may, readable } from "../../core/session.js";
+import { may, mayBelow, readable } from "../../core/session.js";
 import { command, empty } from "../../core/widgets.js";
 import { elsewhere, noAccess } from "../users/account.js";
-import { newKey } from "../value/actions.js";
+import { importButton, newKey } from "../value/actions.js";
 import { ROOT } from "./paths.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -38,7 +38,9 @@ function firstKey(api) {
   return empty(`No keys yet in ${api}`,
     may(api, "write", key) && [
       h("p", {}, "Write the first one here or from a shell. It appears at once."),
-      h("button", { type: "button", class: "primary", "data-api": api, onclick: () => newKey(api, ROOT[api]) }, icon("plus"), "New key"),
+      h("div", { class: "row", "data-api": api },
+        h("button", { type: "button", class: "primary", onclick: () => newKey(api, ROOT[api]) }, icon("plus"), "New key"),
+        mayBelow(api, "write", ROOT[api]) && importButton(api, ROOT[api], h("button", { type: "button" }, icon("upload"), "Import a dump"))),
       command(curl({ method: "PUT", path: keyPath(api, key).replace("%2F", "/"), body: toBytes(api === "v2" ? "value=hello" : "hello") })),
       command(`${program}${login} ${api === "v2" ? "set" : "put"} ${key} hello`),
     ],

@@ -13,6 +13,7 @@ import { breadcrumbs, searchForm } from "./controls.js";
 import { openDirectory } from "./directory.js";
 import { bindKeyboard } from "./keyboard.js";
 import { createList } from "./list.js";
+import { clippedName } from "./names.js";
 import { ROOT, childOf, nameIn, parentOf, prefixOf } from "./paths.js";
 import { dirHref, placeHref } from "./place.js";
 import { openSearch } from "./search.js";
@@ -23,16 +24,17 @@ import { openReadable } from "./source.js";
 
 /**
  * @param {import("./source.js").Observer["changed"]} changed
+ * @param {() => void} emptied is called when the list loses its last row, or gets its first
  * @param {AbortSignal} signal
  */
-export function createBrowser(changed, signal) {
+export function createBrowser(changed, emptied, signal) {
   /** @type {Place} */
   let place;
   /** @type {import("./source.js").Source} */
   let source;
   let sourceLife = new AbortController();
   let listable = false; // otherwise the rows are the places that the caller may read
-  let seeks = 0;
+  let seeks = 0, wasEmpty = false;
 
   const list = createList(describe, signal);
   const search = searchForm(() => place, signal);
@@ -52,17 +54,18 @@ export function createBrowser(changed, signal) {
 
   /**
    * @param {Entry} entry
+   * @param {Entry[]} neighbours
    * @returns {import("./list.js").Row}
    */
-  function describe(entry) {
+  function describe(entry, neighbours) {
     const { key, dir, deadline } = entry;
-    const name = listable ? nameIn(place.api, place.dir, key) : printable(key);
+    const [name, ...others] = [entry, ...neighbours].map((row) => (listable ? nameIn(place.api, place.dir, row.key) : printable(row.key)));
     return {
       href: addressOf(entry),
       selected: !dir && key === place.key,
       content: [
         icon(dir ? "folder" : "file"),
-        name ? h("span", { class: "clip", title: name }, name) : h("i", { class: "clip muted" }, "(the prefix itself)"),
+        name ? clippedName(name, others) : h("i", { class: "clip muted" }, "(the prefix itself)"),
         dir && h("span", { class: "unseen" }, ", directory"),
         // A deadline that passed out of view has probably been renewed. The next check tells.
         deadline !== undefined && h("small", {}, icon("clock"), deadline > performance.now() ? countdown(deadline) : "…"),
@@ -73,6 +76,10 @@ export function createBrowser(changed, signal) {
   function draw() {
     const error = source.error();
     const isEmpty = source.entries.length === 0;
+    if (source.loaded && isEmpty !== wasEmpty) {
+      wasEmpty = isEmpty;
+      emptied();
+    }
     list.show(source);
     list.element.setAttribute("aria-busy", String(!source.loaded));
     element.classList.toggle("bare", isEmpty && source.complete === true && place.dir === ROOT[place.api] && !place.search.q);

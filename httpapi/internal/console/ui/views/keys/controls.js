@@ -1,25 +1,39 @@
 // The controls around the list: the choice of the API, jump, search, and breadcrumbs.
 
-import { h, redraw } from "../../core/dom.js";
+import { fill, h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { APIS } from "../../core/session.js";
 import { linkGroup } from "../../core/widgets.js";
+import { clippedName } from "./names.js";
 import { ROOT, nameIn, parentOf } from "./paths.js";
-import { dirHref, placeHref, resolve } from "./place.js";
+import { dirHref, hasKeys, placeHref, resolve } from "./place.js";
 
 /** @typedef {import("./place.js").Place} Place */
 /** @typedef {{element: HTMLElement, show: (place: Place) => void}} Control */
 
 /**
- * @param {HTMLElement} holder keeps the focus, if it has it
+ * @param {HTMLElement} holder keeps its links, and so the focus
  * @param {string} view
  * @param {import("../../core/api.js").Api} current
  */
 export function showApiSwitch(holder, view, current) {
-  const hadFocus = holder.contains(document.activeElement);
-  redraw(holder, linkGroup("API", APIS.map((api) => [api, href(view, { api }), api === current]), "segments"));
-  if (hadFocus) holder.querySelectorAll("a")[APIS.indexOf(current)].focus();
+  if (!holder.firstChild) fill(holder, linkGroup("API", APIS.map((api) => [api, href(view, { api }), false]), "segments"));
+  holder.querySelectorAll("a").forEach((link, i) => link.setAttribute("aria-current", String(APIS[i] === current)));
+}
+
+/**
+ * Asks once which API has keys, and shows it. An earlier answer that comes late is dropped.
+ * @param {HTMLElement} holder of the switch
+ */
+export function markApisWithKeys(holder) {
+  const question = (holder.dataset.question = String(Number(holder.dataset.question ?? 0) + 1));
+  holder.querySelectorAll("a").forEach(async (link, i) => {
+    const api = APIS[i], found = await hasKeys(api);
+    if (question !== holder.dataset.question) return;
+    link.title = found === undefined ? "" : `${api} has ${found ? "keys" : "no keys"}`;
+    redraw(link, api, found ? h("span", { class: "api-dot", role: "img", "aria-label": "has keys" }) : found === false && h("small", {}, " empty"));
+  });
 }
 
 /**
@@ -106,6 +120,6 @@ export function breadcrumbs(place) {
   return h("ol", {}, dirs.map((dir, i) => {
     const name = i ? nameIn(api, dirs[i - 1], dir) : "All keys";
     return h("li", {}, i > 0 && icon("chevron"),
-      h("a", { class: "clip", href: dirHref(place, dir), title: name, "aria-current": dir === place.dir ? "location" : undefined }, name));
+      h("a", { href: dirHref(place, dir), "aria-current": dir === place.dir ? "location" : undefined }, clippedName(name)));
   }));
 }

@@ -13,7 +13,7 @@ const SPARE_ROWS = 10; // drawn on each side of those in view
 const READ_AHEAD = 200; // rows
 
 /**
- * @param {(entry: Entry) => Row} describe
+ * @param {(entry: Entry, neighbours: Entry[]) => Row} describe
  * @param {AbortSignal} signal
  */
 export function createList(describe, signal) {
@@ -74,7 +74,7 @@ export function createList(describe, signal) {
   function drawRow(index) {
     const row = /** @type {{element: HTMLElement, entry?: Entry}} */ (drawn.get(entries[index].key));
     if (row.entry !== entries[index]) {
-      const { href, selected, content } = describe((row.entry = entries[index]));
+      const { href, selected, content } = describe((row.entry = entries[index]), [entries[index - 1], entries[index + 1]].filter(Boolean));
       row.element.setAttribute("href", href);
       row.element.setAttribute("aria-selected", String(selected));
       redraw(row.element, ...content);

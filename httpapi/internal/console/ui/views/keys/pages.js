@@ -3,6 +3,7 @@
 import { fetchJSON, hasStatus, keyPath, send } from "../../core/api.js";
 import { fromBase64, percentDecode, toKey } from "../../core/bytes.js";
 import { deadlineIn } from "../../core/countdown.js";
+import { valueOfV3 } from "../value/subtree.js";
 import { compareKeys } from "./paths.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -13,6 +14,7 @@ import { compareKeys } from "./paths.js";
  * @typedef {object} Entry
  * @property {string} key
  * @property {boolean} dir
+ * @property {Uint8Array} [value] of a key, if it was asked for
  * @property {number} [deadline] of its TTL or lease
  * @property {number} [checked] when the server named the deadline
  * @property {boolean} [stale] a change has left open whether it still exists, or when it expires
@@ -31,12 +33,12 @@ import { compareKeys } from "./paths.js";
  * present, so no compaction ends a listing; its reader follows the changes instead.
  * @param {Api} api
  * @param {string} dir
- * @param {Query} query after, limit, and parameters of the API
+ * @param {Query} query after, limit, and parameters of the API. For values, keysOnly is false, and in v2 the encoding base64
  * @param {AbortSignal} [signal]
  * @returns {Promise<Page>}
  */
 export function readPage(api, dir, query, signal) {
-  return (api === "v2" ? readTree : readFlat)(dir, { ...query, after: query.after || undefined, keysOnly: true }, signal);
+  return (api === "v2" ? readTree : readFlat)(dir, { keysOnly: true, ...query, after: query.after || undefined }, signal);
 }
 
 /**
@@ -51,7 +53,9 @@ async function readTree(dir, query, signal) {
     const { node, nodes = node?.nodes ?? [] } = await response.json();
     const next = response.headers.get("X-Witan-After");
     const position = Number(response.headers.get("X-Etcd-Index"));
-    return { entries: nodes.map(entryOf), position, next: next ? percentDecode(next) : undefined, missing: node && !node.dir };
+    /** @type {(child: Record<string, any>) => Entry} */
+    const withValue = (child) => ({ ...entryOf(child), value: child.dir ? undefined : fromBase64(child.value ?? "") });
+    return { entries: nodes.map(query.keysOnly ? entryOf : withValue), position, next: next ? percentDecode(next) : undefined, missing: node && !node.dir };
   } catch (error) {
     const NOT_FOUND = 100, NOT_A_DIRECTORY = 104;
     if (!hasStatus(error, 403, 404) || ![NOT_FOUND, NOT_A_DIRECTORY].includes(error.body.errorCode)) throw error;
@@ -72,7 +76,7 @@ async function readFlat(prefix, query, signal) {
   // Without a quorum the member's own copy is shown, as in v2. The banner tells of the lost quorum.
   const page = await read().catch((error) => (hasStatus(error, 503, 504) ? read({ serializable: true }) : Promise.reject(error)));
   /** @type {Entry[]} */
-  const entries = page.kvs.map(entryOf);
+  const entries = page.kvs.map(query.keysOnly ? entryOf : (/** @type {Record<string, any>} */ kv) => ({ ...entryOf(kv), value: valueOfV3(kv) }));
   for (const sub of page.prefixes ?? []) entries.push({ ...entryOf(sub), dir: true });
   const after = /[?&]after=([^&]*)/.exec(page.next ?? "")?.[1];
   return {

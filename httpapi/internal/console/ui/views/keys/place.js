@@ -44,17 +44,18 @@ async function defaultApi() {
   if (lastApi && readable(lastApi).length) return lastApi;
   const [open, guarded] = [APIS.filter((api) => readable(api).length), APIS.filter(needsSignIn)];
   for (const api of open.length + guarded.length > 1 ? open : []) {
-    if (!mayBelow(api, "read", ROOT[api]) || (await hasKeys(api))) return api;
+    if (!mayBelow(api, "read", ROOT[api]) || ((await hasKeys(api)) ?? api === "v2")) return api;
   }
   return guarded[0] ?? open[0] ?? APIS.find((api) => callers[api].enabled) ?? "v2";
 }
 
 /**
  * @param {Api} api
- * @returns {Promise<boolean>} after an error, true for v2
+ * @returns {Promise<boolean | undefined>} undefined if the user may not know, or after an error
  */
-async function hasKeys(api) {
-  return readPage(api, ROOT[api], { limit: 1, serializable: api === "v3" }).then((page) => page.entries.length > 0, () => api === "v2");
+export async function hasKeys(api) {
+  if (!mayBelow(api, "read", ROOT[api])) return undefined;
+  return readPage(api, ROOT[api], { limit: 1, serializable: api === "v3" }).then((page) => page.entries.length > 0, () => undefined);
 }
 
 /**

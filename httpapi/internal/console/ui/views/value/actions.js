@@ -5,6 +5,9 @@ import { icon } from "../../core/icons.js";
 import { may, mayBelow, writesAny } from "../../core/session.js";
 import { messageOf, toast } from "../../core/widgets.js";
 import { newKey } from "./create.js";
+import { exportDirectory } from "./export.js";
+import { filePicker } from "./fields.js";
+import { importFile } from "./import.js";
 import { relocate } from "./relocate.js";
 import { removeDirectory, removeKey } from "./remove.js";
 import { cleanKey } from "./store.js";
@@ -39,9 +42,22 @@ export function keyActions(api, key, isDir) {
   ];
 }
 
-/** @type {(api: Api, dir: string) => HTMLElement[]} */
+/** @type {(api: Api, dir: string) => (HTMLElement | false)[]} */
 export function directoryActions(api, dir) {
   dir = cleanKey(api, dir);
   const create = h("button", { "data-key": `${api} ${dir}`, onclick: () => newKey(api, dir) }, icon("plus"), "New key");
-  return [...(mayBelow(api, "write", dir) ? [create] : []), ...keyActions(api, dir, true)];
+  const writes = mayBelow(api, "write", dir);
+  // A dump cannot stand for a prefix that ends within a name.
+  const dumps = mayBelow(api, "read", dir) && (api === "v2" || /(^|\/)$/.test(dir));
+  /** @type {(name: string, picture: import("../../core/icons.js").IconName, onclick?: () => unknown) => HTMLElement} */
+  const button = (name, picture, onclick) => h("button", { class: "quiet", "aria-label": name, title: name, onclick }, icon(picture));
+  return [
+    writes && create,
+    dumps && button("Export as a dump", "download", () => exportDirectory(api, dir)),
+    dumps && writes && importButton(api, dir, button("Import a dump", "upload")),
+    ...keyActions(api, dir, true),
+  ];
 }
+
+/** @type {(api: Api, dir: string, button: HTMLElement) => HTMLElement} */
+export const importButton = (api, dir, button) => filePicker(button, (file) => importFile(api, dir, file));

@@ -9,6 +9,7 @@ import { icon } from "../../core/icons.js";
 import { may } from "../../core/session.js";
 import { copyButton, linkGroup, saveFile } from "../../core/widgets.js";
 import { fileButton } from "./fields.js";
+import { typeOf } from "./kubernetes.js";
 import { readCall, sameValue } from "./store.js";
 import { formatsOf, viewer } from "./viewer.js";
 
@@ -47,8 +48,9 @@ export function contentView({ api, key, link, replace }) {
 
 /** @type {(api: import("./store.js").Api, entry: Entry) => [string, import("../../core/dom.js").Leaf][]} */
 function factsOf(api, { value, index, created, version, lease, deadline }) {
-  const unit = api === "v2" ? "index" : "revision";
+  const unit = api === "v2" ? "index" : "revision", type = typeOf(value);
   return [
+    ["Kind", type && `${type.kind} (${type.apiVersion})`],
     ["Size", h("span", { title: formatCount(value.length, "byte") }, formatBytes(value.length))],
     ["Modified", `${unit} ${index}`],
     ["Created", `${unit} ${created}`],

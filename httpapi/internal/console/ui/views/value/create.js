@@ -8,7 +8,7 @@ import { fill, h } from "../../core/dom.js";
 import { formatBytes } from "../../core/format.js";
 import { go, href, keyHref } from "../../core/router.js";
 import { field, toast } from "../../core/widgets.js";
-import { drafts, newDraft, textArea } from "./editor.js";
+import { drafts, newDraft, syntaxNotice, textArea } from "./editor.js";
 import { fileButton, keyInput, keyOf, parseTTL } from "./fields.js";
 import { Conflict, commit, putCalls } from "./store.js";
 
@@ -18,9 +18,9 @@ export async function newKey(api, dir) {
   const draft = drafts.get("new") ?? newDraft(undefined);
   drafts.set("new", draft);
   const input = keyInput(api === "v2" ? dir.replace(/\/?$/, "/") : dir), initial = input.value;
-  const area = textArea(draft), source = h("div", { class: "row spread" });
+  const area = textArea(draft), syntax = syntaxNotice(draft, area), source = h("div", { class: "row spread" });
   const ttl = h("input", { name: "ttl", placeholder: "Never expires" });
-  const value = h("div", { class: "stack" }, field("Value", area), source);
+  const value = h("div", { class: "stack" }, field("Value", area), syntax, source);
   const isDir = h("input", { type: "checkbox" });
   isDir.onchange = () => (value.hidden = isDir.checked);
   /** @type {Uint8Array | undefined} */
@@ -60,7 +60,7 @@ export async function newKey(api, dir) {
    * @param {string} name
    */
   function useFile(bytes, name = "") {
-    area.hidden = !!(file = bytes);
+    area.hidden = syntax.hidden = !!(file = bytes);
     if (input.value === initial) input.value += keyInput(name).value;
     fill(source, bytes
       ? [h("span", { class: "mono" }, `${printable(name)} · ${formatBytes(bytes.length)}`), h("button", { type: "button", onclick: () => useFile() }, "Type instead")]

@@ -1,9 +1,12 @@
-// Shows what differs between two values, line by line: as text, or else as hex.
+// Shows what differs between two values, line by line: as text, or else as hex. JSON on one line is
+// compared formatted, and an object of Kubernetes by its fields, unless that would hide the difference.
 
 import { printable, toText } from "../../core/bytes.js";
 import { h } from "../../core/dom.js";
 import { formatBytes, formatCount } from "../../core/format.js";
 import { commonEnds, diff } from "./diff.js";
+import { formatJSON, isCompactJSON, isJSON } from "./json.js";
+import { objectText, typeOf } from "./kubernetes.js";
 import { hexLines } from "./text.js";
 import { visible } from "./viewer.js";
 
@@ -14,7 +17,7 @@ const ROWS = 200; // drawn at a time
 
 /** @type {(before?: Uint8Array, after?: Uint8Array) => HTMLElement} undefined stands for no key */
 export function diffView(before = new Uint8Array(), after = new Uint8Array()) {
-  const texts = [toText(before), toText(after)];
+  const readable = readableForms([before, after]), texts = readable?.texts ?? [toText(before), toText(after)];
   const binary = texts.some((text) => text === undefined || text.includes("\0"));
   const [a, b] = binary ? [before, after].map(hexLines) : texts.map((text) => text?.match(/[^\n]*\n|[^\n]+/g) ?? []);
   const changes = diff(a, b);
@@ -28,13 +31,25 @@ export function diffView(before = new Uint8Array(), after = new Uint8Array()) {
   draw();
   return h("div", { class: "stack diff" },
     h("div", { class: "value-box", role: "region", "aria-label": "Differences", tabindex: 0 }, body, more),
-    h("small", {}, `${total("removed")}, ${total("added")} · ${formatBytes(before.length)} → ${formatBytes(after.length)}`));
+    h("small", {}, `${total("removed")}, ${total("added")} · ${formatBytes(before.length)} → ${formatBytes(after.length)}`, readable?.note));
 
   /** Adds the next rows. */
   function draw() {
     for (let i = 0; i < ROWS && !next.done; i++, next = rows.next()) body.append(next.value);
     more.hidden = !!next.done;
   }
+}
+
+/** @type {(values: Uint8Array[]) => {texts: string[], note: string} | undefined} an empty value stays empty */
+function readableForms(values) {
+  const texts = values.map((value) => toText(value));
+  let forms;
+  if (values.every((value) => !value.length || typeOf(value))) {
+    forms = { texts: values.map((value) => (value.length ? `${objectText(value)}\n` : "")), note: " · compared by the fields that can be shown" };
+  } else if (texts.every((text) => text !== undefined) && texts.some((text) => isCompactJSON(text ?? ""))) {
+    forms = { texts: texts.map((text = "") => (isJSON(text) ? `${formatJSON(text)}\n` : text.replace(/[^\n]$/, "$&\n"))), note: " · JSON is compared formatted" };
+  }
+  return forms && forms.texts[0] !== forms.texts[1] ? forms : undefined;
 }
 
 /** @type {(a: string[], b: string[], changes: import("./diff.js").Change[]) => Generator<HTMLElement>} */

@@ -5,19 +5,30 @@ import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { errorNotice, notice } from "../../core/widgets.js";
 import { parseTTL } from "./fields.js";
+import { errorInJSON, formatJSON, isCompactJSON, isJSON, spacedLike } from "./json.js";
 import { review, version } from "./save.js";
 import { sameValue } from "./store.js";
 import { fromEditable, toEditable } from "./text.js";
 
 /** @typedef {import("./store.js").Api} Api */
 /** @typedef {import("./store.js").Entry} Entry */
-/** @typedef {{base?: Entry, initial: string, text: string, expiry: string, ttl: string}} Draft expiry is a choice of the editor */
+/**
+ * @typedef {object} Draft
+ * @property {Entry} [base]
+ * @property {string} initial
+ * @property {string} text
+ * @property {boolean} [compact] for JSON on one line, which is edited formatted: whether it is saved on one line again
+ * @property {string} expiry a choice of the editor
+ * @property {string} ttl
+ */
+
+const LONGEST_FORMATTED = 4 << 20; // characters; a browser is slow to edit more
 
 /** @type {Map<string, Draft>} by API and key */
 export const drafts = new Map();
 
 /** @type {(draft: Draft) => boolean} */
-export const isChanged = (draft) => draft.text !== draft.initial || draft.expiry !== "keep";
+export const isChanged = (draft) => draft.text !== draft.initial || draft.compact === false || draft.expiry !== "keep";
 
 addEventListener("beforeunload", (event) => {
   if ([...drafts.values()].some(isChanged)) event.preventDefault();
@@ -25,8 +36,35 @@ addEventListener("beforeunload", (event) => {
 
 /** @type {(base: Entry | undefined) => Draft} */
 export function newDraft(base) {
-  const text = toEditable((base && toText(base.value)) ?? "");
-  return { base, initial: text, text, expiry: "keep", ttl: "" };
+  const stored = textOf(base), formatted = isCompactJSON(stored) ? formatJSON(stored) : undefined;
+  const compact = formatted && formatted.length <= LONGEST_FORMATTED ? true : undefined;
+  const text = (compact && formatted) || toEditable(stored);
+  return { base, initial: text, text, compact, expiry: "keep", ttl: "" };
+}
+
+/** @type {(entry?: Entry) => string} */
+const textOf = (entry) => (entry && toText(entry.value)) ?? "";
+
+/** @type {(draft: Draft) => Uint8Array} what it would save */
+export function valueOf({ base, text, compact }) {
+  return toBytes(compact && !errorInJSON(text) ? spacedLike(textOf(base), text) : fromEditable(textOf(base), text));
+}
+
+/** @type {(draft: Draft, area: HTMLTextAreaElement) => HTMLElement} says where a text that is meant as JSON is not */
+export function syntaxNotice(draft, area) {
+  const element = h("div", { role: "status" }), wasJSON = isJSON(draft.initial);
+  const check = () => {
+    const error = (wasJSON ? /^\s*["[{]/ : /^\s*(?:\[\s*)?\{\s*"/).test(area.value) && errorInJSON(area.value);
+    const show = () => {
+      area.setSelectionRange(error ? error.at : 0, error ? error.at + 1 : 0);
+      area.blur(); // a browser scrolls to the selection when the focus comes
+      area.focus();
+    };
+    fill(element, error && notice("warn", `This is not JSON. ${error.message} `, h("button", { type: "button", class: "link", onclick: show }, "Go there")));
+  };
+  area.addEventListener("input", check);
+  check();
+  return element;
 }
 
 /** @type {(draft: Draft) => HTMLTextAreaElement} */
@@ -59,7 +97,10 @@ export function editor(api, key, draft, done) {
     expires && h("option", { value: "never" }, "Never expires"));
   expiry.value = draft.expiry;
   showExpiry();
-  const element = h("form", { class: "stack editor", onsubmit: save }, warning, area, failure,
+  const compact = h("input", { type: "checkbox", checked: draft.compact });
+  compact.onchange = () => (draft.compact = compact.checked);
+  const element = h("form", { class: "stack editor", onsubmit: save }, warning, area, syntaxNotice(draft, area), failure,
+    draft.compact !== undefined && h("label", {}, compact, "Save on one line, as it is stored"),
     h("div", { class: "row spread" },
       h("div", { class: "row" }, expiry, ttl),
       h("div", { class: "row" }, h("button", { type: "button", onclick: discard }, "Discard"), h("button", { class: "primary", title: "Ctrl+Enter" }, "Review and save"))),
@@ -92,7 +133,7 @@ export function editor(api, key, draft, done) {
     if (!element.reportValidity()) return;
     fill(failure);
     try {
-      const value = toBytes(fromEditable((base && toText(base.value)) ?? "", draft.text));
+      const value = valueOf(draft);
       const chosen = draft.expiry === "keep" ? undefined : { ttl: draft.expiry === "ttl" ? parseTTL(draft.ttl) : undefined };
       if (await review({ api, key, verb: "Save", value, base, expiry: chosen }, now)) done();
     } catch (error) {

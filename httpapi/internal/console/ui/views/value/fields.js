@@ -18,10 +18,15 @@ export function keyInput(key) {
   return input;
 }
 
+/** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} which may be the root */
+export function typedKey(api, input) {
+  const typed = input.value.replace(ESCAPE, (_, byte, unit) => String.fromCharCode(parseInt(unit ?? byte, 16) + (byte >= "80" ? 0xdc00 : 0)));
+  return cleanKey(api, toKey(toBytes(typed)));
+}
+
 /** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} */
 export function keyOf(api, input) {
-  const typed = input.value.replace(ESCAPE, (_, byte, unit) => String.fromCharCode(parseInt(unit ?? byte, 16) + (byte >= "80" ? 0xdc00 : 0)));
-  const key = cleanKey(api, toKey(toBytes(typed)));
+  const key = typedKey(api, input);
   if (key === cleanKey(api, "")) throw new Error("The key needs a name.");
   return key;
 }
@@ -38,19 +43,25 @@ export function parseTTL(text) {
   return seconds;
 }
 
-/** @type {(label: string, take: (value: Uint8Array, name: string) => unknown) => HTMLElement} a button that reads a file */
-export function fileButton(label, take) {
+/** @type {(button: HTMLElement, take: (file: File) => unknown) => HTMLElement} makes the button ask for a file */
+export function filePicker(button, take) {
   const input = h("input", { type: "file", hidden: true });
-  input.onchange = async () => {
-    const file = input.files?.[0];
-    if (!file) return;
+  button.onclick = () => input.click();
+  input.onchange = () => {
+    if (input.files?.[0]) take(input.files[0]);
+    input.value = ""; // so that the same file can be chosen again
+  };
+  return h("span", {}, button, input);
+}
+
+/** @type {(label: string, take: (value: Uint8Array, name: string) => unknown) => HTMLElement} a button that reads a value from a file */
+export function fileButton(label, take) {
+  return filePicker(h("button", { type: "button", class: "quiet" }, icon("upload"), label), async (file) => {
     try {
       if (file.size > LARGEST_FILE) throw new Error(`${formatBytes(file.size)} is too large for a value`);
       take(new Uint8Array(await file.arrayBuffer()), file.name);
     } catch (error) {
       toast(`The file was not read: ${messageOf(error)}`);
     }
-    input.value = ""; // so that the same file can be chosen again
-  };
-  return h("span", {}, h("button", { type: "button", class: "quiet", onclick: () => input.click() }, icon("upload"), label), input);
+  });
 }

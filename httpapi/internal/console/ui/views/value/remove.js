@@ -10,7 +10,7 @@ import { go, href } from "../../core/router.js";
 import { messageOf, toast } from "../../core/widgets.js";
 import { version } from "./save.js";
 import { commit, deleteCalls, read, swap } from "./store.js";
-import { flatten } from "./transfer.js";
+import { flatten } from "./subtree.js";
 
 /** @typedef {import("./store.js").Api} Api */
 
@@ -20,7 +20,7 @@ export async function removeKey(api, key) {
   const calls = (/** @type {typeof seen} */ now) => (now ? deleteCalls(api, key, now) : []);
   const value = h("div", {}, seen && version("Its value", seen.value));
   const deleted = await openDialog({
-    title: `Delete ${printable(key)}`,
+    title: `Delete ${printable(key)} from ${api}`,
     action: "Delete",
     danger: true,
     content: [h("p", {}, seen ? "1 key will be deleted." : "The key no longer exists."), value],
@@ -47,7 +47,7 @@ export async function removeDirectory(api, dir) {
   };
   recount().catch((error) => fill(text, `The keys could not be counted: ${messageOf(error)}`));
   const deleted = await openDialog({
-    title: `Delete ${printable(dir)}`,
+    title: `Delete ${printable(dir)} from ${api}`,
     action: "Delete",
     danger: true,
     content: text,

@@ -1,12 +1,13 @@
 // The step before a value is replaced: its diff, and both versions if someone else was faster.
 
-import { printable } from "../../core/bytes.js";
+import { printable, toText } from "../../core/bytes.js";
 import { curlButton } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
 import { h } from "../../core/dom.js";
 import { formatDuration } from "../../core/format.js";
 import { notice, toast } from "../../core/widgets.js";
 import { diffView } from "./diffview.js";
+import { errorInJSON } from "./json.js";
 import { putCalls, read, sameValue, swap } from "./store.js";
 import { formatsOf, viewer } from "./viewer.js";
 
@@ -35,7 +36,8 @@ export async function review(change, now) {
     action: conflict ? (now ? "Overwrite" : "Create again") : verb,
     content: [
       conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Your version is not saved yet."),
-      now && formatsOf(now.value)[0] === "JSON" && formatsOf(value)[0] !== "JSON" && notice("warn", "The value is a JSON object or array, and the new one is not."),
+      now && formatsOf(now.value)[0] === "JSON" && formatsOf(value)[0] !== "JSON" && notice("warn", "The value is a JSON object or array, and the new one is not. ",
+        errorInJSON(toText(value) ?? "null")?.message),
       conflict && h("div", { class: "grid" }, now ? version("On the server", now.value) : base && version("Before it went", base.value), version("Yours", value)),
       conflict && now && h("h3", {}, "What overwriting changes"),
       (!conflict || now) && diffView(now?.value, value),

@@ -5,33 +5,6 @@ import { diff } from "./diff.js";
 
 const BOM = "\ufeff";
 const ENDING = /\r\n?|\n/g;
-const DEEPEST_INDENT = 40; // or the result would grow with the square of the depth
-
-/** Matches the strings, numbers, words and signs of valid JSON. */
-export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\{\s*\}|\[\s*\]|\S/g;
-
-/** @type {(text: string) => boolean} whether it is an object or an array */
-export function isJSON(text) {
-  try {
-    return /^\s*[[{]/.test(text) && !!JSON.parse(text.replace(/^\ufeff/, ""));
-  } catch {
-    return false;
-  }
-}
-
-/** @type {(text: string) => string} changes only the white space of valid JSON. JSON.parse would round numbers and drop duplicates */
-export function formatJSON(text) {
-  let depth = 0, out = "";
-  const newline = () => `\n${"  ".repeat(Math.min(depth, DEEPEST_INDENT))}`;
-  for (const token of text.match(JSON_TOKEN) ?? []) {
-    if (token === "{" || token === "[") depth++;
-    if (token === "}" || token === "]") depth--;
-    if (token === "{" || token === "[" || token === ",") out += token + newline();
-    else if (token === "}" || token === "]") out += newline() + token;
-    else out += token === ":" ? ": " : token[0] === '"' ? token : token.replace(/\s+/, "");
-  }
-  return out;
-}
 
 const DIGITS = Array.from({ length: 256 }, (_, byte) => `${hex(byte)} `);
 

@@ -1,19 +1,16 @@
 // Plans a copy or a move. Each write has conditions, so that none replaces a key or removes one that has changed.
 
-import { fetchJSON, keyPath, send } from "../../core/api.js";
-import { fromBase64, toBase64, toBytes, toKey } from "../../core/bytes.js";
-import { deleteCalls, entryOf, key64, putCalls, read, unchanged, v3Call } from "./store.js";
+import { toBase64 } from "../../core/bytes.js";
+import { deleteCalls, key64, putCalls, read, unchanged, v3Call } from "./store.js";
+import { checkNames, readSubtree } from "./subtree.js";
 
 /** @typedef {import("./store.js").Api} Api */
 /** @typedef {import("./store.js").Call} Call */
-/** @typedef {import("./store.js").Entry & {key: string}} Item */
+/** @typedef {import("./subtree.js").Item} Item */
 /** @typedef {{copy: Call[], remove?: Call[], move: Call[]}} Plan move does the other two in one step */
 
 /** More than one request can hold. */
 export class TooLarge extends Error {}
-
-/** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
-export const flatten = (node) => [node, ...(node.nodes ?? []).flatMap(flatten)];
 
 /** @type {(api: Api, from: string, to: string, isDir: boolean) => Promise<Plan>} */
 export async function plan(api, from, to, isDir) {
@@ -30,20 +27,10 @@ export async function plan(api, from, to, isDir) {
 
 /** @type {(api: Api, dir: string) => Promise<Item[]>} */
 async function list(api, dir) {
-  const path = keyPath(api, dir);
-  if (api === "v3") {
-    const { kvs = [], next } = await fetchJSON({ path, query: { prefix: true } });
-    if (next) throw new TooLarge();
-    return kvs.map((/** @type {Record<string, any>} */ kv) => ({
-      key: kv.key ?? toKey(fromBase64(kv.keyBase64)), index: kv.modRevision, lease: kv.lease,
-      value: kv.valueBase64 ? fromBase64(kv.valueBase64) : toBytes(kv.value ?? ""),
-    }));
-  }
-  const response = await send({ path, query: { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20 } });
-  if (response.headers.has("X-Witan-After")) throw new TooLarge();
-  const nodes = flatten((await response.json()).node);
-  if (nodes.some(({ key }) => key.includes("\ufffd"))) throw new Error("The name of a key in it is not UTF-8, so it cannot be read exactly.");
-  return nodes.map((node) => ({ ...entryOf(node), key: node.key }));
+  const { items, more } = (await readSubtree(api, dir).next()).value;
+  if (more) throw new TooLarge();
+  if (api === "v2") checkNames(items);
+  return items;
 }
 
 /** @type {(items: Item[], target: (item: Item) => string) => Plan} */

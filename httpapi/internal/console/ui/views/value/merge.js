@@ -1,0 +1,132 @@
+// Merges a dump into the keys, by the rules of "witanctl load". It writes only what differs, deletes
+// nothing, and each write requires its key to be as it was when it was compared.
+
+import { ApiError, fetchJSON, hasStatus, keyPath } from "../../core/api.js";
+import { printable, toBase64 } from "../../core/bytes.js";
+import { may } from "../../core/session.js";
+import { messageOf } from "../../core/widgets.js";
+import { commonEnds } from "./diff.js";
+import { below, hasBelow } from "./dumpfile.js";
+import { Conflict, cleanKey, commit, key64, putCalls, read, sameValue, unchanged, v3Call } from "./store.js";
+import { readSubtree } from "./subtree.js";
+
+/** @typedef {import("./store.js").Api} Api */
+/** @typedef {import("./store.js").Call} Call */
+/** @typedef {import("./dumpfile.js").DumpNode} DumpNode */
+/** @typedef {DumpNode & {old?: import("./store.js").Entry}} Change */
+
+// Of one request. They are below the server's defaults, and a request that a server rejects is halved.
+const MOST_CHANGES = { v2: 500, v3: 128 };
+const MOST_BYTES = 512 << 10;
+
+/** @type {(dump: import("./dumpfile.js").Dump, target: string) => DumpNode[]} with the target in place of the dump's root */
+export function moved({ api, root, nodes }, target) {
+  const from = root === "" && target !== "" && nodes.every(({ key }) => key[0] === "/") ? "/" : below(root);
+  return nodes.flatMap((node) => {
+    const isRoot = !node.key.startsWith(from), key = cleanKey(api, isRoot ? target : below(target) + node.key.slice(from.length));
+    if (api === "v2" && key === "/" && node.dir) return [];
+    if (!key || (isRoot && key.endsWith("/"))) throw new Error(`The key ${printable(node.key)} would have no name there. Enter a name without a slash at its end.`);
+    return [{ ...node, key }];
+  });
+}
+
+/** @type {(api: Api, target: string, nodes: DumpNode[], signal: AbortSignal) => AsyncGenerator<import("./subtree.js").Item[]>} at least those that the nodes meet */
+async function* presentKeys(api, target, nodes, signal) {
+  let dir = target;
+  if (api === "v3") {
+    const inside = nodes.filter(({ key }) => key.startsWith(below(target)));
+    const own = inside.length < nodes.length && await read(api, target, { signal });
+    if (own) yield [{ ...own, key: target }];
+    if (!inside.length) return;
+    const shared = inside[0].key.slice(0, commonEnds(inside[0].key, inside[inside.length - 1].key)[0]);
+    dir = shared.slice(0, shared.lastIndexOf("/") + 1);
+  }
+  try {
+    for await (const { items } of readSubtree(api, dir, signal)) yield items;
+  } catch (error) {
+    if (!hasStatus(error, 404) || error.body.errorCode !== 100) throw error; // 100: v2 has no such directory yet
+  }
+}
+
+/** @type {(node: DumpNode, old: import("./store.js").Entry) => boolean} a TTL without a lease starts again */
+function isInPlace(node, old) {
+  if (node.dir) return !node.ttl; // writing into a directory that expires must not make it permanent
+  return sameValue(node.value, old.value) && (node.lease || old.lease ? node.lease === old.lease : !node.ttl && !old.ttl);
+}
+
+/** @type {(api: Api, target: string, nodes: DumpNode[], signal: AbortSignal) => Promise<Change[]>} what must be written, in order */
+export async function compare(api, target, nodes, signal) {
+  /** @type {Map<string, Change>} */
+  const changes = new Map(nodes.map((node) => [node.key, node]));
+  for await (const items of presentKeys(api, target, nodes, signal)) {
+    for (const old of items) {
+      const node = changes.get(old.key);
+      if (node ? node.dir !== Boolean(old.dir) : api === "v2" && !old.dir && hasBelow(nodes, old.key)) {
+        throw new Error(`${printable(old.key)} is a ${old.dir ? "directory" : "key"} here, but a ${old.dir ? "key" : "directory"} in the file. Delete it, or import into another place.`);
+      }
+      if (node && isInPlace(node, old)) changes.delete(old.key);
+      else if (node) changes.set(old.key, { ...node, old });
+    }
+  }
+  for (const key of changes.keys()) if (!may(api, "write", key)) throw new Error(`You may not write ${printable(key)}.`);
+  return [...changes.values()];
+}
+
+/** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} stops at the first failure */
+export async function apply(api, changes, wrote) {
+  /** @type {Map<string, Promise<string>>} by their id, or for keys that have only a TTL by that */
+  const leases = new Map();
+  /** @type {(change: Change) => Promise<Change>} */
+  const withLease = async (change) => {
+    if (api === "v2" || !change.ttl) return change;
+    const name = change.lease ?? `ttl ${change.ttl}`;
+    if (!leases.has(name)) leases.set(name, grant(change));
+    return { ...change, ttl: undefined, lease: await leases.get(name) };
+  };
+  for (let start = 0, most = MOST_CHANGES[api]; start < changes.length;) {
+    let bytes = 0;
+    const batch = changes.slice(start, start + most).filter(({ key, value }, i) => (bytes += 2 * key.length + value.length) <= MOST_BYTES || i === 0);
+    const leased = await Promise.all(batch.map(withLease));
+    try {
+      await commit(batch.length === 1 ? callsFor(api, leased[0]) : [api === "v2" ? batchOf(leased) : transactionOf(leased)]);
+      wrote((start += batch.length));
+      most = Math.min(most + Math.ceil(most / 8), MOST_CHANGES[api]);
+    } catch (error) {
+      if (error instanceof Conflict) throw new Error("Someone else has changed a key since it was compared, or a lease has ended.");
+      if (batch.length === 1) throw new Error(`${printable(batch[0].key)}: ${messageOf(error)}`);
+      if (!hasStatus(error, 400, 413, 429)) throw error;
+      most = Math.ceil(batch.length / 2); // it was too large, or spans key groups
+    }
+  }
+}
+
+/** @type {(expiry: import("./store.js").Expiry) => Promise<string>} a lease that exists is used as it is */
+async function grant({ lease, ttl }) {
+  try {
+    return (await fetchJSON(v3Call("lease/grant", { ID: lease, TTL: ttl }))).ID;
+  } catch (error) {
+    if (lease && error instanceof ApiError && error.message.includes("lease already exists")) return lease;
+    throw error;
+  }
+}
+
+/** @type {(api: Api, change: Change) => Call[]} a plain write takes a larger value than a batch does */
+function callsFor(api, { key, dir, value, old, ttl, lease }) {
+  return dir ? [{ method: "PUT", path: keyPath(api, key), query: { dir, ttl, prevExist: String(Boolean(old)) } }] : putCalls(api, key, value, old, { ttl, lease });
+}
+
+/** @type {(changes: Change[]) => Call} */
+function batchOf(changes) {
+  const ops = changes.map(({ key, dir, value, old, ttl }) => (dir
+    ? { op: old ? "update" : "create", key, dir, ttl }
+    : { op: old ? "compareAndSwap" : "create", key, value: toBase64(value), ttl, prevIndex: old?.index }));
+  return { method: "POST", path: "v2/batch", query: { encoding: "base64" }, json: { ops } };
+}
+
+/** @type {(changes: Change[]) => Call} */
+function transactionOf(changes) {
+  return v3Call("kv/txn", {
+    compare: changes.map(({ key, old }) => unchanged(key, old?.index)),
+    success: changes.map(({ key, value, lease }) => ({ request_put: { key: key64(key), value: toBase64(value), lease } })),
+  });
+}

@@ -1,0 +1,56 @@
+// Reads all keys below a directory or a prefix, with their values, as they are at one index or revision.
+
+import { fetchJSON, keyPath, send } from "../../core/api.js";
+import { fromBase64, percentDecode, toBytes, toKey } from "../../core/bytes.js";
+import { entryOf } from "./store.js";
+
+/** @typedef {import("./store.js").Entry & {key: string}} Item */
+/** @typedef {{items: Item[], position: number, more: boolean}} Page position is the index or revision */
+/** @typedef {(dir: string, signal?: AbortSignal) => AsyncGenerator<Page>} Reader */
+
+/** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
+export const flatten = (node) => [node, ...(node.nodes ?? []).flatMap(flatten)];
+
+/** @type {(kv: Record<string, any>) => Uint8Array} for a key in a page of v3 */
+export const valueOfV3 = (kv) => (kv.valueBase64 ? fromBase64(kv.valueBase64) : toBytes(kv.value ?? ""));
+
+/** @type {(api: import("./store.js").Api, dir: string, signal?: AbortSignal) => AsyncGenerator<Page>} */
+export const readSubtree = (api, dir, signal) => (api === "v2" ? readTree : readFlat)(dir, signal);
+
+/** @type {(items: Item[]) => void} for keys of v2, whose names come in JSON */
+export function checkNames(items) {
+  const odd = items.find(({ key }) => key.includes("\ufffd"));
+  if (odd) throw new Error(`The name of the key ${odd.key} is not UTF-8, so it cannot be read exactly.`);
+}
+
+/** @type {Reader} with hidden keys and directories, also dir itself unless it is the root */
+async function* readTree(dir, signal) {
+  const query = { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20 };
+  const dirs = new Set(); // a page repeats the directories in which it begins
+  /** @type {{after?: string, atIndex?: number}} */
+  let next = {};
+  for (let more = true; more;) {
+    const response = await send({ path: keyPath("v2", dir), query: { ...query, ...next } }, signal);
+    const nodes = flatten((await response.json()).node).filter((node) => node.key && node.key !== "/" && !dirs.has(node.key));
+    for (const node of nodes) if (node.dir) dirs.add(node.key);
+    const after = response.headers.get("X-Witan-After"), position = next.atIndex ?? Number(response.headers.get("X-Etcd-Index"));
+    [next, more] = [{ after: percentDecode(after ?? ""), atIndex: position }, after !== null];
+    yield { items: nodes.map((node) => ({ ...entryOf(node), key: node.key })), position, more };
+  }
+}
+
+/** @type {Reader} a key whose lease has just ended has no ttl */
+async function* readFlat(prefix, signal) {
+  /** @type {{after?: string, revision?: number}} */
+  let next = {};
+  for (let more = true; more;) {
+    const page = await fetchJSON({ path: keyPath("v3", prefix), query: { prefix: true, leases: true, ...next } }, signal);
+    /** @type {Item[]} */
+    const items = (page.kvs ?? []).map((/** @type {Record<string, any>} */ kv) => ({
+      key: kv.key ?? toKey(fromBase64(kv.keyBase64)), value: valueOfV3(kv), index: kv.modRevision, created: kv.createRevision,
+      lease: kv.lease, ttl: kv.ttl === undefined ? undefined : Math.max(kv.ttl, 1),
+    }));
+    [next, more] = [{ after: items.at(-1)?.key, revision: page.revision }, Boolean(page.next)];
+    yield { items, position: page.revision, more };
+  }
+}
