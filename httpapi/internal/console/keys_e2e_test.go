@@ -114,7 +114,7 @@ func (p *page) resizePanes() {
 	p.t.Helper()
 	const middle = `((box) => box.x + box.width / 2)(document.querySelector(".key-divider").getBoundingClientRect())`
 	var x float64
-	p.eval(middle, &x)
+	p.eval("Math.round("+middle+")", &x)
 	movedBy := func(pixels int) {
 		p.t.Helper()
 		p.waitFor(fmt.Sprintf("Math.abs(%s - %f - %d) < 2", middle, x, pixels))
@@ -123,10 +123,12 @@ func (p *page) resizePanes() {
 		p.cdp("Input.dispatchMouseEvent", params{"type": kind, "x": x + float64(100*min(i, 1)), "y": 400, "button": "left", "clickCount": 1}, nil)
 	}
 	movedBy(100)
-	for i, kind := range []string{"touchStart", "touchMove", "touchEnd"} {
-		p.cdp("Input.dispatchTouchEvent", params{"type": kind, "touchPoints": []params{{"x": x + float64(100+100*min(i, 1)), "y": 400}}}, nil)
+	if !*inFirefox { // firefoxTab.try has no command for touch
+		for i, kind := range []string{"touchStart", "touchMove", "touchEnd"} {
+			p.cdp("Input.dispatchTouchEvent", params{"type": kind, "touchPoints": []params{{"x": x + float64(100+100*min(i, 1)), "y": 400}}}, nil)
+		}
+		movedBy(200)
 	}
-	movedBy(200)
 	p.eval(`document.querySelector(".key-divider").focus()`, nil)
 	p.press("Enter", "ArrowRight")
 	movedBy(20)

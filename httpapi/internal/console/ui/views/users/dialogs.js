@@ -74,7 +74,7 @@ export function changeRoles(admin, name) {
  */
 export function deleteUser(admin, name) {
   const content = h("p", {}, "Clients that sign in as this user are refused at once.");
-  openChange(admin, { title: `Delete the user ${printable(name)}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
+  openChange(admin, { title: `Delete the user ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
 }
 
 /** @param {Admin} admin */
@@ -90,7 +90,7 @@ export function addRole(admin) {
  */
 export function deleteRole(admin, name) {
   const content = h("p", {}, losers(admin, name), " will lose what it allows.");
-  openChange(admin, { title: `Delete the role ${printable(name)}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
+  openChange(admin, { title: `Delete the role ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
 }
 
 /**
