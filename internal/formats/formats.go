@@ -56,6 +56,10 @@ const (
 // V3Command is the format of a command in the log of the v3 key space.
 const V3Command = 1
 
+// EntryBlob is the type of an entry in a stored raft log whose data is in a blob file. It is far from
+// the types of Dragonboat.
+const EntryBlob = 64
+
 // The layouts of a store's database.
 const (
 	LayoutPlain    = 5
@@ -140,6 +144,7 @@ var All = []Format{
 	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
 	{"meta group", MetaRenumbered, Unreleased, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it; the setting unified"},
 	{"checkpoint", CheckpointTrimmed, Unreleased, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
+	{"raft entry", EntryBlob, Unreleased, ClusterContinuity, "a reference to a blob file, in the place of large data"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

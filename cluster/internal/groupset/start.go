@@ -24,6 +24,7 @@ func (s *Set) OpenLog() (err error) {
 		MemtableBytes: s.logMemtableBytes(),
 		QueueBytes:    s.raftQueueBytes(),
 		Applied:       func(shard uint64) uint64 { return s.ByShard(shard).store.Applied() },
+		Version:       s.Members.DirectoryVersion,
 		BeforeWrite:   s.Disk.BeforeWrite,
 		SyncDelay:     s.SyncDelay,
 		Halt:          s.halt,

@@ -47,6 +47,12 @@ func (m *Manager) Promise(version int) {
 	m.Transport.Recheck()
 }
 
+// DirectoryVersion returns the version whose formats the data directory may have: the cluster has risen to it,
+// and the directory requires it. A promise alone can be taken back.
+func (m *Manager) DirectoryVersion() int {
+	return min(m.State.ClusterVersion(), int(m.Directory.promised.Load()))
+}
+
 // checkPromise is the rule of Manager.Promise. Its error does not stop the other member, because the
 // table may be stale and the version may not rise after all.
 func (d *Directory) checkPromise(r *Record, supported int) error {

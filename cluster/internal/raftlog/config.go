@@ -27,6 +27,8 @@ type Config struct {
 
 	// Applied returns the raft index up to which a group's store is on disk.
 	Applied func(shard uint64) uint64
+	// Version returns the cluster version whose formats the data directory may have. Nil means the first.
+	Version func() int
 	// BeforeWrite is called before each write to the log, before a file is created, and when the
 	// disk is full. It may free some space.
 	BeforeWrite func()
@@ -38,7 +40,16 @@ type Config struct {
 
 	Latency prometheus.Observer // seconds per write, including the fsync; may be nil
 	Logger  zerolog.Logger
+
+	blobFileBytes uint64 // size at which a blob file is complete; set by Open
 }
+
+// A blob file is deleted as a whole, so on a small disk it is small.
+const (
+	blobFilesPerDisk = 1000
+	minBlobFileBytes = 256 << 10
+	maxBlobFileBytes = 8 << 20
+)
 
 // MaxMemtableBytes is the largest value of Config.MemtableBytes.
 const MaxMemtableBytes = 8 << 20

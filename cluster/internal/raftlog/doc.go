@@ -6,6 +6,7 @@
 //
 //	highWaterLog    records how far the log has grown, to detect lost entries and votes
 //	lazyCommitLog   saves the fsync for a commit index, and halts the member on an error
+//	blobLog         keeps the data of large entries in files of its own
 //	Dragonboat's log store and Pebble
 //	pebbleFS        preallocates files, and waits for space on a full disk
 //

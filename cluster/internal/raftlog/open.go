@@ -32,7 +32,9 @@ func Open(c Config) (*Host, error) {
 	if err := adoptHostName(dir); err != nil {
 		return nil, err
 	}
+	c.blobFileBytes = maxBlobFileBytes
 	if _, size, err := datadir.FreeSpace(c.DataDir); err == nil {
+		c.blobFileBytes = min(c.blobFileBytes, max(size/blobFilesPerDisk, minBlobFileBytes))
 		c.MemtableBytes = min(c.MemtableBytes, max(size/memtablesPerDisk, minMemtableBytes))
 	}
 	h := &Host{cfg: c, dir: dir}
@@ -79,7 +81,11 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 	if err != nil {
 		return nil, err
 	}
-	db = newLazyCommitLog(relocatedLog{db, f.h.cfg.DataDir}, &f.h.cfg)
+	blobs, err := openBlobLog(db, f.h.dir, &f.h.cfg)
+	if err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	db = newLazyCommitLog(relocatedLog{blobs, f.h.cfg.DataDir}, &f.h.cfg)
 	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Replicas()); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

@@ -40,6 +40,7 @@ func FileKinds() []FileKind {
 		{Name: "store LOCK", matches: glob("group-*/LOCK")},
 		{Name: "raft log", matches: log("*.log"), newestOnly: true},
 		{Name: "raft table", matches: log("*.sst")},
+		{Name: "raft blob file", matches: glob("raft/*.blob")},
 		{Name: "raft MANIFEST", matches: log("MANIFEST-*"), newestOnly: true},
 		{Name: "raft CURRENT", matches: log("CURRENT")},
 		{Name: "raft OPTIONS", matches: log("OPTIONS-*"), newestOnly: true},
