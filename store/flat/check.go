@@ -77,7 +77,7 @@ func CheckTxn(r *pb.TxnRequest, maxOps int) error {
 		return err
 	}
 	for _, ops := range branches(r) {
-		if len(ops) == 0 || len(ops) == 1 && ops[0].GetRequestTxn() == nil {
+		if len(ops) == 0 || len(ops) == 1 && ops[0].GetRequestTxn() == nil || distinctPuts(ops) {
 			continue
 		}
 		if _, ok := writesOf(ops); !ok {
@@ -85,6 +85,19 @@ func CheckTxn(r *pb.TxnRequest, maxOps int) error {
 		}
 	}
 	return nil
+}
+
+// distinctPuts reports whether all operations are puts, of different keys. That is much cheaper than writesOf.
+func distinctPuts(ops []*pb.RequestOp) bool {
+	keys := make([]string, 0, 128) // etcd's limit of operations; on the stack
+	for _, op := range ops {
+		if op.GetRequestPut() == nil {
+			return false
+		}
+		keys = append(keys, asString(op.GetRequestPut().Key))
+	}
+	slices.Sort(keys)
+	return len(slices.Compact(keys)) == len(ops)
 }
 
 func branches(r *pb.TxnRequest) [2][]*pb.RequestOp {
