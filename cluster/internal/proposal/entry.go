@@ -33,8 +33,8 @@ func appendCommand[C any](codec Codec[C], entry []byte, cmd *C, id envelope.ID, 
 // entryBuffer holds an entry until it is no longer sent. Dragonboat makes its own copy.
 type entryBuffer struct{ bytes []byte }
 
-// maxPooledEntry is the largest buffer that is reused.
-const maxPooledEntry = 4 * fullBundle
+// maxPooledEntry is the largest buffer that is reused. The pool is emptied by the garbage collector.
+const maxPooledEntry = largeInFlight
 
 var entryBuffers = sync.Pool{New: func() any { return new(entryBuffer) }}
 

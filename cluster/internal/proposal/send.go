@@ -91,13 +91,15 @@ func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error 
 
 // seal keeps further commands out of b, and sets its deadline. It first lingers if many writers are
 // expected, and yields the processor, so that goroutines that are about to propose can still join.
-// Neither delays a single writer.
+// A single writer does neither: a yield wakes another thread.
 func (p *Proposer[C, R]) seal(b *bundle[R]) {
 	var gathered <-chan struct{}
 	var limit time.Duration
+	var contended bool
 	if b.lane != nil {
 		p.mu.Lock()
 		gathered, limit = b.lane.linger(b, time.Now())
+		contended = b.lane.expected > 0
 		p.mu.Unlock()
 	}
 	if gathered != nil {
@@ -108,7 +110,9 @@ func (p *Proposer[C, R]) seal(b *bundle[R]) {
 		}
 		timer.Stop()
 	}
-	runtime.Gosched()
+	if contended {
+		runtime.Gosched()
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if b.lane != nil {
