@@ -35,6 +35,7 @@ type DB struct {
 	oversized    bool         // memtableSize is larger than requested
 	quickOpen    bool         // Options.QuickOpen
 	threshold    int          // values of at least this size go to the value log
+	leastLogged  int64        // no smaller value is in the value log, whatever threshold was
 	tableAtOpen  uint64       // highest table number in the manifest before Badger opened it
 
 	failure     *firstError

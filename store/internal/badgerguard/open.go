@@ -1,6 +1,7 @@
 package badgerguard
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -26,6 +27,8 @@ type Options struct {
 	// Headroom returns how many bytes the collection of value logs may write to the disk now, before
 	// it frees any. Nil means no limit.
 	Headroom func() int64
+	// ValueThreshold, if not 0, replaces the constant of that name. It must not rise between two opens.
+	ValueThreshold int64
 
 	// SmallStart makes the first memtable small, for a database that may never be used. It has no
 	// effect after a crash.
@@ -72,7 +75,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 		return nil, err
 	}
 	d := &DB{dir: o.Dir, room: opt.Room, threshold: int(o.ValueThreshold), failure: newFirstError()}
-	d.valueWrites = newValueWrites()
+	d.valueWrites, d.leastLogged = newValueWrites(), cmp.Or(opt.ValueThreshold, ValueThreshold)
 	if d.headroom = opt.Headroom; d.headroom == nil {
 		d.headroom = func() int64 { return math.MaxInt64 }
 	}

@@ -24,7 +24,8 @@ func ReadValue(item *badger.Item, use func([]byte) error) error {
 	})
 }
 
-// ValueThreshold is the smallest size from which a database may keep values in its value log.
+// ValueThreshold is the smallest size from which a database may keep values in its value log, unless its
+// Options name another.
 const ValueThreshold = 4 << 10
 
 // VerifyValues returns ErrDamaged if a value is lost that a read may need. The caller must have told
@@ -69,7 +70,7 @@ func (d *DB) verifyValues(from []byte, limit int64) (next []byte, err error) {
 		}
 		size := item.EstimatedSize()
 		limit -= size + entryOverhead
-		skip := obsolete || size < ValueThreshold
+		skip := obsolete || size < d.leastLogged
 		if obsolete = item.Version() <= discardTs; skip {
 			continue
 		}

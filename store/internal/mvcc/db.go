@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -23,6 +24,11 @@ type DBOptions struct {
 	Memory Memory
 	// Inspect makes OpenDB turn compactions off and ignore Memory, for offline verification.
 	Inspect bool
+}
+
+// badgerOptions returns Badger's options for a database that takes writes.
+func (o DBOptions) badgerOptions(dir string) badger.Options {
+	return o.Memory.badgerOptions(dir).WithValueThreshold(cmp.Or(o.ValueThreshold, badgerguard.ValueThreshold))
 }
 
 // DB is the on-disk layer: one Badger database, which stays open while views pin it. Only one
@@ -67,7 +73,7 @@ func OpenDB(dir string, o DBOptions) (_ *DB, record string, err error) {
 	if o.Inspect {
 		return openExisting(badgerguard.BadgerOptions(dir).WithNumCompactors(0), o)
 	}
-	options := o.Memory.badgerOptions(dir)
+	options := o.badgerOptions(dir)
 	d, record, err := openExisting(options, o)
 	if err != nil || !d.Guard.Oversized() {
 		return d, record, err

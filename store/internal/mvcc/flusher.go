@@ -114,6 +114,10 @@ func (e *Engine[H]) writeLocked(t *Memtable, trim []uint64, record []byte) error
 			return err
 		}
 	}
+	// Long checkpoints fill the value log too, even if no key changes.
+	if err := db.Guard.CollectValueLog(); err != nil {
+		return err
+	}
 	if len(trim) > 0 {
 		e.trimmed = trim[len(trim)-1] + 1
 	}

@@ -20,7 +20,7 @@ const releaseBytes = 8 << 20
 
 // NewImporter creates a database in dir. The caller must call Close.
 func NewImporter(dir string, o DBOptions) (*Importer, error) {
-	db, err := open(o.Memory.badgerOptions(dir).WithSyncWrites(false), o)
+	db, err := open(o.badgerOptions(dir).WithSyncWrites(false), o)
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,8 @@ func indexHash(index uint64, bits int) uint64 { return index * 0x9e3779b97f4a7c1
 func cutSegments(events []event, each func(segment []event) error) error {
 	begin, encoded := 0, 0
 	for i := range events {
-		// A large event gets its own segment. Segments stay out of the value log, which is not compressed.
+		// A large event gets its own segment. With the usual threshold, segments stay out of the value log,
+		// which is not compressed.
 		size := len(events[i].value) + eventOverhead
 		if encoded += size; i > begin && (events[i].size >= segmentBytes || encoded >= maxSegmentBytes) {
 			if err := each(events[begin:i]); err != nil {

@@ -20,7 +20,7 @@ func (d *DB) write(t *Memtable, trim []uint64) error {
 	}
 	d.journal.advance(t.journal)
 	d.written.Add(t.bytes)
-	return d.Guard.CollectValueLog()
+	return nil
 }
 
 // Written returns about how many bytes have been flushed since the database was opened.

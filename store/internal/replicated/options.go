@@ -20,6 +20,7 @@ type Options struct {
 	FirstIndex    uint64
 
 	MustExist, Rebuild bool
+	ValueThreshold     int64 // see badgerguard.Options
 
 	SmallStart, QuickOpen bool // see badgerguard.Options
 
@@ -76,6 +77,8 @@ func (o *Options) Validate() error {
 func (o *Options) dbOptions() mvcc.DBOptions {
 	return mvcc.DBOptions{
 		Options: badgerguard.Options{
+			ValueThreshold: o.ValueThreshold,
+
 			Logger: o.Logger, Room: o.Room, Headroom: o.Headroom, SmallStart: o.SmallStart, QuickOpen: o.QuickOpen,
 		},
 		Memory: mvcc.Memory(o.MemoryBytes),
