@@ -26,9 +26,13 @@ type DBOptions struct {
 	Inspect bool
 }
 
+func (o DBOptions) valueThreshold() int64 {
+	return cmp.Or(o.ValueThreshold, badgerguard.ValueThreshold)
+}
+
 // badgerOptions returns Badger's options for a database that takes writes.
 func (o DBOptions) badgerOptions(dir string) badger.Options {
-	return o.Memory.badgerOptions(dir).WithValueThreshold(cmp.Or(o.ValueThreshold, badgerguard.ValueThreshold))
+	return o.Memory.badgerOptions(dir).WithValueThreshold(o.valueThreshold())
 }
 
 // DB is the on-disk layer: one Badger database, which stays open while views pin it. Only one
@@ -40,6 +44,7 @@ type DB struct {
 	layout  byte   // found with the checkpoint when the database was opened
 	inspect bool   // DBOptions.Inspect
 	commit  uint64 // Badger version of the newest checkpoint
+	large   int    // bytes from which a value goes to the value log
 	journal journalParts
 	written atomic.Int64 // see Written
 	windows windowCache
@@ -108,7 +113,7 @@ func open(options badger.Options, o DBOptions) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &DB{Guard: guard, inspect: o.Inspect, pins: map[uint64]int{}, closed: make(chan struct{})}, nil
+	return &DB{Guard: guard, inspect: o.Inspect, large: int(o.valueThreshold()), pins: map[uint64]int{}, closed: make(chan struct{})}, nil
 }
 
 // VerifyValues checks the large values that reads within the bounds of the checkpoint can need. It must
@@ -138,6 +143,10 @@ func (d *DB) HasVersionsAbove(index uint64) bool { return d.highestIndex() > ind
 func (d *DB) highestIndex() uint64 {
 	return max(d.Guard.Badger.MaxVersion(), firstVersion) - firstVersion
 }
+
+// logs reports whether a version goes to the value log. Such a version is cached only when a reader asks for it:
+// the system's page cache has it, and another copy would make writing it a fifth dearer.
+func (d *DB) logs(v Version) bool { return len(v.Value) >= d.large }
 
 // discardBelow lets Badger discard the versions that no read at index or above can see.
 func (d *DB) discardBelow(index uint64) { d.Guard.Badger.SetDiscardTs(firstVersion + index) }

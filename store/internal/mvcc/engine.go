@@ -206,7 +206,9 @@ func (e *Engine[H]) HistoryView() (View, H, error) {
 func (e *Engine[H]) WriterView() (View, H) {
 	e.layers.mu.RLock()
 	defer e.layers.mu.RUnlock()
-	return e.layers.viewLocked(), e.head
+	v := e.layers.viewLocked()
+	v.writer = true
+	return v, e.head
 }
 
 // CheckpointView returns the newest durable checkpoint, and a view from which its state can be

@@ -58,7 +58,7 @@ func (l *layers) addLocked(mutations []Mutation) int64 {
 // shrinkRangesLocked keeps the range cache within its limit. Evicted nodes move to the node cache.
 func (l *layers) shrinkRangesLocked() {
 	l.ranges.shrink(func(m *Mutation) {
-		if m.Key[0] == SpaceVersioned && m.Value != "" {
+		if m.Key[0] == SpaceVersioned && m.Value != "" && !l.db.logs(m.Version) {
 			l.cache.put(m.Key, m.Version)
 		}
 	})
@@ -91,7 +91,7 @@ func (l *layers) rotate() *Memtable {
 }
 
 // dropImmutable drops the flushed memtable, after copying the newest version of each of its nodes
-// to the node cache, unless the range cache has it. flushed is the checkpoint that covers it.
+// to the node cache, unless the range cache has it or it is large. flushed is the checkpoint that covers it.
 func (l *layers) dropImmutable(flushed Bounds) {
 	for _, p := range l.immutable.purges {
 		for chunk := range slices.Chunk(p.keys, versionsPerLock) {
@@ -111,7 +111,7 @@ func (l *layers) dropImmutable(flushed Bounds) {
 	for chunk := range slices.Chunk(nodes, versionsPerLock) {
 		l.mu.Lock()
 		for _, c := range chunk {
-			if c.inRange {
+			if c.inRange || l.db.logs(c.newest()) {
 				l.cache.remove(c.key)
 			} else {
 				l.cache.put(c.key, c.newest())

@@ -2,9 +2,12 @@ package mvcc
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // TestNodeCacheEviction checks that a hit is always the newest version, and that the last insertion
@@ -93,5 +96,35 @@ func TestLateCacheFill(t *testing.T) {
 		if got := e.read(v, "/k"); got != successor {
 			t.Errorf("read %q, want %q", got, successor)
 		}
+	}
+}
+
+func TestLargeValuesAreCachedOnlyForReaders(t *testing.T) {
+	e := newTestEngine(t, 100)
+	large := strings.Repeat("v", badgerguard.ValueThreshold)
+	cached := func(path string) bool {
+		_, ok := e.layers.cache.get([]byte(dataKey(path)))
+		return ok
+	}
+	e.write("/a", "small")
+	e.Flush()
+	e.write("/a", large)
+	e.write("/b", large)
+	e.Flush()
+	writer, _ := e.WriterView()
+	if e.read(&writer, "/a") != large || cached("/a") {
+		t.Error("the writer has read another value, or has cached it")
+	}
+
+	behind, _ := e.view(math.MaxUint64)
+	e.write("/b", large+"new")
+	if e.read(behind, "/a") != large || !cached("/a") {
+		t.Error("a reader behind the frontier has not cached the newest version")
+	}
+	for range 2 { // with the newer version in a memtable, and on disk
+		if e.read(behind, "/b") != large || cached("/b") {
+			t.Error("a reader has missed its version, or has cached a replaced one")
+		}
+		e.Flush()
 	}
 }

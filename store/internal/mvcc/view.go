@@ -19,6 +19,7 @@ type View struct {
 	low      uint64 // lowest index that is pinned
 	frontier uint64
 	epoch    uint64      // layers.epoch when the view was taken
+	writer   bool        // it is from Engine.WriterView
 	run      *versionRun // set by ReadBack
 
 	prefetched [][]prefetched // of each call of Prefetch, in the order of compareLookups
@@ -49,7 +50,8 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 	if err != nil || version.Tombstone {
 		return Version{}, false, err
 	}
-	if key[0] == SpaceVersioned && miss.frontier == at && at >= miss.torn {
+	// The writer is about to replace what it reads.
+	if key[0] == SpaceVersioned && at >= miss.newestFrom && (!v.writer || !v.db.logs(version)) {
 		v.layers.fillCache(key, version, v.db, miss.epoch)
 	}
 	return version, true, nil
@@ -82,7 +84,9 @@ func (v *View) ChangedSince(earlier *View, key []byte) (bool, error) {
 
 // memoryMiss is the state of the layers at the time when a lookup in memory found nothing.
 type memoryMiss struct {
-	frontier, flushed, epoch, torn uint64
+	flushed, epoch uint64
+	// A read at this index or above finds the newest version on disk.
+	newestFrom uint64
 }
 
 // getFromMemory looks in the memtables and in the caches. A view of a replaced database skips
@@ -92,7 +96,7 @@ func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) 
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if l.db != v.db {
-		return Version{}, false, memoryMiss{flushed: math.MaxUint64}
+		return Version{}, false, memoryMiss{flushed: math.MaxUint64, newestFrom: math.MaxUint64}
 	}
 	name := unsafe.String(unsafe.SliceData(key), len(key))
 	for _, t := range []*Memtable{l.active, l.immutable} {
@@ -113,7 +117,7 @@ func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) 
 	if version, ok := l.cache.get(key); ok && version.Index <= at {
 		return version, true, memoryMiss{}
 	}
-	return Version{}, false, memoryMiss{frontier: l.bounds.Frontier, flushed: l.flushed, epoch: l.epoch, torn: l.torn}
+	return Version{}, false, memoryMiss{flushed: l.flushed, epoch: l.epoch, newestFrom: max(l.flushedFrontier, l.torn)}
 }
 
 // searchEnd returns the highest index of a Badger entry that may hold a version that was current
