@@ -12,15 +12,15 @@ import (
 const (
 	v3Pods = "/registry/pods/"
 
-	pageKeys   = 500 // as Kubernetes asks for
-	namespaces = 1000
-	leastValue = 256 // bytes of a pod
+	pageKeys         = 500 // as Kubernetes asks for
+	podsPerNamespace = 150
+	leastValue       = 256 // bytes of a pod
 )
 
-// podKey returns a name like those of Kubernetes. Successive numbers are far apart in key order.
+// podKey returns a name like those of Kubernetes. The numbers fill one namespace after the other.
 func podKey(n uint64) []byte {
 	hash := n * 0x9e3779b97f4a7c15
-	return fmt.Appendf(nil, "%snamespace-%03d/deployment-%08x-%05x", v3Pods, n%namespaces, hash>>32, n)
+	return fmt.Appendf(nil, "%snamespace-%05d/deployment-%08x-%05x", v3Pods, n/podsPerNamespace, hash>>32, n)
 }
 
 // pod returns a value of leastValue up to c.valueSize bytes.

@@ -45,6 +45,9 @@ type parameters struct {
 // listPath is a directory that is listed.
 const listPath = "/list"
 
+// firstIndex is that of the first write to a new cluster of one member. etcd's history has 1,000 events.
+const firstIndex = "4"
+
 // usualConnections is the number of connections of most workloads.
 const usualConnections = 64
 
@@ -102,6 +105,8 @@ func workloads() []workload {
 			prepare: keys, measure: load(get(keyPath + "?quorum=true"))},
 		putRow("put-100k", "small", many),
 		getRow("get-100k", "small", many),
+		{name: "resume", label: "a long poll with the waitIndex from before {keys}, after a restart", parameters: sized(usualConnections, 900, 64),
+			prepare: thenRestart(keys), measure: load(get(keyPath + "?wait=true&waitIndex=" + firstIndex))},
 		{name: "mixed", label: "mixed: a registry of {keys} with {watchers}, and locks", parameters: mixed,
 			prepare: fill(register()), measure: measureMixed},
 		{name: "idle-memory", label: "memory of an idle member", series: "empty", parameters: parameters{members: 1},

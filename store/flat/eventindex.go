@@ -53,11 +53,13 @@ type blockChanges struct {
 }
 
 type indexedChange struct {
-	key      string // of a long list, the prefix of its keys
+	stored   string // the key of its record; of a long list, the prefix of those
 	revision int64
 	kind     mvccpb.Event_EventType
 	long     bool
 }
+
+func (c *indexedChange) key() string { return c.stored[len(recordSpace):] }
 
 // search returns the position of the first block that ends at or after a revision. The caller holds mu.
 func (x *eventIndex) search(revision int64) int {
@@ -114,10 +116,10 @@ func (p *eventPage) sortBlock(revision int64) (block, *blockChanges, error) {
 
 // readBlock reads the changes from b.first up to last, or fewer if they are large, and sets the end of b.
 func (p *eventPage) readBlock(b *block, last int64) (*blockChanges, error) {
-	c, room := new(blockChanges), p.store.limits.blockBytes
+	c, room := &blockChanges{list: make([]indexedChange, 0, last-b.first+1)}, p.store.limits.blockBytes
 	next, err := p.eachRevision(b.first, last, func(revision int64, record *historyRecord) (more bool, err error) {
 		add := func(kind mvccpb.Event_EventType, key string) error { //nolint:unparam // readChanges needs this signature
-			c.list = append(c.list, indexedChange{strings.Clone(key), revision, kind, record.pieces > 0})
+			c.list = append(c.list, indexedChange{recordSpace + key, revision, kind, record.pieces > 0})
 			room -= len(key) + changeBytes
 			return nil
 		}
@@ -141,13 +143,13 @@ func (c *blockChanges) sort() {
 			c.byKey = append(c.byKey, int32(i))
 		}
 	}
-	slices.SortFunc(c.byKey, func(a, b int32) int { return strings.Compare(c.list[a].key, c.list[b].key) })
+	slices.SortFunc(c.byKey, func(a, b int32) int { return strings.Compare(c.list[a].stored, c.list[b].stored) })
 }
 
 func (c *blockChanges) cover() []string {
 	prefixes := make([]string, 0, len(c.list))
 	for _, i := range slices.Concat(c.byKey, c.long) {
-		key := c.list[i].key
+		key := c.list[i].key()
 		prefixes = append(prefixes, key[:min(len(key), coverKeyBytes)])
 	}
 	cover := slices.Clone(shorten(prefixes))
@@ -157,14 +159,11 @@ func (c *blockChanges) cover() []string {
 	return cover
 }
 
-// matching returns, ascending, the positions of the changes of some records, and of all long lists, in the revisions from
-// first to last.
-func (c *blockChanges) matching(records keyrange.Range, first, last int64) (positions []int32) {
+// matching appends to an empty slice, ascending, the positions of the changes of some records and of all long
+// lists, in the revisions from first to last.
+func (c *blockChanges) matching(positions []int32, records keyrange.Range, first, last int64) []int32 {
 	search := func(stored string) int {
-		if stored == recordEnd {
-			return len(c.byKey)
-		}
-		return sort.Search(len(c.byKey), func(i int) bool { return c.list[c.byKey[i]].key >= stored[len(recordSpace):] })
+		return sort.Search(len(c.byKey), func(i int) bool { return c.list[c.byKey[i]].stored >= stored })
 	}
 	from := search(records.Start)
 	for _, part := range [...][]int32{c.byKey[from:max(from, search(records.End))], c.long} {

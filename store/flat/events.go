@@ -95,7 +95,7 @@ func (p *eventPage) advance(next, last int64) (int64, error) {
 		if c.long {
 			_, err = p.addRevisions(c.revision, c.revision, p.full)
 		} else {
-			err = p.addEvent(uint64(c.revision), c.kind, c.key)
+			err = p.addEvent(uint64(c.revision), c.kind, c.key())
 		}
 		if err != nil {
 			return 0, err
@@ -125,12 +125,13 @@ func (p *eventPage) findChanges(next, last int64) (batch []*indexedChange, _ int
 				return nil, 0, err
 			}
 		}
-		for _, i := range changes.matching(p.records, next, last) {
+		var room [batchChanges]int32
+		for _, i := range changes.matching(room[:0], p.records, next, last) {
 			c := &changes.list[i]
 			if n := len(batch); n >= batchChanges && c.revision != batch[n-1].revision {
 				return batch, c.revision, nil
 			}
-			if p.examined++; !c.long || p.matches(c.key, true) {
+			if p.examined++; !c.long || p.matches(c.key(), true) {
 				batch = append(batch, c)
 			}
 		}
@@ -146,25 +147,27 @@ func (p *eventPage) prefetch(changes []*indexedChange) error {
 		if c.long {
 			continue
 		}
-		stored := recordSpace + c.key
 		if c.kind == mvccpb.Event_PUT {
-			records = append(records, mvcc.Lookup{Key: stored, At: uint64(c.revision)})
+			records = append(records, mvcc.Lookup{Key: c.stored, At: uint64(c.revision)})
 		}
 		if p.previous && c.revision > p.head.compacted() {
-			records = append(records, mvcc.Lookup{Key: stored, At: uint64(c.revision - 1)})
+			records = append(records, mvcc.Lookup{Key: c.stored, At: uint64(c.revision - 1)})
 		}
 	}
 	if len(records) < 2 {
 		return nil
 	}
-	if err := p.Prefetch(slices.Clone(records)); err != nil {
+	if err := p.Prefetch(records); err != nil {
 		return err
 	}
 	var values []mvcc.Lookup
 	room := p.maxBytes - p.bytes
 	for _, l := range records {
 		var e entry
-		if _, err := p.get(&e, l.Key[len(recordSpace):], l.At); err != nil {
+		if l.Version.Tombstone {
+			continue
+		}
+		if err := e.decode(l.Key[len(recordSpace):], l.Version); err != nil {
 			return err
 		}
 		if room -= e.size; room < 0 {

@@ -3,6 +3,7 @@ package mvcc
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"unsafe"
 
@@ -11,35 +12,35 @@ import (
 
 // Lookup is a call of Get that a reader is about to make.
 type Lookup struct {
-	Key string
-	At  uint64
+	Key     string
+	At      uint64
+	Version Version // set by Prefetch; a tombstone if the key did not exist
 }
 
-// compareLookups is the order of Badger's entries: by key, and the newest first.
-func compareLookups(a, b Lookup) int {
-	return cmp.Or(strings.Compare(a.Key, b.Key), cmp.Compare(b.At, a.At))
+// compare is the order of Badger's entries: by key, and the newest first.
+func (l *Lookup) compare(key string, at uint64) int {
+	if order := strings.Compare(l.Key, key); order != 0 {
+		return order
+	}
+	return cmp.Compare(at, l.At)
 }
 
-// prefetched is a lookup with its result.
-type prefetched struct {
-	Lookup
-	version Version
-}
-
-// Prefetch reads the results of lookups with one iterator, and keeps them for Get until DropPrefetched. That is
-// much cheaper than a Get each if the keys are neighbours, and have few other versions up to the highest index.
+// Prefetch completes lookups with one iterator, and keeps them for Get until DropPrefetched. That is much cheaper
+// than a Get each if the keys are neighbours, and have few other versions up to the highest index.
 func (v *View) Prefetch(lookups []Lookup) error {
-	var (
-		missing     []*prefetched
-		at, flushed uint64
-	)
-	slices.SortFunc(lookups, compareLookups)
-	lookups = slices.Compact(lookups)
-	results := make([]prefetched, len(lookups))
-	for i, l := range lookups {
+	if len(lookups) == 0 {
+		return nil
+	}
+	sorted, missing := make([]*Lookup, len(lookups)), make([]*Lookup, 0, len(lookups))
+	for i := range lookups {
+		sorted[i] = &lookups[i]
+	}
+	slices.SortFunc(sorted, func(a, b *Lookup) int { return a.compare(b.Key, b.At) })
+	var at, flushed uint64
+	for _, l := range sorted {
 		version, ok, miss := v.getFromMemory(unsafe.Slice(unsafe.StringData(l.Key), len(l.Key)), l.At) //nolint:gosec // it only reads the key
-		if results[i] = (prefetched{l, version}); !ok {
-			missing, at, flushed = append(missing, &results[i]), max(at, l.At), max(flushed, miss.flushed)
+		if l.Version = version; !ok {
+			missing, at, flushed = append(missing, l), max(at, l.At), max(flushed, miss.flushed)
 		}
 	}
 	if len(missing) > 0 {
@@ -47,7 +48,7 @@ func (v *View) Prefetch(lookups []Lookup) error {
 			return err
 		}
 	}
-	v.prefetched = append(v.prefetched, results)
+	v.prefetched = append(v.prefetched, sorted)
 	return nil
 }
 
@@ -55,24 +56,17 @@ func (v *View) Prefetch(lookups []Lookup) error {
 func (v *View) DropPrefetched() { v.prefetched = nil }
 
 func (v *View) getPrefetched(key []byte, at uint64) (Version, bool) {
-	wanted := Lookup{unsafe.String(unsafe.SliceData(key), len(key)), at} //nolint:gosec // it is only compared
-	for _, results := range v.prefetched {
-		for low, high := 0, len(results); low < high; { // with a function as an argument, key would escape
-			switch i := (low + high) / 2; compareLookups(results[i].Lookup, wanted) {
-			case -1:
-				low = i + 1
-			case 1:
-				high = i
-			default:
-				return results[i].version, true
-			}
+	name := unsafe.String(unsafe.SliceData(key), len(key)) //nolint:gosec // it is only compared
+	for _, lookups := range v.prefetched {
+		if i, found := sort.Find(len(lookups), func(i int) int { return -lookups[i].compare(name, at) }); found {
+			return lookups[i].Version, true
 		}
 	}
 	return Version{}, false
 }
 
-// getAll is get for lookups in the order of compareLookups.
-func (d *DB) getAll(lookups []*prefetched, end uint64) error {
+// getAll is get for lookups in the order of Lookup.compare.
+func (d *DB) getAll(lookups []*Lookup, end uint64) error {
 	txn := d.Guard.Badger.NewTransactionAt(firstVersion+end, false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: commonPrefix(lookups[0].Key, lookups[len(lookups)-1].Key), AllVersions: true})
@@ -99,7 +93,7 @@ func (d *DB) getAll(lookups []*prefetched, end uint64) error {
 }
 
 // readVersions completes the lookups of one key. The iterator is at its newest entry, or behind the key.
-func readVersions(it *badger.Iterator, lookups []*prefetched) error {
+func readVersions(it *badger.Iterator, lookups []*Lookup) error {
 	for key := lookups[0].Key; len(lookups) > 0 && it.Valid() && string(it.Item().Key()) == key; it.Next() {
 		item := it.Item()
 		packed := item.UserMeta() == metaPack
@@ -111,7 +105,7 @@ func readVersions(it *badger.Iterator, lookups []*prefetched) error {
 				v.Value = strings.Clone(v.Value) // the pack's memory belongs to Badger
 			}
 			for ; len(lookups) > 0 && v.Index <= lookups[0].At; lookups = lookups[1:] {
-				lookups[0].version = v
+				lookups[0].Version = v
 			}
 			return len(lookups) > 0
 		})
@@ -120,7 +114,7 @@ func readVersions(it *badger.Iterator, lookups []*prefetched) error {
 		}
 	}
 	for _, l := range lookups {
-		l.version = Version{Tombstone: true}
+		l.Version = Version{Tombstone: true}
 	}
 	return nil
 }

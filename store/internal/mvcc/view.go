@@ -22,7 +22,7 @@ type View struct {
 	writer   bool        // it is from Engine.WriterView
 	run      *versionRun // set by ReadBack
 
-	prefetched [][]prefetched // of each call of Prefetch, in the order of compareLookups
+	prefetched [][]*Lookup // of each call of Prefetch, in the order of Lookup.compare
 }
 
 // Release ends the view. It must be called exactly once.
