@@ -25,7 +25,6 @@ type EventQuery struct {
 const (
 	defaultPageBytes = 1 << 20
 	maxExamined      = 16 << 10 // changes after which a call of Events begins no further revision
-	batchChanges     = 64       // whose versions are read together
 	eventOverhead    = 192      // bytes of an event in memory beside its keys and values
 )
 
@@ -109,7 +108,7 @@ func (p *eventPage) needsIndex() bool { return p.missed >= p.store.limits.missed
 // findChanges returns a batch of the matching changes from the revision next on, and the first revision that it
 // does not cover. It stops where the history has no index, unless the page needs one.
 func (p *eventPage) findChanges(next, last int64) (batch []*indexedChange, _ int64, err error) {
-	for next <= last && len(batch) < batchChanges && !p.full() {
+	for next <= last && len(batch) < p.store.limits.batch && !p.full() {
 		b, found := p.store.events.find(next)
 		p.examined += len(b.cover)
 		if found && !slices.ContainsFunc(b.cover, func(prefix string) bool { return p.matches(prefix, true) }) {
@@ -125,10 +124,10 @@ func (p *eventPage) findChanges(next, last int64) (batch []*indexedChange, _ int
 				return nil, 0, err
 			}
 		}
-		var room [batchChanges]int32
+		var room [64]int32
 		for _, i := range changes.matching(room[:0], p.records, next, last) {
 			c := &changes.list[i]
-			if n := len(batch); n >= batchChanges && c.revision != batch[n-1].revision {
+			if n := len(batch); n >= p.store.limits.batch && c.revision != batch[n-1].revision {
 				return batch, c.revision, nil
 			}
 			if p.examined++; !c.long || p.matches(c.key(), true) {

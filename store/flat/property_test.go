@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ import (
 var seeds = flag.Int("seeds", 3, "runs of TestAgainstModel without -short")
 
 // tiny makes a few keys take the paths that otherwise need thousands.
-var tiny = limits{events: 6, purge: 3, expired: 3, list: 12, piece: 600, span: 36, recent: 300, missed: 2, block: 8, blockBytes: 250}
+var tiny = limits{events: 6, purge: 3, expired: 3, list: 12, piece: 600, span: 36, recent: 300, missed: 2, block: 8, blockBytes: 250, batch: 4}
 
 // TestAgainstModel gives random requests to a store and to the model. The store suffers restarts, power
 // cuts and snapshots. Another one, with other caches, applies the same log undisturbed.
@@ -259,6 +260,8 @@ func (w *world) disturb() {
 		w.r.ok(w.r.Flush())
 	case n < 25:
 		w.r.ok(w.calm.Flush())
+	case n < 28:
+		runtime.GC() // drops the sorted changes
 	}
 }
 

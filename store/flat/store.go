@@ -49,6 +49,7 @@ type limits struct {
 
 	missed     int   // changes of other keys after which a page of the history sorts a block
 	block      int64 // revisions of a block
+	batch      int   // changes whose versions a page reads together
 	blockBytes int   // of sorted changes, after which a block takes no further revision
 }
 
@@ -56,7 +57,7 @@ type limits struct {
 // a new format.
 var defaultLimits = limits{
 	events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20, deleted: 3 << 10,
-	span: 1, recent: 1 << 20, missed: 64, block: 2048, blockBytes: 1 << 20,
+	span: 1, recent: 1 << 20, missed: 64, block: 2048, blockBytes: 1 << 20, batch: 64,
 }
 
 func baseOptions(o store.Options) replicated.Options {
