@@ -38,6 +38,9 @@ type sharedPage struct {
 
 // Read implements hub.Source. The result must not be modified.
 func (h history) Read(f *filter, q hub.Query) ([]event, uint64, error) {
+	if q.InTail && int64(q.From) <= h.store.Compacted() { // the tail has more than the store
+		return nil, q.From, nil
+	}
 	f.hasRead = true
 	p, err := h.page(f, q)
 	if err != nil {

@@ -10,6 +10,10 @@ const (
 // nearEvents is how many events of the tail a watcher may have left to read without lagging.
 const nearEvents = 4 * PageEvents
 
+// rareMatches is the most events that a watcher may find in a page of the tail for the Source to be cheaper.
+// That has an index by key, but must read each event that it finds.
+const rareMatches = 1
+
 // Lagging reports whether the next event has to be found in the stored history, or far back in the
 // tail. Poll is then slow, and a reader that serves many watchers should serve this one apart. Only
 // the reader may call it.
@@ -48,15 +52,23 @@ func (h *Hub[E, F]) catchUp(w *Watcher[E, F]) error {
 	}
 	i, ok := h.tail.find(w.pos)
 	if !ok {
-		return h.readSourceLocked(w)
+		err := h.readSourceLocked(w, false)
+		if err == nil || w.done { // if it ended during the read, the Source may be closed
+			return nil
+		}
+		h.endLocked(w, endDropped)
+		return err
 	}
 	page := h.tail.page(i, buf[:])
 	if h.tail.n-i > PageEvents {
+		far, had := h.tail.n-i > nearEvents, len(w.page)
 		h.mu.Unlock()
 		served := w.scan(page)
 		h.mu.Lock()
 		if served {
 			h.endLocked(w, endServed)
+		} else if far && len(w.page)-had <= rareMatches && !w.done {
+			_ = h.readSourceLocked(w, true) // the tail has the events too
 		}
 		return nil
 	}
@@ -69,26 +81,22 @@ func (h *Hub[E, F]) catchUp(w *Watcher[E, F]) error {
 }
 
 // readSourceLocked advances w by one page of the Source. It releases h.mu during the read.
-func (h *Hub[E, F]) readSourceLocked(w *Watcher[E, F]) error {
-	q := Query{From: w.pos, To: h.last, Events: 1, Bytes: PageBytes}
+func (h *Hub[E, F]) readSourceLocked(w *Watcher[E, F], inTail bool) error {
+	q := Query{From: w.pos, To: h.last, Events: 1, Bytes: PageBytes, InTail: inTail}
 	if w.stream {
 		q.Events = PageEvents
 	}
 	h.mu.Unlock()
 	events, next, err := h.src.Read(&w.filter, q)
 	h.mu.Lock()
-	if err == nil {
-		w.page, w.pos = append(w.page, events...), next
-		if !w.stream && len(events) > 0 {
-			h.endLocked(w, endServed)
-		}
-		return nil
+	if err != nil {
+		return err
 	}
-	if w.done {
-		return nil // ended during the read; the Source may be closed
+	w.page, w.pos = append(w.page, events...), next
+	if !w.stream && len(events) > 0 {
+		h.endLocked(w, endServed)
 	}
-	h.endLocked(w, endDropped)
-	return err
+	return nil
 }
 
 // scan advances w.pos over events, which are whole indexes, and appends the matching ones to

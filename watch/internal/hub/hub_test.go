@@ -175,3 +175,22 @@ func TestReadersRaceWithThePublisher(t *testing.T) {
 	}
 	readers.Wait()
 }
+
+// Far back in the tail, a watcher of few keys asks the Source, and does without it if that has been cleared.
+func TestRareKeysAreFoundInTheSource(t *testing.T) {
+	f := newV3(1 << 20)
+	var want [][]change
+	for i := range 2 * nearEvents {
+		if f.commit(1, "other"); i%700 == 0 {
+			want = append(want, f.commit(1, "rare"))
+		}
+	}
+	w := f.mustWatch(t, only("rare"), 1, true)
+	if err := f.catchUp(w); err != nil || w.pos != f.Last()+1 {
+		t.Errorf("one step takes the watcher to %d of %d: %v", w.pos, f.Last(), err)
+	}
+	expect(t, w, nil, want...)
+	expect(t, f.mustWatch(t, only("rare"), want[0][0].rev+1, false), ErrEnded, want[1])
+	f.oldest = f.Last()
+	expect(t, f.mustWatch(t, only("rare"), 1, true), nil, want...)
+}

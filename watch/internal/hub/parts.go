@@ -46,4 +46,8 @@ type Query struct {
 	// Events and Bytes limit the number of events, and the size of their keys and values. A page
 	// may exceed them only to complete its last index. With Events at 1 it has one index at most.
 	Events, Bytes int
+
+	// InTail says that the tail has the range too, and only takes longer to search. The Source may then
+	// return no events and From, and its error ends no watcher.
+	InTail bool
 }
