@@ -25,8 +25,8 @@ const (
 	// minBuffer is above the size up to which grpc-go does not return buffers to their pool.
 	minBuffer = 1<<10 + 1
 
-	// maxPooled is the largest buffer that is kept for another response.
-	maxPooled = 1 << 20
+	// maxPooled is the largest buffer that is kept for another response. A page of Kubernetes often exceeds 1 MiB.
+	maxPooled = 4 << 20
 )
 
 // unsent counts the responses that grpc-go holds for one connection. It is the pool of their buffers,
