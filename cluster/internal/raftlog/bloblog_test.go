@@ -14,6 +14,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/formats"
 )
 
@@ -146,15 +147,17 @@ func TestBlobsOfAnInterruptedWriteAreIgnored(t *testing.T) {
 func TestDamagedBlobIsAnError(t *testing.T) {
 	f := newBlobFixture(t, formats.Cluster)
 	f.save(1, 1, minBlobBytes)
-	path := f.files()[0]
+	path, log := f.files()[0], &Log{First: 1, Last: 1, host: f.host, shard: blobShard}
+	f.config.Identity.Started = true
 	for name, damage := range map[string]func() error{
 		"changed": func() error { return os.WriteFile(path, make([]byte, minBlobBytes), 0o600) },
 		"cut":     func() error { return os.WriteFile(path, f.want[0].Cmd[1:], 0o600) },
 		"missing": func() error { return os.Remove(path) },
 	} {
 		must(t, damage())
-		if _, err := f.read(math.MaxUint64); err == nil || !strings.Contains(err.Error(), path) {
-			t.Errorf("%s: got %v, want an error that names the file", name, err)
+		err := log.Scan(1, 1, func(uint64, []byte) error { return nil })
+		if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), datadir.LossAdvice) {
+			t.Errorf("%s: got %v, want an error with the file and advice", name, err)
 		}
 	}
 }

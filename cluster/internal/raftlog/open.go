@@ -46,16 +46,15 @@ func Open(c Config) (*Host, error) {
 	}
 	if err != nil {
 		h.unregister()
-		return nil, h.openError(err)
+		return nil, h.readError(fmt.Errorf("cluster: open the raft log: %w", err))
 	}
 	h.closing, h.cancel = context.WithCancel(context.Background())
 	return h, nil
 }
 
-// openError reports an existing log that cannot be opened as damaged, unless the disk or the
+// readError reports an existing log that cannot be opened or read as damaged, unless the disk or the
 // process's limits and permissions are the cause.
-func (h *Host) openError(err error) error {
-	err = fmt.Errorf("cluster: open the raft log: %w", err)
+func (h *Host) readError(err error) error {
 	for _, cause := range []error{unix.ENOSPC, unix.EIO, unix.EROFS, unix.EACCES, unix.EMFILE} {
 		if errors.Is(err, cause) {
 			return err

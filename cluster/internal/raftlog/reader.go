@@ -79,7 +79,7 @@ func (l *Log) Scan(from, to uint64, visit func(index uint64, data []byte) error)
 	for from <= to {
 		entries, err := l.readBatch(from, to)
 		if err != nil {
-			return fmt.Errorf("read the raft log from %d: %w", from, err)
+			return l.host.readError(fmt.Errorf("read the raft log from %d: %w", from, err))
 		}
 		if len(entries) == 0 || entries[0].Index != from {
 			return fmt.Errorf("the raft log has no entry %d", from)
