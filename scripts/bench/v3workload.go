@@ -24,7 +24,7 @@ func v3Workloads() []workload {
 		list         = parameters{members: 1, connections: 1, callers: usualConnections, keys: 100, valueSize: 64}
 		watching     = parameters{members: 1, connections: 10, watchers: 1000, valueSize: 64}
 		pods         = parameters{members: 1, connections: 1, callers: 4, keys: 150_000, valueSize: 4 << 10}
-		million      = parameters{members: 1, connections: 1, callers: 4, keys: 1_000_000, valueSize: 512}
+		million      = parameters{members: 1, connections: 1, callers: 4, keys: 1_000_000, valueSize: 256}
 		limited      = underLimit("1GiB", fillPods)
 		behind       = parameters{members: 1, connections: 10, watchers: 1000, keys: 20_000, valueSize: 256}
 		large        = parameters{members: 1, keys: 500_000, valueSize: 4 << 10}
