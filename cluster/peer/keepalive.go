@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 // If a host or a middlebox forgets a connection, TCP retransmits for a quarter of an hour before it
@@ -27,7 +29,7 @@ type keepaliveConn struct {
 func (p *keepaliveConn) Read(b []byte) (int, error) {
 	n, err := p.Conn.Read(b)
 	if n > 0 && p.due.CompareAndSwap(false, true) {
-		time.AfterFunc(keepaliveInterval, p.send)
+		time.AfterFunc(beat.Until(keepaliveInterval), p.send)
 	}
 	return n, err
 }

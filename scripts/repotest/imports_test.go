@@ -127,6 +127,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/strictjson", "", "it knows only JSON"},
 	{"internal/keyrange", "", "it knows only bytes"},
 	{"internal/pipe", "", "it is only a goroutine"},
+	{"internal/beat", "", "it knows only the clock"},
 	{"internal/wakeup", "", "it is only a channel"},
 	{"internal/reauth", "", "it is only a key of contexts"},
 	{"internal/envelope", "", "it is only a type"},
@@ -161,7 +162,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/formats internal/etcdversion internal/unixsocket"
+const anyLayer = "internal/beat internal/formats internal/etcdversion internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

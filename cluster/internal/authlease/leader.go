@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/strictjson"
 )
 
@@ -41,11 +42,9 @@ func decodePost(post []byte) (boots, asked, version uint64) {
 
 // AskLeader keeps the lease alive while this member's own renewals are late, until ctx ends.
 func (l *Lease) AskLeader(ctx context.Context) {
-	ticker := time.NewTicker(renewInterval)
-	defer ticker.Stop()
 	for {
 		select {
-		case <-ticker.C:
+		case <-beat.Next(renewInterval):
 		case <-ctx.Done():
 			return
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 const (
@@ -82,8 +84,6 @@ func (s *DiskSpace) CheckBackupDir(dir string) error {
 
 // Run calls Check periodically. It returns the first error, or nil when ctx ends.
 func (s *DiskSpace) Run(ctx context.Context) error {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
 	for {
 		if err := s.Check(); err != nil {
 			return err
@@ -91,7 +91,7 @@ func (s *DiskSpace) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-beat.Next(checkInterval):
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/envelope"
 )
 
@@ -62,14 +63,12 @@ type Source interface {
 // proposes with send, measures time with now, and returns when ctx ends.
 func Run(ctx context.Context, r *replica.Replica, st Source, send func(envelope.Envelope) error, now func() time.Time) {
 	every := advanceEvery
-	ticker := time.NewTicker(every)
-	defer ticker.Stop()
 	d := driver{send: send}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-beat.Next(every):
 		}
 		clock, keys := st.Clock()
 		leader, term, _ := r.Leader()
@@ -80,13 +79,8 @@ func Run(ctx context.Context, r *replica.Replica, st Source, send func(envelope.
 		}
 		d.step(now(), clock, term, leading && keys > 0)
 		d.endStep(now())
-		next := advanceEvery
-		if overdue {
-			next = overdueEvery
-		}
-		if next != every {
-			every = next
-			ticker.Reset(every)
+		if every = advanceEvery; overdue {
+			every = overdueEvery
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 const (
@@ -96,15 +98,13 @@ func (l *leaderTracker) markReported(changed []groupLeader) map[uint64]*takeover
 
 // watchLeaders logs leader changes and lost quorums, until ctx ends.
 func (m *Monitor) watchLeaders(ctx context.Context) {
-	ticker := time.NewTicker(leaderPollInterval)
-	defer ticker.Stop()
 	l := leaderTracker{grace: m.grace(), reported: map[string]uint64{}}
 	q := quorumState{}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-beat.Next(leaderPollInterval):
 		}
 		leads := m.leads()
 		takeovers, recovered := l.next(time.Now(), leads)

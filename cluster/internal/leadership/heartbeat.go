@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 // RemindNonVoters sends a heartbeat once per interval to the non-voters of the groups that this member
@@ -22,13 +23,11 @@ func RemindNonVoters(ctx context.Context, groups func() []*replica.Replica, memb
 			s.Close()
 		}
 	}()
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-beat.Next(interval):
 		}
 		due := nonVoters(groups(), members)
 		for member, s := range senders {

@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -64,13 +65,11 @@ type reclaimer struct {
 // only add to its end.
 func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog.Logger) {
 	r := reclaimer{disk: disk, log: log, highest: math.MaxInt64}
-	ticker := time.NewTicker(reclaimInterval)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-beat.Next(reclaimInterval):
 		}
 		r.groups = groups()
 		for i, g := range r.groups {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/config"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/durable"
 )
 
@@ -47,6 +49,10 @@ func Open(c Config) (*Host, error) {
 	if err != nil {
 		h.unregister()
 		return nil, h.readError(fmt.Errorf("cluster: open the raft log: %w", err))
+	}
+	if !inBubble() {
+		runtime.Gosched() // for the goroutine in which Dragonboat starts its ticker
+		beat.Align()
 	}
 	h.closing, h.cancel = context.WithCancel(context.Background())
 	return h, nil

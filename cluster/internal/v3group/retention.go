@@ -10,6 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 )
@@ -94,7 +95,7 @@ func (s *Group) Run(ctx context.Context) {
 		expire = time.Tick(retention.interval())
 	}
 	if s.cfg.QuotaBytes > 0 || !retention.All {
-		quota = time.Tick(quotaInterval)
+		quota = beat.Next(quotaInterval)
 	}
 	for over := false; ; {
 		var err error
@@ -106,6 +107,7 @@ func (s *Group) Run(ctx context.Context) {
 		case <-quota:
 			over = s.cfg.QuotaBytes > 0 && s.logQuota(over)
 			err = s.cutForRoom(ctx)
+			quota = beat.Next(quotaInterval)
 		}
 		if err != nil {
 			s.log.Debug().Err(err).Msg("the history is not compacted yet")

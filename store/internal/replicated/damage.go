@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/wire"
@@ -129,8 +129,6 @@ const rebuildingReason = "it is being rebuilt, which has not been finished"
 // runMonitor polls the database until it fails or the store is closed. It also tells the
 // compactor of changes, so that an idle store has only this one frequent timer.
 func (s *Store[H]) runMonitor() {
-	ticker := time.NewTicker(badgerguard.PollInterval)
-	defer ticker.Stop()
 	var last H
 	for s.Poll() {
 		if head := s.Engine.Head(); head != last {
@@ -141,7 +139,7 @@ func (s *Store[H]) runMonitor() {
 			}
 		}
 		select {
-		case <-ticker.C:
+		case <-beat.Next(badgerguard.PollInterval):
 		case <-s.Engine.DB().Guard.Failed():
 		case <-s.closing:
 			return
