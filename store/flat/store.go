@@ -63,7 +63,7 @@ var defaultLimits = limits{
 func baseOptions(o store.Options) replicated.Options {
 	return replicated.Options{
 		Dir: o.Dir, Groups: 1, FirstIndex: max(o.FirstIndex, 1), ValueThreshold: valueThreshold,
-		MustExist: o.MustExist, Rebuild: o.Rebuild, SmallStart: true, QuickOpen: true,
+		MustExist: o.MustExist, Rebuild: o.Rebuild, QuickOpen: true,
 		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes,
 		Logger: o.Logger, Room: o.Room, Headroom: o.Headroom,
 	}

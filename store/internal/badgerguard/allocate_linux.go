@@ -174,7 +174,7 @@ func (d *DB) allocateMemtable(size int) error {
 		}
 		m.allocated = want
 	}
-	if m.written < memtableBlocks/2*d.activeSize()/maxMemtableSize {
+	if m.written < memtableBlocks/2*d.memtableSize/maxMemtableSize {
 		return nil
 	}
 	return d.allocateSpare()

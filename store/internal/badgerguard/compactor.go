@@ -31,7 +31,7 @@ type compactor struct {
 }
 
 func (d *DB) newCompactor(l Limits) *compactor {
-	return &compactor{DB: d, Limits: l, last: d.Badger.Opts().MaxLevels - 1, share: 0.5}
+	return &compactor{DB: d, Limits: l, last: d.levels - 1, share: 0.5}
 }
 
 // takeOverLocked stops Badger's compactors or starts them again. The caller holds d.compacting.

@@ -23,34 +23,41 @@ var ErrDamaged = errors.New("store: the database is damaged")
 // Lock order: poll.mu, then highWater.mu. compacting, then compactions.mu. Neither of the last two
 // is held together with one of the first.
 type DB struct {
-	// Badger is for reading; check ReadErr after each read. Writes to it bypass the guards.
+	// Badger is for reading; check ReadErr after each read. Writes to it bypass the guards. Its
+	// options change, so only the goroutine that writes, or the holder of compacting, may read them.
 	Badger *badger.DB
 
 	// Constant after Open.
-	dir          string
-	room         func()       // Options.Room
-	headroom     func() int64 // Options.Headroom
-	unregister   func()       // undoes registerDir
-	memtableSize int64        // in bytes
-	oversized    bool         // memtableSize is larger than requested
-	quickOpen    bool         // Options.QuickOpen
-	threshold    int          // values of at least this size go to the value log
-	leastLogged  int64        // no smaller value is in the value log, whatever threshold was
-	tableAtOpen  uint64       // highest table number in the manifest before Badger opened it
+	dir           string
+	room          func()       // Options.Room
+	headroom      func() int64 // Options.Headroom
+	unregister    func()       // undoes registerDir
+	leastMemtable int64        // size in bytes while little is written
+	mostMemtable  int64        // and otherwise
+	oversized     bool         // mostMemtable is larger than requested
+	levels        int          // their number
+	quickOpen     bool         // Options.QuickOpen
+	threshold     int          // values of at least this size go to the value log
+	leastLogged   int64        // no smaller value is in the value log, whatever threshold was
+	tableAtOpen   uint64       // highest table number in the manifest before Badger opened it
 
 	failure     *firstError
 	compactions *compactionGuard
 	valueWrites *valueWrites
 	highWater   *highWater
 	poll        pollState
+	rate        writeRate
 	rewrites    atomic.Int64 // value logs rewritten since the last Rotate
 
 	compacting sync.Mutex // held during the compactions that this package starts
 	takenOver  bool       // Badger's compactors are stopped; guarded by compacting
 
 	// Used only by the goroutine that writes.
-	active activeMemtable
-	values valueLogs
+	memtableSize int64 // of the active memtable and the following ones
+	active       activeMemtable
+	pointers     []keySpan // hold all keys that point into the value log, unless written is set
+	written      bool      // since Open
+	values       valueLogs
 }
 
 // Dir returns the directory of the database.

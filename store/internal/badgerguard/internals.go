@@ -210,15 +210,12 @@ func (d *DB) withCompleteLogs(least int, f func(mapped []byte)) {
 	}
 }
 
-// growMemtables ends the first memtable at smallMemtableSize, and gives the later ones, and all requests,
-// the limits that Badger derives from size. Badger must have been opened just now, without a log to replay.
-func (d *DB) growMemtables(size int64) {
-	stopCompactions(d.Badger) // they read the options
-	defer startCompactions(d.Badger)
+// setMemtableSize gives the following memtables, and all requests, the limits that Badger derives from size.
+// Badger must be neither writing, flushing nor compacting.
+func (d *DB) setMemtableSize(size int64) {
 	for _, o := range []*badger.Options{field[badger.Options](d.Badger, "opt"), field[badger.Options](d.Badger, "vlog", "opt")} {
 		o.MemTableSize = size
 		*field[int64](o, "maxBatchSize") = 15 * size / 100
 		*field[int64](o, "maxBatchCount") = 15 * size / 100 / int64(skl.MaxNodeSize)
 	}
-	*field[int64](d.Badger, "mt", "opt", "MemTableSize") = smallMemtableSize
 }

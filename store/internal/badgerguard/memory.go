@@ -7,13 +7,6 @@ import (
 	"github.com/witan-kv/witan/internal/dirglob"
 )
 
-// With Options.SmallStart, Badger is opened for memtables of smallStartSize. The arena and the log of such
-// a memtable have room for smallMemtableSize and then for the largest request of a full-sized database.
-const (
-	smallStartSize    = 2560 << 10
-	smallMemtableSize = 512 << 10
-)
-
 // keepsFreeMemory is set if the runtime was told to leave free pages resident, so that their next use costs no
 // page fault. Unused arenas then stay too.
 var keepsFreeMemory = strings.Contains(os.Getenv("GODEBUG"), "madvdontneed=0")

@@ -12,38 +12,6 @@ import (
 	"testing"
 )
 
-// The small memtable takes the largest request, and is followed by one of the full size.
-func TestSmallStart(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	db, err := Open(BadgerOptions(dir).WithValueThreshold(ValueThreshold), Options{SmallStart: true})
-	must(t, err)
-	d := &testDB{DB: db, t: t}
-	first := d.active.file
-	write := func(prefix string, entries, size int) {
-		w := d.NewWriter()
-		for n := range entries {
-			must(t, w.Add(Entry{Key: prefix + numbered(n), Version: 1, Value: make([]byte, size)}))
-		}
-		must(t, w.Flush())
-	}
-	write("/a", smallMemtableSize/4200, 4000)
-	if !d.active.spare || d.active.file != first {
-		t.Errorf("just before the small memtable is full: %+v", d.active)
-	}
-	write("/b", 3*requestBytes/4000, 4000)
-	write("/c", requestEntries, 1)
-	if d.active.file != first+1 {
-		t.Errorf("%d memtables were started", d.active.file-first)
-	}
-	d.mustClose()
-	d = mustOpen(t, dir)
-	defer d.mustClose()
-	if value, _ := d.get("/a" + numbered(0)); len(value) != 4000 {
-		t.Errorf("/a has %d bytes", len(value))
-	}
-}
-
 // residentKB returns the resident memory of the maps of a database's value logs and tables.
 func residentKB(t *testing.T, dir string) (kb int) {
 	maps, err := os.ReadFile("/proc/self/smaps")
@@ -135,7 +103,7 @@ func BenchmarkOpenUnused(b *testing.B) {
 		before := resident()
 		runtime.KeepAlive(strings.Repeat("used pages", 2<<20)) // Go clears an arena only if it gets such pages
 		runtime.GC()
-		d, err := Open(BadgerOptions(b.TempDir()).WithValueThreshold(ValueThreshold), Options{SmallStart: true})
+		d, err := Open(BadgerOptions(b.TempDir()).WithValueThreshold(ValueThreshold), Options{Elastic: true})
 		must(b, err)
 		total += resident() - before
 		must(b, d.Close())

@@ -49,12 +49,7 @@ func verifyMemtable(path string) error {
 // log or value log. It returns the size of the file, and ErrDamaged unless the entries are valid and
 // followed only by zeros.
 func readLog(f *os.File, each func(key []byte, size int) error) (size int64, err error) {
-	info, err := f.Stat()
-	if err != nil {
-		return 0, err
-	}
-	in := logReader{in: bufio.NewReaderSize(f, 1<<18), left: info.Size()}
-	in.take(min(logHeader, in.left))
+	in := newLogReader(f)
 	for key := in.entry(); key != nil; key = in.entry() {
 		if err := each(key, len(in.buf)); err != nil {
 			return 0, err
@@ -65,16 +60,28 @@ func readLog(f *os.File, each func(key []byte, size int) error) (size int64, err
 			return 0, fmt.Errorf("something follows its end: %w", ErrDamaged)
 		}
 	}
-	return info.Size(), in.err
+	return in.size, in.err
 }
 
 // logReader reads log entries. An entry is a header, a key, a value, and their CRC-32C (4 bytes,
 // big-endian).
 type logReader struct {
 	in   *bufio.Reader
+	size int64 // of the file
 	left int64
 	buf  []byte
 	err  error
+}
+
+// newLogReader returns a reader that is at the first entry of f, or has an error.
+func newLogReader(f *os.File) *logReader {
+	info, err := f.Stat()
+	if err != nil {
+		return &logReader{err: err}
+	}
+	r := &logReader{in: bufio.NewReaderSize(f, 1<<18), size: info.Size(), left: info.Size()}
+	r.take(min(logHeader, r.left))
+	return r
 }
 
 // take returns the next n bytes. They are valid until the next call.
@@ -98,6 +105,9 @@ const maxEntryHeader = 22
 // entry reads an entry and returns its key, which is valid until the next call. It returns nil at
 // the end and after an error.
 func (r *logReader) entry() (key []byte) {
+	if r.err != nil {
+		return nil
+	}
 	head, err := r.in.Peek(int(min(maxEntryHeader, r.left)))
 	if err != nil {
 		r.err = err

@@ -1,7 +1,6 @@
 package badgerguard
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -21,7 +20,6 @@ type activeMemtable struct {
 	marked   bool   // it has a mark
 	lastMark uint64 // number of the newest mark in the database
 
-	size      int64 // if it is smaller than DB.memtableSize, else 0
 	written   int64 // upper estimate of the bytes in its log
 	allocated int64 // bytes allocated for its log
 	spare     bool  // the log of the next memtable has been created
@@ -87,9 +85,6 @@ func inUse(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Size() > 0
 }
-
-// activeSize returns the size at which the active memtable is full.
-func (d *DB) activeSize() int64 { return cmp.Or(d.active.size, d.memtableSize) }
 
 // followMemtables updates d.active if Badger has started a new memtable.
 func (d *DB) followMemtables() {

@@ -30,9 +30,8 @@ type Options struct {
 	// ValueThreshold, if not 0, replaces the constant of that name. It must not rise between two opens.
 	ValueThreshold int64
 
-	// SmallStart makes the first memtable small, for a database that may never be used. It has no
-	// effect after a crash.
-	SmallStart bool
+	// Elastic keeps the memtables small while little is written. The owner must call Poll.
+	Elastic bool
 	// QuickOpen makes VerifyValues read only the first values, for a database that may have gigabytes of
 	// them. Poll then reads the rest within minutes.
 	QuickOpen bool
@@ -55,7 +54,7 @@ func BadgerOptions(dir string) badger.Options {
 		WithDetectConflicts(false).
 		WithMemTableSize(maxMemtableSize).WithNumMemtables(2).
 		WithNumCompactors(2).WithNumLevelZeroTables(4).
-		WithBlockCacheSize(8 << 20).WithIndexCacheSize(8 << 20).
+		WithBlockCacheSize(8 << 20).
 		WithCompression(options.Snappy).
 		WithChecksumVerificationMode(options.OnBlockRead).WithVerifyValueChecksum(true).
 		WithValueThreshold(maxValueThreshold).WithValueLogFileSize(valueLogSize).
@@ -87,7 +86,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 			d.unregister()
 		}
 	}()
-	if d.tableAtOpen, err = recoverFiles(d.dir, opt.Logger); err != nil {
+	if err = d.recoverFiles(opt.Logger); err != nil {
 		return nil, err
 	}
 	if d.unregister, err = registerDir(d.dir, opt.Room, &d.values.overflow); err != nil {
@@ -96,10 +95,14 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if o.MemTableSize < maxMemtableSize && largerMemtable(d.dir, o.MemTableSize) {
 		o.MemTableSize, d.oversized = maxMemtableSize, true
 	}
-	d.memtableSize = o.MemTableSize
-	if opt.SmallStart && !hasMemtable(d.dir) {
-		o.MemTableSize = min(o.MemTableSize, smallStartSize)
+	d.leastMemtable, d.mostMemtable = o.MemTableSize, o.MemTableSize
+	if opt.Elastic {
+		d.leastMemtable = min(o.MemTableSize, smallMemtableSize)
 	}
+	if !hasMemtable(d.dir) { // a log that is replayed may need the full size
+		o.MemTableSize = d.leastMemtable
+	}
+	d.memtableSize, d.levels = o.MemTableSize, o.MaxLevels
 	d.compactions = newCompactionGuard(d.dir, d.failure, opt.Room)
 	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions, valueWrites: d.valueWrites}
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
@@ -110,10 +113,6 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	}
 	d.compactions.afterOpen(d.Badger)
 	d.active.file, d.quickOpen = newestMemtable(d.dir), opt.QuickOpen
-	if o.MemTableSize < d.memtableSize {
-		d.growMemtables(d.memtableSize)
-		d.active.size = smallMemtableSize
-	}
 	d.values.rotateAt, d.values.excluded = o.ValueLogFileSize, map[valueLog]bool{}
 	if d.values.uncounted, d.values.active, err = listValueLogs(d.dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("store: %w", err), d.Badger.Close())
@@ -133,45 +132,51 @@ func (d *DB) VerifyComplete(lastCommit uint64) error {
 	return errors.Join(d.highWater.verify(found), d.verifyMarks())
 }
 
-// recoverFiles repairs the effects of a crash and verifies the files. It returns the highest
-// table number in the manifest.
-func recoverFiles(dir string, log zerolog.Logger) (lastTable uint64, err error) {
-	if err := errors.Join(cleanOrphans(dir), dropDamagedCounts(dir)); err != nil {
-		return 0, fmt.Errorf("store: open %s: %w", dir, err)
+// recoverFiles repairs the effects of a crash and verifies the files.
+func (d *DB) recoverFiles(log zerolog.Logger) error {
+	if err := errors.Join(cleanOrphans(d.dir), dropDamagedCounts(d.dir)); err != nil {
+		return fmt.Errorf("store: open %s: %w", d.dir, err)
 	}
-	restored, err := rollBackCompactions(dir)
+	restored, err := rollBackCompactions(d.dir)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if restored > 0 {
-		log.Warn().Str("dir", dir).Int("tables", restored).Msg("rolled back a compaction that may be incomplete")
+		log.Warn().Str("dir", d.dir).Int("tables", restored).Msg("rolled back a compaction that may be incomplete")
 	}
-	if lastTable, err = verifyFiles(dir); err != nil {
-		return 0, err
+	if err := d.verifyFiles(); err != nil {
+		return err
 	}
 	// The process may have died between a change of the manifest and its fsync. The change must be
 	// durable before the high-water mark records it.
-	if err := durable.Sync(manifestPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0, err
+	if err := durable.Sync(manifestPath(d.dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return lastTable, nil
+	return nil
 }
 
-// verifyFiles verifies the tables and memtable logs, and returns the highest table number in the
-// manifest.
-func verifyFiles(dir string) (lastTable uint64, err error) {
-	m, err := readManifest(dir)
+// verifyFiles verifies the tables and memtable logs, and sets tableAtOpen and pointers.
+func (d *DB) verifyFiles() error {
+	m, err := readManifest(d.dir)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if m.missing {
-		return 0, verifyEmpty(dir)
+		return verifyEmpty(d.dir)
 	}
 	live, highest := m.live()
-	if err := verifyTables(dir, live); err != nil {
-		return 0, err
+	pointers, err := verifyTables(d.dir, live)
+	if err != nil {
+		return err
 	}
-	return highest, verifyMemtables(dir)
+	if err := verifyMemtables(d.dir); err != nil {
+		return err
+	}
+	if pointers, err = appendMemtablePointers(pointers, d.dir); err != nil {
+		return fmt.Errorf("store: %w", err)
+	}
+	d.tableAtOpen, d.pointers = highest, mergeSpans(pointers)
+	return nil
 }
 
 // verifyEmpty returns ErrDamaged if a directory without a manifest holds data. Badger creates the

@@ -32,7 +32,7 @@ func (d *DB) releasePagesLocked() {
 // filled: nobody reads it, and it would otherwise be resident as a whole.
 func (d *DB) ReleasePages() {
 	d.withCompleteLogs(0, release)
-	for level := range d.Badger.Opts().MaxLevels {
+	for level := range d.levels {
 		d.withTables(level, func(tables []*table.Table) {
 			for _, t := range tables {
 				release(t.Data)

@@ -47,7 +47,7 @@ func (d *DB) rotate(room int64, valueLog bool) (done bool, err error) {
 // CompactionBytes estimates the free space that Badger's own compactions may need at once. It is
 // large if one key has many versions, because Badger keeps them in one table.
 func (d *DB) CompactionBytes() (bytes int64) {
-	for level := range d.Badger.Opts().MaxLevels {
+	for level := range d.levels {
 		d.withTables(level, func(tables []*table.Table) {
 			var largest int64
 			for _, t := range tables {

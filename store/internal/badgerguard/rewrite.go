@@ -94,7 +94,7 @@ func (d *DB) tombstonesAbove(s *logSurvey) (tombstones []Entry) {
 func (d *DB) rewrite(log valueLog, s *logSurvey) error {
 	tombstones := d.tombstonesAbove(s)
 	// A tombstone takes no more space than the pointer that it hides.
-	if len(tombstones) > 0 && d.UnflushedBytes()+2*int64(s.pointerBytes) > d.activeSize() {
+	if len(tombstones) > 0 && d.UnflushedBytes()+2*int64(s.pointerBytes) > d.memtableSize {
 		if _, err := d.rotate(math.MaxInt64, false); err != nil {
 			return err
 		}

@@ -45,6 +45,7 @@ func (d *DB) Poll() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.calls++
+	d.rate.add(-drainBytes)
 	if p.manifestChangedLocked(d.dir) || p.calls%recordEvery == 0 {
 		d.recordProgress(progress{table: d.newestTable()})
 	}
@@ -101,7 +102,7 @@ func (d *DB) scrubLocked() error {
 		return nil
 	}
 	// A compaction may have removed the table in the meantime.
-	if err := verifyTable(tablePath(d.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+	if _, err := verifyTable(tablePath(d.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

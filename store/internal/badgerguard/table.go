@@ -22,20 +22,21 @@ import (
 )
 
 // verifyTables verifies the given tables in parallel. It must run before Badger opens them.
+// It returns the keys that point into the value log.
 //
 // If a table is truncated or its index is damaged, Badger panics in its own goroutine, where we
 // cannot recover. A block with a wrong checksum is silently treated as the end of the table:
 // reads miss its keys, and a compaction makes the loss permanent.
-func verifyTables(dir string, all tables) error {
+func verifyTables(dir string, all tables) ([]keySpan, error) {
 	next := make(chan string)
 	errs := make([]error, min(runtime.GOMAXPROCS(0), len(all)))
+	pointers := make([][]keySpan, len(errs))
 	var wg sync.WaitGroup
 	for i := range errs {
 		wg.Go(func() {
 			for path := range next {
-				if err := verifyTable(path); err != nil {
-					errs[i] = errors.Join(errs[i], err)
-				}
+				found, err := verifyTable(path)
+				pointers[i], errs[i] = append(pointers[i], found...), errors.Join(errs[i], err)
 			}
 		})
 	}
@@ -44,7 +45,7 @@ func verifyTables(dir string, all tables) error {
 	}
 	close(next)
 	wg.Wait()
-	return errors.Join(errs...)
+	return slices.Concat(pointers...), errors.Join(errs...)
 }
 
 func tablePath(dir string, number uint64) string {
@@ -53,7 +54,7 @@ func tablePath(dir string, number uint64) string {
 
 // verifyTable verifies one table. The file holds the blocks, the index of the blocks, the length
 // of the index, its checksum, and the length of the checksum. Lengths are 4 bytes, big-endian.
-func verifyTable(path string) (err error) {
+func verifyTable(path string) (pointers []keySpan, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("store: %s: %w", path, err)
@@ -61,67 +62,70 @@ func verifyTable(path string) (err error) {
 	}()
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %w", err, ErrDamaged)
+		return nil, fmt.Errorf("%w: %w", err, ErrDamaged)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	info, err := f.Stat()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	tail := tableTail{f: f, end: info.Size()}
 	sum := parseChecksum(tail.part())
 	index := tail.part()
 	if tail.err != nil {
-		return tail.err
+		return nil, tail.err
 	}
 	if len(index) == 0 || y.CalculateChecksum(index, sum.Algo) != sum.Sum {
-		return fmt.Errorf("the checksum of its index is wrong: %w", ErrDamaged)
+		return nil, fmt.Errorf("the checksum of its index is wrong: %w", ErrDamaged)
 	}
 	return verifyBlocks(io.NewSectionReader(f, 0, tail.end), fb.GetRootAsTableIndex(index, 0))
 }
 
 // verifyBlocks verifies that the blocks are intact and cover r without gaps.
-func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
-	in := bufio.NewReaderSize(r, 1<<18)
+func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) (pointers []keySpan, _ error) {
+	in := bufio.NewReaderSize(r, 1<<16)
 	var at uint64
 	var raw, plain []byte
 	var o fb.BlockOffset
 	for i := range index.OffsetsLength() {
 		if !index.Offsets(&o, i) || uint64(o.Offset()) != at || at+uint64(o.Len()) > uint64(r.Size()) {
-			return fmt.Errorf("block %d has a wrong offset or length: %w", i, ErrDamaged)
+			return nil, fmt.Errorf("block %d has a wrong offset or length: %w", i, ErrDamaged)
 		}
 		raw = slices.Grow(raw[:0], int(o.Len()))[:o.Len()]
 		if _, err := io.ReadFull(in, raw); err != nil {
-			return err
+			return nil, err
 		}
 		var err error
-		if plain, err = snappy.Decode(plain[:cap(plain)], raw); err != nil || !validBlock(plain) {
-			return fmt.Errorf("the checksum of the block at byte %d is wrong: %w", at, ErrDamaged)
+		plain, err = snappy.Decode(plain[:cap(plain)], raw)
+		content, valid := blockContent(plain)
+		if err != nil || !valid {
+			return nil, fmt.Errorf("the checksum of the block at byte %d is wrong: %w", at, ErrDamaged)
 		}
+		pointers = appendBlockPointers(pointers, content)
 		at += uint64(o.Len())
 	}
 	if at != uint64(r.Size()) {
-		return fmt.Errorf("byte %d belongs to no block: %w", at, ErrDamaged)
+		return nil, fmt.Errorf("byte %d belongs to no block: %w", at, ErrDamaged)
 	}
-	return nil
+	return pointers, nil
 }
 
-// validBlock verifies a decompressed block, which ends with its checksum and the length of the
-// checksum.
-func validBlock(b []byte) bool {
+// blockContent verifies a decompressed block, which ends with its checksum and the length of the
+// checksum, and returns what precedes them.
+func blockContent(b []byte) (content []byte, valid bool) {
 	if len(b) < 4 {
-		return false
+		return nil, false
 	}
 	rest, n := b[:len(b)-4], uint64(binary.BigEndian.Uint32(b[len(b)-4:]))
 	if n > uint64(len(rest)) {
-		return false
+		return nil, false
 	}
 	content, raw := rest[:uint64(len(rest))-n], rest[uint64(len(rest))-n:]
 	sum := parseChecksum(raw)
-	return y.CalculateChecksum(content, sum.Algo) == sum.Sum
+	return content, y.CalculateChecksum(content, sum.Algo) == sum.Sum
 }
 
 // tableTail reads a table from its end.

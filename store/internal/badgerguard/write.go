@@ -80,6 +80,9 @@ func (w *Writer) Add(e Entry) error {
 		q = w.with(e.Key, e.Value, d.threshold)
 	}
 	if w.batch == nil {
+		if err := d.fitMemtables(); err != nil {
+			return err
+		}
 		w.batch = d.Badger.NewManagedWriteBatch()
 	}
 	w.queued = q
@@ -105,6 +108,8 @@ func (w *Writer) Flush() error {
 
 // request allocates the given bytes in the two logs, and calls write.
 func (d *DB) request(inMemtable, inValueLog int, write func() error) error {
+	d.pointers, d.written = nil, true
+	d.rate.add(int64(inMemtable + inValueLog))
 	if err := d.allocateMemtable(inMemtable); err != nil {
 		return err
 	}

@@ -78,6 +78,7 @@ func OpenDB(dir string, o DBOptions) (_ *DB, record string, err error) {
 	if o.Inspect {
 		return openExisting(badgerguard.BadgerOptions(dir).WithNumCompactors(0), o)
 	}
+	o.Elastic = true
 	options := o.badgerOptions(dir)
 	d, record, err := openExisting(options, o)
 	if err != nil || !d.Guard.Oversized() {

@@ -93,7 +93,7 @@ func (e *Engine[H]) flushLocked(t *Memtable, c Checkpoint[H]) {
 		return
 	}
 	e.layers.dropImmutable(bounds)
-	if e.cfg.Memory.scarce() {
+	if e.cfg.Memory.scarce() || !db.Guard.Busy() {
 		db.Guard.FreeBuffers()
 	}
 	e.status.advance(c, t.bytes)

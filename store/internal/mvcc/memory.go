@@ -35,6 +35,5 @@ func (m Memory) badgerOptions(dir string) badger.Options {
 		WithMemTableSize(m.scale(full.MemTableSize, 1<<20)).
 		WithValueThreshold(badgerguard.ValueThreshold).
 		WithBlockCacheSize(m.scale(full.BlockCacheSize, 1<<20)).
-		WithIndexCacheSize(m.scale(full.IndexCacheSize, 1<<20)).
 		WithBaseTableSize(m.scale(full.BaseTableSize, 256<<10))
 }

@@ -22,7 +22,7 @@ func (s *Store[H]) Inspect(read func() error) (err error) {
 		return err
 	}
 	options := s.opt.dbOptions()
-	options.Inspect, options.QuickOpen, options.SmallStart = true, false, false
+	options.Inspect, options.QuickOpen = true, false
 	db, c, err := s.openDatabase(databaseDir(s.opt.Dir, seq), options)
 	if err != nil {
 		return err

@@ -22,7 +22,7 @@ type Options struct {
 	MustExist, Rebuild bool
 	ValueThreshold     int64 // see badgerguard.Options
 
-	SmallStart, QuickOpen bool // see badgerguard.Options
+	QuickOpen bool // see badgerguard.Options
 
 	FlushInterval           time.Duration
 	CacheBytes, MemoryBytes int64
@@ -79,7 +79,7 @@ func (o *Options) dbOptions() mvcc.DBOptions {
 		Options: badgerguard.Options{
 			ValueThreshold: o.ValueThreshold,
 
-			Logger: o.Logger, Room: o.Room, Headroom: o.Headroom, SmallStart: o.SmallStart, QuickOpen: o.QuickOpen,
+			Logger: o.Logger, Room: o.Room, Headroom: o.Headroom, QuickOpen: o.QuickOpen,
 		},
 		Memory: mvcc.Memory(o.MemoryBytes),
 	}
