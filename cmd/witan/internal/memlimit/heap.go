@@ -5,6 +5,8 @@ import (
 	"runtime/metrics"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 // LimitHeap manages the soft limit of the Go heap until stop is called, which leaves the limit as
@@ -16,6 +18,8 @@ import (
 // The limit rises with the live heap, as far as memory allows. Badger needs hundreds of megabytes
 // to compact large values, and under a fixed limit the garbage collector would take half of the
 // CPU: a PUT of 64 KiB cost 4,600 µs with a fixed limit and 2,800 µs with this one.
+//
+// Below the limit, a pacer chooses how far the heap may grow between two collections.
 //
 // About half a minute after a burst of writes, unused memory is returned to the operating system.
 func (m Limit) LimitHeap(groups int) (stop func()) {
@@ -42,18 +46,18 @@ type heapLimit struct {
 const adjustInterval = 500 * time.Millisecond
 
 func (l *heapLimit) run(done <-chan struct{}) {
-	ticker := time.NewTicker(adjustInterval)
-	defer ticker.Stop()
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"} /* after the last collection */, {Name: "/gc/heap/allocs:bytes"},
 		{Name: "/memory/classes/heap/stacks:bytes"}}
 	var idle idleDetector
+	pace := newPacer()
 	for {
 		select {
-		case <-ticker.C:
+		case <-beat.Next(adjustInterval):
 			metrics.Read(heap)
 			if want := l.limitFor(int64(heap[0].Value.Uint64()), int64(heap[2].Value.Uint64())); want != l.current {
 				l.set(want)
 			}
+			pace.adjust(heap[1].Value.Uint64(), int64(heap[0].Value.Uint64()))
 			if idle.becameIdle(heap[1].Value.Uint64()) {
 				debug.FreeOSMemory()
 			}
