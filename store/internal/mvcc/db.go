@@ -146,7 +146,7 @@ func (d *DB) highestIndex() uint64 {
 }
 
 // logs reports whether a version goes to the value log. Such a version is cached only when a reader asks for it:
-// the system's page cache has it, and another copy would make writing it a fifth dearer.
+// the system's page cache has it, and another copy would make writing it dearer.
 func (d *DB) logs(v Version) bool { return len(v.Value) >= d.large }
 
 // discardBelow lets Badger discard the versions that no read at index or above can see.
