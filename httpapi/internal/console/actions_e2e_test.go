@@ -200,13 +200,15 @@ func (p *page) press(keys ...string) {
 	}
 }
 
-// tabTo presses Tab until the control with this name has the focus.
+// tabTo presses Tab or Shift+Tab until the control with this name has the focus. It does not go round, because
+// beyond the end of the page Firefox gives the focus to its own controls.
 func (p *page) tabTo(name string) {
 	p.t.Helper()
 	p.retry("tabbing to "+name, func() error {
 		err := p.ask(nil, "hasFocus", name)
-		if err != nil {
-			p.press("Tab")
+		var key string
+		if err != nil && p.ask(&key, "tabTowards", name) == nil {
+			p.press(key)
 		}
 		return err
 	})

@@ -76,6 +76,7 @@ func (p *page) recordFirefox(method string, event json.RawMessage) {
 		p.noteRequest(e.Request.Method, e.Request.URL)
 	case e.Response.Status >= 400:
 		p.failures = append(p.failures, fmt.Sprintf("a status of %d for %s", e.Response.Status, e.Request.URL))
+	case strings.HasPrefix(e.Text, "Loading module from"): // its response was counted
 	case e.Level == "error":
 		p.problems = append(p.problems, "an error in the console: "+e.Text)
 	case method == "browsingContext.userPromptOpened":

@@ -99,6 +99,7 @@ window.tester = (() => {
       list.selectedIndex = ([...list.options].find((o) => o.text === text) ?? fail(`there is no option ${text}`)).index;
       for (const type of ["input", "change"]) list.dispatchEvent(new Event(type, { bubbles: true }));
     },
+    tabTowards: (scope, name) => (document.activeElement.compareDocumentPosition(find(scope, name)) & Node.DOCUMENT_POSITION_PRECEDING ? "Shift+Tab" : "Tab"),
     hasFocus(scope, name) {
       if (document.activeElement !== find(scope, name)) fail(`the focus is on ${namesOf(document.activeElement)[0]?.slice(0, 80)}`);
     },

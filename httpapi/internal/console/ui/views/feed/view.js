@@ -43,6 +43,7 @@ export function mount(root, params, signal) {
     form.input.value = prefix;
     shown = { api, prefix, hidden: hidden.checked };
     showApiSwitch(apis, "feed", api);
+    markApisWithKeys(apis);
     fill(content, mayBelow(api, "read", prefix) ? feedCard(api, prefix, hidden.checked, until) : h("section", { class: "card" }, refusal(api, allowed)));
   }
 
