@@ -5,7 +5,7 @@ import { fill, h } from "../../core/dom.js";
 import { go, href } from "../../core/router.js";
 import { mayBelow, readable } from "../../core/session.js";
 import { empty } from "../../core/widgets.js";
-import { lineForm, showApiSwitch } from "../keys/controls.js";
+import { lineForm, markApisWithKeys, showApiSwitch } from "../keys/controls.js";
 import { clean } from "../keys/paths.js";
 import { withApi } from "../keys/place.js";
 import { elsewhere, noAccess } from "../users/account.js";
