@@ -34,7 +34,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/uses", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
 	{"httpapi/internal/services", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
-		"cluster auth store watch apierror internal/service keyrange v3auth v3kv", "it only reads keys, and writes those of instances"},
+		"cluster auth store watch apierror internal/service keyrange v3auth v3kv wakeup", "it only reads keys, and writes those of instances"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/relay", "reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
 	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},

@@ -118,7 +118,7 @@ func (p *eventPage) sortBlock(revision int64) (block, *blockChanges, error) {
 func (p *eventPage) readBlock(b *block, last int64) (*blockChanges, error) {
 	c, room := &blockChanges{list: make([]indexedChange, 0, last-b.first+1)}, p.store.limits.blockBytes
 	next, err := p.eachRevision(b.first, last, func(revision int64, record *historyRecord) (more bool, err error) {
-		add := func(kind mvccpb.Event_EventType, key string) error { //nolint:unparam // readChanges needs this signature
+		add := func(kind mvccpb.Event_EventType, key string) error {
 			c.list = append(c.list, indexedChange{recordSpace + key, revision, kind, record.pieces > 0})
 			room -= len(key) + changeBytes
 			return nil

@@ -79,7 +79,7 @@ func (b *bidiBrowser) start(program string) (err error) {
 	}); err != nil {
 		return err
 	}
-	if b.conn, _, err = websocket.DefaultDialer.Dial(address+"/session", nil); err != nil { //nolint:bodyclose // Dial says that it need not be closed
+	if b.conn, _, err = websocket.DefaultDialer.Dial(address+"/session", nil); err != nil {
 		return err
 	}
 	go b.receive()
