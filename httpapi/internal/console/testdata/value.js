@@ -87,6 +87,7 @@
     ['\ufeff{ "a" : 1,"b": { },  "c":3 }', "3", "4", '\ufeff{ "a" : 1,"b": { },  "c":4 }'],
     ['{\r\n\t"a":1\r\n}', "1", "2", '{\r\n\t"a":2\r\n}'],
     ['{"a":1}', "1", "1,", '{\n  "a": 1,\n}'],
+    ['{"a":"x","b":[1]}\n', "x", 'x"', '{"a": "x"","b": [1]}\n'],
   ]) {
     const draft = m.newDraft({ value: m.toBytes(stored) });
     check(["not edited", stored], m.toText(m.valueOf(draft)), stored);
@@ -125,6 +126,11 @@
   const tail = (name, ...others) => m.clippedName(name, others).lastChild.textContent;
   check("the end of a name", tail("checkout-api-worker-7d9f8b6c5d-x2k4p"), "7d9f8b6c5d-x2k4p");
   check("what tells names apart", tail("production-cluster-eu1-database-settings", "production-cluster-eu2-database-settings"), "eu1-database-settings");
+  const parts = (name, ...others) => [...m.clippedName(name, others).children].map((part) => part.textContent);
+  const db = (region, role, between = "") => `payment-gateway-${region}-${between}${role}-database-credentials`;
+  check("two differences", parts(db("eu", "primary"), db("eu", "replica"), db("us", "primary")), ["payment-gateway-", "eu-primary-database-credentials"]);
+  check("two that are far apart", parts(db("eu", "primary", "connection-settings-"), db("eu", "replica", "connection-settings-"), db("us", "primary")),
+    ["payment-gateway-", "eu-connection-settings-", "primary-database-credentials"]);
 
   const dump = (nodes, root = "/a") => `{"format":"witan-dump/1","root":"${root}","nodes":[\n${nodes}\n],"index":1}`;
   const flat = (...parts) => dump(...parts).replace("dump/1", "dump/2").replace("index", "revision");

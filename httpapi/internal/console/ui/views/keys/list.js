@@ -2,6 +2,7 @@
 // the rows can take it away.
 
 import { h, redraw } from "../../core/dom.js";
+import { neighboursOf } from "./names.js";
 
 /** @typedef {import("./pages.js").Entry} Entry */
 /** @typedef {import("./source.js").Source} Source */
@@ -74,7 +75,7 @@ export function createList(describe, signal) {
   function drawRow(index) {
     const row = /** @type {{element: HTMLElement, entry?: Entry}} */ (drawn.get(entries[index].key));
     if (row.entry !== entries[index]) {
-      const { href, selected, content } = describe((row.entry = entries[index]), [entries[index - 1], entries[index + 1]].filter(Boolean));
+      const { href, selected, content } = describe((row.entry = entries[index]), neighboursOf(entries, index));
       row.element.setAttribute("href", href);
       row.element.setAttribute("aria-selected", String(selected));
       redraw(row.element, ...content);

@@ -6,7 +6,7 @@ import { icon } from "../../core/icons.js";
 import { repeat } from "../../core/loop.js";
 import { empty, messageOf, notice, table } from "../../core/widgets.js";
 import { summaryOf } from "../value/viewer.js";
-import { clippedName } from "./names.js";
+import { clippedName, neighboursOf } from "./names.js";
 import { readPage } from "./pages.js";
 import { childOf, compareKeys, nameIn } from "./paths.js";
 import { dirHref, placeHref } from "./place.js";
@@ -82,7 +82,7 @@ export function mountTable(root, place, signal) {
     fill(problem);
     redraw(body, !entries.length ? empty("No values here") : table(["Name", "Value", "Size"], entries.map(({ key, value }, i) => [
       h("a", { href: value ? placeHref({ ...place, key }) : dirHref(place, key) },
-        names[i] ? clippedName(names[i], [names[i - 1] ?? "", names[i + 1] ?? ""]) : h("i", {}, "(the prefix itself)")),
+        names[i] ? clippedName(names[i], neighboursOf(names, i)) : h("i", {}, "(the prefix itself)")),
       summaries[i],
       value && h("span", { class: "muted number" }, formatBytes(value.length)),
     ])));

@@ -47,7 +47,10 @@ const textOf = (entry) => (entry && toText(entry.value)) ?? "";
 
 /** @type {(draft: Draft) => Uint8Array} what it would save */
 export function valueOf({ base, text, compact }) {
-  return toBytes(compact && !errorInJSON(text) ? spacedLike(textOf(base), text) : fromEditable(textOf(base), text));
+  const stored = textOf(base);
+  if (!compact) return toBytes(fromEditable(stored, text));
+  // Broken JSON has no tokens to lay out, so its lines are only joined.
+  return toBytes(errorInJSON(text) ? text.replace(/\n */g, "") + stored.slice(stored.trimEnd().length) : spacedLike(stored, text));
 }
 
 /** @type {(draft: Draft, area: HTMLTextAreaElement) => HTMLElement} says where a text that is meant as JSON is not */

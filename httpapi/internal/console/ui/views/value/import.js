@@ -59,7 +59,7 @@ async function review(title, dump, proposed) {
         await apply(api, changes, (count) => fill(progress, `${formatCount((written = count))} of ${formatCount(changes.length)} written`));
       } catch (error) {
         plan(0);
-        throw new Error(`The import stopped after ${formatCount(written)} of ${formatCount(changes.length, "change")}; what is left is shown above. ${messageOf(error)}`);
+        throw new Error(`The import stopped after ${formatCount(written)} of ${formatCount(changes.length, "change")}. Importing again writes only the rest. ${messageOf(error)}`);
       } finally {
         input.readOnly = false;
         fill(progress);

@@ -93,6 +93,9 @@ export async function apply(api, changes, wrote) {
       most = Math.min(most + Math.ceil(most / 8), MOST_CHANGES[api]);
     } catch (error) {
       if (error instanceof Conflict) throw new Error("Someone else has changed a key since it was compared, or a lease has ended.");
+      if (hasStatus(error, 403) && leased.some(({ lease }) => lease)) {
+        throw new Error(`${messageOf(error)}. A lease of the file may hold other keys, which you must be allowed to write too.`);
+      }
       if (batch.length === 1) throw new Error(`${printable(batch[0].key)}: ${messageOf(error)}`);
       if (!hasStatus(error, 400, 413, 429)) throw error;
       most = Math.ceil(batch.length / 2); // it was too large, or spans key groups

@@ -104,7 +104,7 @@ export async function commit(calls) {
       if (!(error instanceof ApiError)) throw error;
       if ([404, 412].includes(error.status) || error.body.errorCode === 108) throw new Conflict(error.message, { cause: error }); // 108: not empty
       if ([0, 500, 502, 503, 504].includes(error.status) && !error.headers.has("Retry-After")) {
-        throw new Error(`It is not known whether the change was made. Look at the key before you try again. (${error.message})`);
+        throw new Error(`It is not known whether the change was made. Read the present value before you try again. (${error.message})`);
       }
       throw error;
     }
