@@ -16,5 +16,5 @@ bin/bench --servers witan --binary "$work/server" --profiles "$work" --rounds 1 
   --workloads queue-10k,list-updated,put-4k,put-64k,put-three,put,put-lone,get,quorum-get,mixed
 mkdir "$work/v3"
 bin/bench --v3 --servers witan --binary "$work/server" --profiles "$work/v3" --rounds 1 --duration 2s \
-  --workloads get,put,put-lone,cas,list,put-4k,get-three,watch
+  --workloads get,put,put-lone,cas,list,put-4k,page,resume,fill,fill-1k,get-three,watch
 go tool pprof -proto "$work"/*.pprof "$work"/v3/*.pprof > "$out"

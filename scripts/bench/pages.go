@@ -33,7 +33,8 @@ var summaries = map[string]summary{
 		{"put", "CPU per write, 64 callers"},
 		{"get", "CPU per read, 64 callers"},
 		{"idle-memory", "memory of an idle member"},
-		{"memory", "memory after writing 2 GB"},
+		{"memory-light", "peak memory of a member with 4 MB of keys"},
+		{"memory", "memory after writing 2 GB of keys"},
 	}},
 }
 

@@ -21,7 +21,7 @@ func fillRow(name string, keys, valueSize int, shuffled bool) workload {
 		order, number = "in no order", func(n uint64) uint64 { return uint64(bits.Reverse32(uint32(n))) }
 	}
 	return workload{
-		name: name, label: fmt.Sprint("a transaction of ", keysPerTxn, " new keys of {size} ", order, ", {callers}, {keys} a round"),
+		name: name, label: fmt.Sprint("a transaction of ", keysPerTxn, " new keys of {size} ", order, ", {callers}"),
 		parameters: parameters{members: 1, connections: 1, callers: 4, keys: keys, valueSize: valueSize},
 		measure:    measureFill(number),
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -23,49 +24,28 @@ func v3Workloads() []workload {
 		small        = parameters{members: 1, connections: 1, callers: usualConnections, keys: 10_000, valueSize: 64}
 		list         = parameters{members: 1, connections: 1, callers: usualConnections, keys: 100, valueSize: 64}
 		watching     = parameters{members: 1, connections: 10, watchers: 1000, valueSize: 64}
-		pods         = parameters{members: 1, connections: 1, callers: 4, keys: 150_000, valueSize: 4 << 10}
-		million      = parameters{members: 1, connections: 1, callers: 4, keys: 1_000_000, valueSize: 256}
-		limited      = underLimit("1GiB", fillPods)
-		behind       = parameters{members: 1, connections: 10, watchers: 1000, keys: 20_000, valueSize: 256}
 		large        = parameters{members: 1, keys: 500_000, valueSize: 4 << 10}
 	)
-	row := func(name, label, series string, p parameters, prepare preparation, op operation) workload {
-		return workload{name: name, label: label, series: series, parameters: p, prepare: prepare, measure: loadV3(op)}
-	}
 	lone, spread, three, pages, updated, queue, apart := small, small, small, small, list, list, watching
 	lone.callers, spread.connections, three.members, three.connections = 1, usualConnections, 3, 3
 	pages.callers, pages.valueSize = 4, 4<<10
 	updated.updates, queue.keys, queue.jobs, apart.connections = 10*time.Second, 0, 20_000, 1000
-	return []workload{
-		row("get", "get of "+calls, "small", small, keys, getV3(false)),
-		row("get-serializable", "serializable get of "+calls, "small", small, keys, getV3(true)),
-		row("get-spread", "get of "+calls+" on {connections}", "small", spread, keys, getV3(false)),
-		row("put", "put of "+calls, "small", small, keys, putV3(v3Keys)),
-		row("put-lone", "put of "+calls, "small", lone, keys, putV3(v3Keys)),
-		row("put-spread", "put of "+calls+" on {connections}", "small", spread, keys, putV3(v3Keys)),
-		row("cas", "compare-and-swap of "+calls, "small", small, keys, compareAndSwap),
-		row("list", "list {keys}, written once", "list", list, listed, listV3(v3Listed, 0)),
-		row("list-updated", "list {keys} after {updates} of updates", "list", updated, fillAndUpdateV3, listV3(v3Listed, 0)),
-		row("queue", "list a queue with one job, after {jobs}", "list", queue, passJobsV3, listV3(v3Queue, 0)),
-		row("page", "the first 500 of {keys} of {size}, with their count", "4k", pages, keys, listV3(v3Keys, 500)),
-		row("put-4k", "put of "+calls, "4k", withCallers(pages, 16), keys, putV3(v3Keys)),
-		row("count", "count {keys} of up to {size}, in 1 GiB", "pods", pods, limited, countPods),
-		row("page-limited", "the first 500 of those {keys}, with their count", "pods", pods, limited, pagePods),
-		row("page-written", "the first 500 of those {keys}, between a put and a delete", "pods", pods, limited, pageAmidWrites),
-		{name: "count-restarted", label: "CPU of a restart and the first count of those {keys}", series: "pods", parameters: pods,
-			prepare: limited, measure: measureFirstCount, unit: inSeconds},
-		row("count-1m", "count {keys} of up to {size}", "million", million, fillPods, countPods),
-		row("page-1m", "the first 500 of {keys} of up to {size}, with their count", "million", million, fillPods, pagePods),
-		{name: "resume", label: "one of {watchers} of different prefixes resumes {revisions} behind", series: "behind", parameters: behind,
-			prepare: missRevisions, measure: measureResume(false)},
-		{name: "resume-restarted", label: "one of {watchers} resumes {revisions} behind, after a restart", series: "behind", parameters: behind,
-			prepare: missRevisions, measure: measureResume(true)},
-		fillRow("fill", 100_000, 64, false),
-		fillRow("fill-shuffled", 100_000, 64, true),
-		fillRow("fill-1k", 50_000, 1<<10, false),
-		fillRow("fill-4k", 20_000, 4<<10, false),
-		row("get-three", "get of "+calls, "three", three, keys, getV3(false)),
-		row("put-three", "put of "+calls, "three", three, keys, putV3(v3Keys)),
+	return slices.Concat([]workload{
+		v3Row("get", "get of "+calls, "small", small, keys, getV3(false)),
+		v3Row("get-serializable", "serializable get of "+calls, "small", small, keys, getV3(true)),
+		v3Row("get-spread", "get of "+calls+" on {connections}", "small", spread, keys, getV3(false)),
+		v3Row("put", "put of "+calls, "small", small, keys, putV3(v3Keys)),
+		v3Row("put-lone", "put of "+calls, "small", lone, keys, putV3(v3Keys)),
+		v3Row("put-spread", "put of "+calls+" on {connections}", "small", spread, keys, putV3(v3Keys)),
+		v3Row("cas", "compare-and-swap of "+calls, "small", small, keys, compareAndSwap),
+		v3Row("list", "list {keys}, written once", "list", list, listed, listV3(v3Listed, 0)),
+		v3Row("list-updated", "list {keys} after {updates} of updates", "list", updated, fillAndUpdateV3, listV3(v3Listed, 0)),
+		v3Row("queue", "list a queue with one job, after {jobs}", "list", queue, passJobsV3, listV3(v3Queue, 0)),
+		v3Row("page", "the first 500 of {keys} of {size}, with their count", "4k", pages, keys, listV3(v3Keys, 500)),
+		v3Row("put-4k", "put of "+calls, "4k", withCallers(pages, 16), keys, putV3(v3Keys)),
+	}, kubernetesWorkloads(), []workload{
+		v3Row("get-three", "get of "+calls, "three", three, keys, getV3(false)),
+		v3Row("put-three", "put of "+calls, "three", three, keys, putV3(v3Keys)),
 		{name: "renew", label: "renewal of a lease, {callers}", series: "three", parameters: three, measure: measureRenewals(0)},
 		{name: "renew-timed", label: "renewal of a lease once a second, {callers} on {connections}", series: "three",
 			parameters: parameters{members: 3, connections: 300, callers: 300}, measure: measureRenewals(time.Second)},
@@ -75,7 +55,7 @@ func v3Workloads() []workload {
 			measure: measureMemory, once: true, unit: inBytes},
 		{name: "idle-cpu-three", label: "CPU of an idle cluster, share of a core", series: "light", parameters: parameters{members: 3},
 			measure: measureIdleCPU, unit: inPercent},
-		{name: "memory-light", label: "a member's peak memory while {keys} of {size} are written, read and overwritten", series: "light",
+		{name: "memory-light", label: "a member's peak memory under a light load, {keys} of {size}", series: "light",
 			parameters: parameters{members: 3, keys: 4000, valueSize: 1 << 10}, prepare: useLightly, measure: measurePeakMemory, once: true, unit: inBytes},
 		{name: "renew-lone", label: "renewal of a lease, {callers}", series: "link", parameters: lone, measure: measureRenewals(0)},
 		linkRow("link-put-100k", "put", 100<<10, putDistant),
@@ -97,7 +77,40 @@ func v3Workloads() []workload {
 			prepare: keys, measure: measureRestart, unit: inSeconds},
 		{name: "memory-restarted", label: "memory after such a restart", series: "large", parameters: large,
 			prepare: thenRestart(keys), measure: measureMemory, once: true, unit: inBytes},
+	})
+}
+
+// kubernetesWorkloads returns the rows of a store with many objects: counts, pages, watches that resume, and filling it.
+func kubernetesWorkloads() []workload {
+	var (
+		pods    = parameters{members: 1, connections: 1, callers: 4, keys: 150_000, valueSize: 4 << 10}
+		million = parameters{members: 1, connections: 1, callers: 4, keys: 1_000_000, valueSize: 256}
+		limited = underLimit("1GiB", fillPods)
+		behind  = parameters{members: 1, connections: 10, watchers: 1000, keys: 20_000, valueSize: 256}
+	)
+	return []workload{
+		v3Row("count", "count {keys} of up to {size}, in 1 GiB", "pods", pods, limited, countPods),
+		v3Row("page-limited", "the first 500 of {keys} in 1 GiB, with their count", "pods", pods, limited, pagePods),
+		v3Row("page-written", "the first 500 of {keys} in 1 GiB, between a put and a delete", "pods", pods, limited, pageAmidWrites),
+		{name: "count-restarted", label: "CPU of a restart and the first count of {keys} in 1 GiB", series: "pods", parameters: pods,
+			prepare: limited, measure: measureFirstCount, unit: inSeconds},
+		v3Row("count-1m", "count {keys} of up to {size}", "million", million, fillPods, countPods),
+		v3Row("page-1m", "the first 500 of {keys} of up to {size}, with their count", "million", million, fillPods, pagePods),
+		{name: "resume", label: "one of {watchers} of different prefixes resumes {revisions} behind", series: "behind", parameters: behind,
+			prepare: missRevisions, measure: measureResume(false)},
+		{name: "resume-restarted", label: "one of {watchers} resumes {revisions} behind, after a restart", series: "behind", parameters: behind,
+			prepare: missRevisions, measure: measureResume(true)},
+		fillRow("fill", 100_000, 64, false),
+		fillRow("fill-shuffled", 100_000, 64, true),
+		fillRow("fill-500", 50_000, 500, false),
+		fillRow("fill-1k", 50_000, 1<<10, false),
+		fillRow("fill-4k", 20_000, 4<<10, false),
 	}
+}
+
+// v3Row returns a workload whose callers repeat one operation.
+func v3Row(name, label, series string, p parameters, prepare preparation, op operation) workload {
+	return workload{name: name, label: label, series: series, parameters: p, prepare: prepare, measure: loadV3(op)}
 }
 
 func withCallers(p parameters, callers int) parameters {
