@@ -14,6 +14,7 @@ func TestPacerFollowsAllocations(t *testing.T) {
 		rateMiB, live int64
 		want          int
 	}{
+		{"before the first collection", time.Minute, 0, 0, 50},
 		{"idle", time.Minute, 0, 16, 50},
 		{"a short burst", time.Second, 20, 16, 50},
 		{"a light load", 5 * time.Minute, 1, 16, 125},
@@ -21,7 +22,6 @@ func TestPacerFollowsAllocations(t *testing.T) {
 		{"a pause in it", 10 * time.Second, 0, 16, 250},
 		{"a heavy load on a large heap", time.Minute, 200, 128, 100},
 		{"idle again", 5 * time.Minute, 0, 128, 50},
-		{"before the first collection", time.Minute, 0, 0, 50},
 	} {
 		var got int
 		for range step.lasts / adjustInterval {
