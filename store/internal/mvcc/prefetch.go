@@ -25,6 +25,12 @@ func (l *Lookup) compare(key string, at uint64) int {
 	return cmp.Compare(at, l.At)
 }
 
+// prefetch is the result of one call of Prefetch.
+type prefetch struct {
+	lookups []*Lookup // in the order of Lookup.compare
+	earlier *prefetch
+}
+
 // Prefetch completes lookups with one iterator, and keeps them for Get until DropPrefetched. That is much cheaper
 // than a Get each if the keys are neighbours, and have few other versions up to the highest index.
 func (v *View) Prefetch(lookups []Lookup) error {
@@ -48,7 +54,7 @@ func (v *View) Prefetch(lookups []Lookup) error {
 			return err
 		}
 	}
-	v.prefetched = append(v.prefetched, sorted)
+	v.prefetched = &prefetch{sorted, v.prefetched}
 	return nil
 }
 
@@ -57,7 +63,8 @@ func (v *View) DropPrefetched() { v.prefetched = nil }
 
 func (v *View) getPrefetched(key []byte, at uint64) (Version, bool) {
 	name := unsafe.String(unsafe.SliceData(key), len(key)) //nolint:gosec // it is only compared
-	for _, lookups := range v.prefetched {
+	for p := v.prefetched; p != nil; p = p.earlier {
+		lookups := p.lookups
 		if i, found := sort.Find(len(lookups), func(i int) int { return -lookups[i].compare(name, at) }); found {
 			return lookups[i].Version, true
 		}

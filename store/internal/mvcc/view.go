@@ -22,7 +22,7 @@ type View struct {
 	writer   bool        // it is from Engine.WriterView
 	run      *versionRun // set by ReadBack
 
-	prefetched [][]*Lookup // of each call of Prefetch, in the order of Lookup.compare
+	prefetched *prefetch // the last; a pointer, because flat.Cursor holds a View and must stay comparable
 }
 
 // Release ends the view. It must be called exactly once.
