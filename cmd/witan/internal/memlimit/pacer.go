@@ -7,8 +7,7 @@ import (
 )
 
 // pacer sets GOGC by the recent allocations. Go lets the heap double between two collections, however
-// long that takes. A member with few requests can afford to collect sooner, and a busy one with a
-// small heap should collect later. The limit of the heap holds in any case.
+// long that takes. A member with few requests can afford to collect sooner. The limit of the heap holds in any case.
 type pacer struct {
 	off       bool   // GOGC is set
 	allocated uint64 // total bytes at the last call
@@ -21,8 +20,8 @@ const (
 	collections  = 3 // in recentWindow, as far as the bounds below allow
 
 	leastPercent = 50
-	// The heap may grow by as much as is live, or by this if it is more.
-	mostGrowth = 40 << 20
+	// Go's default. A higher value that suits a small heap would multiply a heap that grows before the next adjustment.
+	mostPercent = 100
 )
 
 func newPacer() *pacer { return &pacer{off: os.Getenv("GOGC") != ""} }
@@ -40,7 +39,7 @@ func (p *pacer) next(allocated uint64, live int64) int {
 	p.recent += int64(allocated-p.allocated) - p.recent/int64(recentWindow/adjustInterval)
 	p.allocated = allocated
 	live = max(live, 4<<20) // Go's least heap, and there may have been no collection yet
-	growth := min(p.recent/collections, max(live, mostGrowth))
+	growth := p.recent / collections
 	const step = 25
-	return max((int(100*growth/live)+step-1)/step*step, leastPercent)
+	return int(min(max((100*growth/live+step-1)/step*step, leastPercent), mostPercent))
 }

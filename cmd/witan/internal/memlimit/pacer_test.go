@@ -17,9 +17,9 @@ func TestPacerFollowsAllocations(t *testing.T) {
 		{"before the first collection", time.Minute, 0, 0, 50},
 		{"idle", time.Minute, 0, 16, 50},
 		{"a short burst", time.Second, 20, 16, 50},
-		{"a light load", 5 * time.Minute, 1, 16, 125},
-		{"a heavy load", time.Second, 100, 16, 250},
-		{"a pause in it", 10 * time.Second, 0, 16, 250},
+		{"a light load", 5 * time.Minute, 1, 32, 75},
+		{"a heavy load", time.Second, 100, 16, 100},
+		{"a pause in it", 10 * time.Second, 0, 16, 100},
 		{"a heavy load on a large heap", time.Minute, 200, 128, 100},
 		{"idle again", 5 * time.Minute, 0, 128, 50},
 	} {
