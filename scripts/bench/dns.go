@@ -41,9 +41,9 @@ func dnsWorkloads() []workload {
 		row("lone", "A by UDP", 1, queries("udp", dns.TypeA), nil),
 		row("changing", "A by UDP while services change", usualConnections, whileChanging(queries("udp", dns.TypeA)), nil),
 		delay,
-		cost,
 		row("delay-changing", "the same while other services change", 0, whileChanging(measureDelay), inMilliseconds),
 		row("cpu-changing", "share of a core for those changes, their writes included", 0, whileChanging(measureIdleCPU), inPercent),
+		cost,
 		larger(delay),
 		larger(cost),
 	}
