@@ -34,6 +34,11 @@ func dnsWorkloads() []workload {
 	}
 	delay := row("delay", "from sending a change until DNS shows it", 0, measureDelay, inMilliseconds)
 	cost := row("cpu-change", "CPU for one change, its write included", 0, measureChangeCPU, inMicroseconds)
+	atGateway := func(w workload) workload {
+		w.name, w.label, w.series, w.prepare = "gateway-"+w.name, "DNS at a gateway: "+w.label, "gateway", startGateway
+		return w
+	}
+	own := row("cpu-own", "the gateway's own CPU for one change", 0, measureGatewayCPU, inMicroseconds)
 	return []workload{
 		row("a", "A by UDP", usualConnections, queries("udp", dns.TypeA), nil),
 		row("srv", "SRV by UDP", usualConnections, queries("udp", dns.TypeSRV), nil),
@@ -46,6 +51,8 @@ func dnsWorkloads() []workload {
 		cost,
 		larger(delay),
 		larger(cost),
+		atGateway(delay), atGateway(cost), atGateway(own),
+		atGateway(larger(delay)), atGateway(larger(cost)), atGateway(larger(own)),
 	}
 }
 
@@ -87,6 +94,21 @@ func registerServices(ctx context.Context, t *target, p parameters) error {
 	t.keys = p.keys
 	_, err = t.showChange(ctx) // DNS has all earlier changes too
 	return err
+}
+
+// startGateway is registerServices with a gateway, which gets all queries from then on.
+func startGateway(ctx context.Context, t *target, p parameters) (err error) {
+	if t.gateway == nil {
+		if t.gateway, err = newCluster(t.product, 1, t.groups, t.dir); err != nil {
+			return err
+		}
+		m := t.gateway.Members[0]
+		m.Name, m.Initial, m.Flags, t.dns = "gateway", t.Initial(), []string{"--proxy=on"}, t.gateway.dns
+		if err := errors.Join(m.Start(), m.Ready(ctx)); err != nil {
+			return err
+		}
+	}
+	return registerServices(ctx, t, p)
 }
 
 // whileChanging returns m, measured while one service after the other gets another address.
@@ -134,15 +156,24 @@ func measureDelay(ctx context.Context, t *target, u turn) (s sample, err error) 
 // measureChangeCPU measures the member's CPU time in µs for a change, until DNS shows it. It includes the
 // queries that ask for it meanwhile.
 func measureChangeCPU(ctx context.Context, t *target, u turn) (sample, error) {
+	return changeCPU(ctx, t, u, t.cluster)
+}
+
+// measureGatewayCPU is measureChangeCPU for the gateway.
+func measureGatewayCPU(ctx context.Context, t *target, u turn) (sample, error) {
+	return changeCPU(ctx, t, u, t.gateway)
+}
+
+func changeCPU(ctx context.Context, t *target, u turn, of *cluster) (sample, error) {
 	var used time.Duration
 	changes := 0
 	for until := time.Now().Add(u.duration); changes == 0 || time.Now().Before(until); changes++ {
 		if err := pause(ctx, min(u.duration, restPause)); err != nil {
 			return sample{}, err
 		}
-		before, errBefore := total(t.cluster, processCPU)
+		before, errBefore := total(of, processCPU)
 		_, err := t.showChange(ctx)
-		after, errAfter := total(t.cluster, processCPU)
+		after, errAfter := total(of, processCPU)
 		if err := errors.Join(errBefore, err, errAfter); err != nil {
 			return sample{}, err
 		}

@@ -69,6 +69,7 @@ type cluster struct {
 
 	dns        string // the address of DNS, if the product has it
 	releaseDNS func()
+	gateway    *cluster // if set, dns is its address
 }
 
 // newCluster prepares a cluster with its data below dir, but does not start it.
@@ -164,6 +165,9 @@ func (c *cluster) cpuShare(ctx context.Context, d time.Duration) (float64, error
 
 // remove kills the members and deletes their data. It may be called more than once.
 func (c *cluster) remove() error {
+	if c.gateway != nil {
+		_ = c.gateway.remove() // its directory is in c.dir
+	}
 	c.Close()
 	c.releaseDNS()
 	return os.RemoveAll(c.dir)
