@@ -170,3 +170,27 @@ func TestServicesLongPollIsAWatchAndEndsWithTheServer(t *testing.T) {
 	}
 	expect(http.StatusOK)
 }
+
+func TestServicesPartialList(t *testing.T) {
+	t.Parallel()
+	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+		setKey(t, b, "/services/db/a", "db:1")
+		last, _ := listServices(t, address, "")
+		setKey(t, b, "/services/web/a", "a:1")
+		index, view := fmt.Sprint("&waitIndex=", last.Index+1), "&view="+last.View
+		for query, want := range map[string]string{
+			index + view:                 "true web: a",
+			index + view + "&tag=canary": "true web:",
+			index + view + "x":           "false db: a web: a",
+			index:                        "false db: a web: a",
+			view + "&timeout=1ms":        "false db: a web: a",
+			view + "&timeout=1ms&waitIndex=999999999": "false db: a web: a",
+		} {
+			if l, got := listServices(t, address, "wait=true&partial=true"+query); fmt.Sprint(l.Partial, " ", got) != want {
+				t.Errorf("%s: got %t %s, want %s", query, l.Partial, got, want)
+			}
+		}
+		apitest.Expect(t, address, "GET /v2/services?wait=true&partial=true&format=prometheus"+index+view, "", http.StatusOK, "db:1")
+		apitest.Expect(t, address, "GET /v2/services?partial=maybe", "", http.StatusBadRequest, "partial")
+	})
+}

@@ -459,7 +459,7 @@ paths:
       description: |
         An instance is the key `/services/NAME/ID`. Its value is an address, or a JSON object with `address`, `weight`, `tags` and `meta`.
         In a unified cluster the keys of v3 count too, also with the JSON of etcd's `naming/endpoints`.
-        A long poll responds with the whole list: after a change, after a change of the caller's permissions, after `timeout`, or when
+        A long poll responds with the whole list, unless it asks for `partial`: after a change, after a change of the caller's permissions, after `timeout`, or when
         the member stops. Continue with `waitIndex` = `index` + 1 and `view` to miss no change. A caller who may list no service gets 401.
       parameters: &servicesParameters
         - name: tag
@@ -485,6 +485,10 @@ paths:
           in: query
           description: How long to wait, as `30s`, `1m30s` or a number of seconds.
           schema: { type: string }
+        - name: partial
+          in: query
+          description: With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+          schema: { type: boolean }
       responses:
         '200':
           description: The services, or their targets.
@@ -3793,6 +3797,7 @@ components:
         index: { type: integer, format: int64, description: The index at which the keys were read. }
         view: { type: string, description: "Stands for the caller's permissions, and for the revision at which v3's keys were read." }
         apis: { $ref: '#/components/schemas/ServiceAPIs' }
+        partial: { type: boolean, description: "If true, `services` has only those that may have changed. One that is gone has no instances, and `skipped` is empty." }
         services:
           type: array
           items: { $ref: '#/components/schemas/Service' }

@@ -73,4 +73,8 @@ type Listing struct {
 
 	// APIs are those whose readable keys all count as instances. It is nil unless the cluster is unified.
 	APIs []string `json:"apis,omitzero"`
+
+	// Partial means that Services has only those that may have changed since the reader's last listing. One that
+	// is gone has no instances, and Skipped is empty.
+	Partial bool `json:"partial,omitempty"`
 }

@@ -44,8 +44,8 @@ type Source interface {
 type Snapshot struct {
 	service.Listing
 
-	// Partial means that Services has only those that may have changed. One that is gone has no instances.
-	Partial bool
+	// Remote means that it came from a member that many gateways may ask, so the pause after it is maxPause.
+	Remote bool
 
 	// AsOf is a time before the read began. So a read with a quorum has every change that was
 	// committed by then, even if the member lags or wrongly thinks that it leads.
@@ -76,7 +76,7 @@ func (s *Server) Follow(source Source) {
 			case err == nil:
 				s.publish(snapshot, stale || failures >= failuresToLog)
 				failures, stale, pause = 0, false, maxPause
-				if snapshot.Partial {
+				if snapshot.Partial && !snapshot.Remote {
 					pause = min(pauseFactor*time.Since(snapshot.AsOf), maxPause)
 				}
 			case errors.Is(err, errRejected):

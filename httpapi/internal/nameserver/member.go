@@ -43,7 +43,7 @@ func (m *memberSource) Next(ctx context.Context, confirmAfter time.Duration) (s 
 		return s, fmt.Errorf("%w: %s", errRejected, access.KeysLocked(access.V2))
 	}
 	s.AsOf = time.Now()
-	s.Listing, s.Partial, err = m.follower.Read(ctx, confirmAfter > 0)
+	s.Listing, err = m.follower.Read(ctx, confirmAfter > 0)
 	if err == nil && s.View == "" {
 		err = rejectedUser(m.user, "does not exist or may read no service")
 	}

@@ -69,7 +69,7 @@ func TestUpdatedZoneEqualsANewOne(t *testing.T) {
 				return service.Listing{Services: slices.SortedFunc(maps.Values(m), func(a, b service.Service) int { return strings.Compare(a.Name, b.Name) })}
 			}
 			before, want := maps.Clone(z.leftOut), zoneOf(listing(all))
-			told := z.update(oneOf(r, Snapshot{Listing: listing(changed), Partial: true}, Snapshot{Listing: listing(all)}))
+			told := z.update(oneOf(r, Snapshot{Listing: service.Listing{Services: listing(changed).Services, Partial: true}}, Snapshot{Listing: listing(all)}))
 			if got := dump(z); got != dump(want) || len(z.parts) != len(want.parts) {
 				t.Fatalf("seed %d, step %d: got\n%s\nwant\n%s", seed, step, got, dump(want))
 			}

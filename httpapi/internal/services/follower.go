@@ -18,22 +18,29 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Follower reads all services once, and from then on only those whose keys have changed. One goroutine uses it.
+// v3Retry is the time between two looks for a v3 key space that the cluster does not have yet.
+const v3Retry = time.Second
+
+// Follower knows in which services a reader's copy differs from the member's keys, so that only those are read
+// again. The copy comes from its own Read, or from the response that a long poll continues. One goroutine uses it.
 //
-// Invariant: its watchers are older than its last read of all services, so they name every service that differs.
+// Invariant: its watchers begin no later than the copy, so they name every service that differs.
 type Follower struct {
 	source Source
 	guard  *access.Guard
 	grant  func() access.Grant
 	wake   wakeup.Signal
 
+	query   Query          // of the copy; never with Quorum
 	v2      *watch.Watcher // nil if all services must be read
 	v3      v3kv.Watcher   // nil too if the rights show no key of v3
-	rights  Rights         // with which all were read
 	changed map[string]bool
 
-	// bytes counts all that has been read since then, so it is at least the size of the reader's copy. Above
-	// maxListingBytes all services are read again, which fails if they are really too many.
+	// unknown means that the watchers can tell when to read, but not what: see resume.
+	unknown bool
+
+	// bytes counts all that has been read since the watchers began. Above maxListingBytes all services are read
+	// again, which fails if they are really too many.
 	bytes int
 }
 
@@ -51,11 +58,12 @@ func (f *Follower) Reset() {
 	if f.v3 != nil {
 		f.v3.Close()
 	}
-	f.v2, f.v3, f.bytes = nil, nil, 0
+	f.v2, f.v3, f.unknown, f.bytes = nil, nil, false, 0
 	clear(f.changed)
 }
 
-// Await returns when Read has something new, or when ctx ends. It counts the same changes as a long poll.
+// Await returns when Read may have something new, or when ctx ends. It needs no quorum. A change of the reader's
+// permissions counts, and so does a history that no longer reaches back to the copy.
 func (f *Follower) Await(ctx context.Context) {
 	defer f.guard.OnChange(f.wake.Wake)()
 	for ctx.Err() == nil {
@@ -65,7 +73,7 @@ func (f *Follower) Await(ctx context.Context) {
 				retry = time.After(v3Retry)
 			}
 		}
-		if f.catchUp(ctx); f.v2 == nil || len(f.changed) > 0 {
+		if f.catchUp(ctx, 1); f.v2 == nil || len(f.changed) > 0 {
 			return
 		}
 		select {
@@ -76,97 +84,124 @@ func (f *Follower) Await(ctx context.Context) {
 	}
 }
 
-// Read returns all services, or if partial is set, those that may have changed since the last Read. One that is
-// gone then has no instances, and Skipped and APIs are empty. After an error the caller must call Reset.
-func (f *Follower) Read(ctx context.Context, quorum bool) (l service.Listing, partial bool, err error) {
+// Read returns all services, or a partial listing of those that may have changed since the last Read. After an
+// error the caller must call Reset.
+func (f *Follower) Read(ctx context.Context, quorum bool) (service.Listing, error) {
 	if quorum && f.v2 != nil { // the watchers then have all that is committed
-		r, err := open(ctx, f.source, Query{Rights: f.rights, Quorum: true})
+		r, err := open(ctx, f.source, Query{Rights: f.query.Rights, Quorum: true})
 		if r.close(); err != nil {
-			return l, false, err
+			return service.Listing{}, err
 		}
 	}
-	if f.catchUp(ctx); f.v2 == nil {
-		l, err = f.readAll(ctx, quorum)
-		return l, false, err
+	if l, err := f.readChanged(ctx, &budget.Share{}); l.Partial || err != nil {
+		return l, err
 	}
-	l.Index, l.View = f.v2.Position(), f.rights.digest()
-	for _, name := range slices.Sorted(maps.Keys(f.changed)) {
-		one, err := f.read(ctx, Query{Rights: f.rights, Name: name})
-		if err != nil {
-			return l, false, err
+	f.Reset()
+	f.query = Query{Rights: RightsOf(f.guard, f.grant())}
+	if _, err := f.watch(ctx, 0, 0); err != nil {
+		return service.Listing{}, err
+	}
+	return f.read(ctx, Query{Rights: f.query.Rights, Quorum: quorum}, &budget.Share{})
+}
+
+// watch opens the watchers, from v2's index next and after v3's revision. 0 means from now on. It returns the
+// member's index.
+func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint64, error) {
+	q := f.query
+	w, a, err := f.source.Watch(ctx, watch.Request{Key: q.key(), Recursive: true, Stream: true, From: next})
+	if err != nil {
+		return 0, err
+	}
+	f.v2 = w
+	space, _, err := openV3(ctx, f.source, q)
+	if err == nil && space != nil && q.Rights.showsV3(q.v3Prefix()) {
+		r := &pb.WatchCreateRequest{PrevKv: true}
+		if r.Key, r.RangeEnd = q.v3Keys(); revision > 0 {
+			r.StartRevision = revision + 1
+		}
+		f.v3, err = space.Watch(r)
+	}
+	return a.Index, err
+}
+
+// readChanged returns the partial listing that brings the copy up to date. If the result is not Partial, the caller
+// must read all services instead.
+//
+// Its index and view are those of the watchers. A service may be newer, and is then read once more the next time.
+func (f *Follower) readChanged(ctx context.Context, share *budget.Share) (service.Listing, error) {
+	if f.catchUp(ctx, math.MaxInt); f.v2 == nil || f.unknown {
+		return service.Listing{}, nil
+	}
+	var revision int64
+	if f.v3 != nil {
+		revision = f.v3.Position()
+	}
+	q := f.query
+	l := service.Listing{
+		Partial: true, Index: f.v2.Position(), View: q.Rights.view(revision),
+		Services: []service.Service{}, Skipped: []service.Skipped{}, APIs: q.Rights.apis(),
+	}
+	for _, q.Name = range slices.Sorted(maps.Keys(f.changed)) {
+		if service.CheckName(q.Name) != nil { // a key of v3 that is skipped
+			continue
+		}
+		one, err := f.read(ctx, q, share)
+		if err != nil || f.bytes > maxListingBytes {
+			return service.Listing{}, err
 		}
 		if len(one.Services) == 0 {
-			one.Services = []service.Service{{Name: name}}
+			one.Services = []service.Service{{Name: q.Name, Instances: []service.Instance{}}}
 		}
 		l.Services = append(l.Services, one.Services...)
 	}
-	if clear(f.changed); f.bytes > maxListingBytes {
-		l, err = f.readAll(ctx, false)
-		return l, false, err
-	}
-	return l, true, ctx.Err() // catchUp may have been cut short
+	clear(f.changed)
+	return l, ctx.Err() // catchUp may have been cut short
 }
 
-// readAll begins to watch, and then reads all services.
-func (f *Follower) readAll(ctx context.Context, quorum bool) (l service.Listing, err error) {
-	f.Reset()
-	f.rights = RightsOf(f.guard, f.grant())
-	q := Query{Rights: f.rights}
-	if f.v2, _, err = f.source.Watch(ctx, watch.Request{Key: root, Recursive: true, Stream: true}); err != nil {
-		return l, err
-	}
-	space, err := openV3(ctx, f.source, q)
-	if err == nil && space != nil && f.rights.showsV3(v3Root) {
-		r := &pb.WatchCreateRequest{PrevKv: true}
-		r.Key, r.RangeEnd = q.v3Keys()
-		f.v3, err = space.Watch(r)
-	}
-	if err != nil {
-		return l, err
-	}
-	q.Quorum = quorum
-	return f.read(ctx, q)
-}
-
-func (f *Follower) read(ctx context.Context, q Query) (service.Listing, error) {
+func (f *Follower) read(ctx context.Context, q Query, share *budget.Share) (service.Listing, error) {
 	r, err := open(ctx, f.source, q)
 	if err != nil {
 		return service.Listing{}, err
 	}
 	defer r.close()
-	c := collector{query: q, share: &budget.Share{}}
+	c := collector{query: q, share: share}
 	err = c.collect(ctx, r)
 	f.bytes += c.bytes
 	return c.Listing, err
 }
 
-// catchUp notes the services of all events that the watchers have. It resets f if they cannot tell what differs.
-func (f *Follower) catchUp(ctx context.Context) {
-	for again := true; again && f.v2 != nil && ctx.Err() == nil; again = len(f.wake) > 0 {
+// catchUp notes the services of the events that the watchers have, until it has enough of them. It resets f if
+// they cannot tell what differs.
+func (f *Follower) catchUp(ctx context.Context, enough int) {
+	for again := true; again && f.v2 != nil && len(f.changed) < enough && ctx.Err() == nil; again = len(f.wake) > 0 {
 		select {
 		case <-f.wake:
 		default:
 		}
-		if RightsOf(f.guard, f.grant()).digest() != f.rights.digest() || f.pollV2() != nil || f.pollV3() != nil {
+		if !f.hasRights(RightsOf(f.guard, f.grant())) || f.pollV2(enough) != nil || f.pollV3() != nil {
 			f.Reset()
 		}
 	}
 }
 
+// hasRights reports whether r shows the same keys as the rights of the copy.
+func (f *Follower) hasRights(r Rights) bool { return r.digest() == f.query.Rights.digest() }
+
 var errAllChanged = errors.New("the directory of the services has changed")
 
-func (f *Follower) pollV2() error {
-	for q := (Query{Rights: f.rights}); ; {
+func (f *Follower) pollV2(enough int) error {
+	for len(f.changed) < enough {
 		switch e, err := f.v2.Poll(f.wake); {
 		case e == nil || err != nil:
 			return err
-		case !q.isChangedBy(e):
+		case !f.query.isChangedBy(e):
 		case e.Node.Key.Depth() <= root.Depth():
 			return errAllChanged
 		default:
 			f.changed[serviceOf(e.Node.Key).Name()] = true
 		}
 	}
+	return nil
 }
 
 func (f *Follower) pollV3() error {
@@ -175,7 +210,7 @@ func (f *Follower) pollV3() error {
 	}
 	events, err := f.v3.Poll(nil, math.MaxInt64, f.wake)
 	for _, e := range events {
-		if name, changed := (Query{Rights: f.rights}).changedByV3(e); changed && service.CheckName(name) == nil {
+		if name, changed := f.query.changedByV3(e); changed {
 			f.changed[name] = true
 		}
 	}

@@ -70,11 +70,13 @@ func Read(ctx context.Context, src Source, q Query) (service.Listing, error) {
 type reading struct {
 	v2 cluster.Answer // only an index if there is no directory
 	v3 v3kv.Space     // nil if none of its keys may be read
+
+	revision int64 // of v3, as a quorum has confirmed it; or 0
 }
 
 // open begins the read. Unless it fails, the caller closes the result.
 func open(ctx context.Context, src Source, q Query) (r reading, err error) {
-	if r.v3, err = openV3(ctx, src, q); err != nil {
+	if r.v3, r.revision, err = openV3(ctx, src, q); err != nil {
 		return r, err
 	}
 	r.v2, err = src.Get(ctx, cluster.Read{Key: q.key(), Recursive: q.Name == "", Quorum: q.Quorum})

@@ -26,6 +26,12 @@ type request struct {
 	waitIndex uint64
 	view      string        // of the client's last listing, or ""
 	timeout   time.Duration // 0 means none
+	partial   bool          // the client has that listing, and can merge changes into it
+}
+
+// mayBePartial reports whether the response to a long poll may have only the services that have changed.
+func (req request) mayBePartial() bool {
+	return req.partial && req.view != "" && req.Name == "" && !req.prometheus
 }
 
 // listedName returns the service in the path of a list, or "" for all. Unlike the path of an instance, that
@@ -91,6 +97,8 @@ func (req *request) set(name, value string) (err error) {
 		code, advice = apierror.V2IndexNaN, "use the index of the last answer plus 1"
 	case "view":
 		req.view = value
+	case "partial":
+		req.partial, err = strconv.ParseBool(value)
 	case "timeout":
 		req.timeout, err = queryvalue.Duration(value)
 		advice = "use a " + queryvalue.DurationForms

@@ -1,6 +1,6 @@
 // Package services reads the keys below /services of both APIs as services and instances, and serves them at
-// /v2/services (docs/services.md), where an instance is also registered, changed and removed. [Read] and [Follower]
-// also serve other views of them.
+// /v2/services (docs/services.md), where an instance is also registered, changed and removed. [Read] also serves
+// other views of them, and [Follower] tells long polls and DNS what has changed.
 package services
 
 import (
@@ -89,14 +89,22 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	access.RecordOf(r.Context()).SetKey(req.key())
+	var changes *Follower // nil unless the response may be partial
 	if req.wait {
 		observe.SetMethod(w, observe.Watch)
 		if req.maxStale > 0 { // a member that is cut off sees no change, and would never get to the check below
 			limit := max(req.maxStale, time.Second)
 			req.timeout = min(cmp.Or(req.timeout, limit), limit)
 		}
-		if err := s.await(r, req); err != nil {
+		f := NewFollower(s.source, s.config.Guard, s.config.Guard.CallerOf(r.Context()).LocalGrant)
+		defer f.Reset()
+		if err := s.await(r, req, f); err != nil {
 			return err
+		}
+		if req.mayBePartial() {
+			changes = f
+		} else {
+			f.Reset()
 		}
 	} else if req.Quorum {
 		defer clientconn.CancelOnDisconnect(r)()
@@ -111,7 +119,7 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
-	body, index, err := s.encode(r.Context(), req, &share)
+	body, index, err := s.encode(r.Context(), req, changes, &share)
 	if err != nil {
 		return err
 	}
@@ -142,7 +150,7 @@ func (s *Server) rights(ctx context.Context, q Query) (Rights, error) {
 
 // await returns nil when it is time to respond to a long poll: after a change of the services or of the
 // caller's permissions, after the timeout, or because the server closes.
-func (s *Server) await(r *http.Request, req request) error {
+func (s *Server) await(r *http.Request, req request, f *Follower) error {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
 	defer context.AfterFunc(s.config.Closing, func() { cancel(errWaitOver) })()
@@ -156,16 +164,17 @@ func (s *Server) await(r *http.Request, req request) error {
 		return err
 	}
 	defer clientconn.OnDisconnect(r, func() { cancel(nil) })()
-	guard, since := s.config.Guard, position{req.waitIndex, cmp.Or(req.view, rights.digest())}
-	err = awaitChange(ctx, s.source, guard, guard.CallerOf(ctx).LocalGrant, req.Query, since)
-	if errors.Is(err, errWaitOver) {
+	if err := f.resume(r.Context(), req.Query, req.waitIndex, cmp.Or(req.view, rights.digest())); err != nil {
+		return err
+	}
+	if f.Await(ctx); errors.Is(context.Cause(ctx), errWaitOver) {
 		return nil
 	}
-	return err
+	return context.Cause(ctx)
 }
 
-// encode returns the body of the response and its index. share then holds the memory of the body.
-func (s *Server) encode(ctx context.Context, req request, share *budget.Share) ([]byte, uint64, error) {
+// encode returns the body of the response and its index. share then holds the memory of the body. changes may be nil.
+func (s *Server) encode(ctx context.Context, req request, changes *Follower, share *budget.Share) ([]byte, uint64, error) {
 	r, err := open(ctx, s.source, req.Query)
 	if err != nil {
 		return nil, 0, err
@@ -178,7 +187,14 @@ func (s *Server) encode(ctx context.Context, req request, share *budget.Share) (
 		return nil, 0, ctx.Err()
 	}
 	c := collector{query: req.Query, share: share}
-	if err := c.collect(ctx, r); err != nil {
+	if changes != nil {
+		c.Listing, err = changes.finish(ctx, req.Query, r, share)
+	}
+	if err == nil && !c.Partial {
+		share.Close()
+		err = c.collect(ctx, r)
+	}
+	if err != nil {
 		return nil, 0, err
 	}
 	body, err := json.Marshal(req.document(c.Listing))

@@ -1,0 +1,48 @@
+package services
+
+import (
+	"context"
+	"errors"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/v3kv"
+	"github.com/witan-kv/witan/store"
+)
+
+// This file lets a Follower serve one long poll. The request says where the client's copy stands, so a member
+// keeps nothing between two polls, and each may go to another member.
+
+// resume follows a copy that any member has made: the result of q before the index next, with that view. Without
+// an index or a revision, it watches that API from now on.
+func (f *Follower) resume(ctx context.Context, q Query, next uint64, view string) error {
+	f.query = Query{Rights: RightsOf(f.guard, f.grant()), Name: q.Name, Tags: q.Tags}
+	digest, revision := parseView(view)
+	if digest != f.query.Rights.digest() {
+		return nil
+	}
+	index, err := f.watch(ctx, next, revision)
+	if hasCode(err, store.CodeEventIndexCleared) || errors.As(err, new(*v3kv.CompactedError)) || errors.Is(err, v3kv.ErrWatchEnded) {
+		f.Reset()
+		return nil
+	}
+	// A member that is behind the copy would replace a service by an older one, and the events between the two
+	// would never be watched.
+	f.unknown = next == 0 || index < next-1 || f.v3 != nil && (revision == 0 || f.v3.Revision() < revision)
+	return err
+}
+
+// finish is readChanged for the end of a long poll, for which r was opened with q. It reads with the rights of q,
+// because those from grant may be out of date.
+func (f *Follower) finish(ctx context.Context, q Query, r reading, share *budget.Share) (service.Listing, error) {
+	defer f.Reset()
+	if !f.hasRights(q.Rights) {
+		return service.Listing{}, nil
+	}
+	f.query.Rights = q.Rights
+	l, err := f.readChanged(ctx, share)
+	if _, revision := parseView(l.View); q.Quorum && (l.Index < r.v2.Index || revision < r.revision && f.v3 != nil) {
+		return service.Listing{}, err // the watchers have not yet got all that the quorum has confirmed
+	}
+	return l, err
+}
