@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,14 +21,22 @@ const (
 	pollTime  = 30 * time.Second
 	pollGrace = 10 * time.Second
 
+	// wholeInterval is the time after which all services are fetched again. Only then can a member reject a
+	// listing that has grown too large, or show keys that an earlier release has read in another way.
+	wholeInterval = 10 * time.Minute
+
 	maxErrorBytes = 512 // of a member's rejection, for the log
 )
 
-// pollSource follows /v2/services by long polls.
+// pollSource follows /v2/services by long polls, which ask for only the services that have changed. The member
+// sends all if it cannot tell, or is of a release that does not know the parameter.
 type pollSource struct {
 	transport      http.RoundTripper
 	user, password string
 	wait           url.Values // the parameters that wait for a change of the last listing; nil if there is none
+
+	wholeAt   time.Time // when the last whole listing came
+	clusterID string    // of that listing; the indexes of another cluster say nothing about it
 }
 
 // NewPollSource returns the Source of a gateway, whose transport chooses the member. An empty user means guests.
@@ -56,7 +65,7 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 	if p.user != "" {
 		req.SetBasicAuth(p.user, p.password)
 	}
-	snapshot := Snapshot{AsOf: time.Now()} // the member does not say when its wait ended
+	snapshot := Snapshot{Remote: true, AsOf: time.Now()} // the member does not say when its wait ended
 	resp, err := p.transport.RoundTrip(req)
 	if err != nil {
 		return Snapshot{}, err
@@ -69,8 +78,14 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 		return Snapshot{}, fmt.Errorf("reading %s: %w", route.Services, err)
 	}
 	_, _ = io.Copy(io.Discard, resp.Body) // the final newline, so that the connection is used again
+	if id := resp.Header.Get("X-Etcd-Cluster-Id"); !snapshot.Partial {
+		p.wholeAt, p.clusterID = time.Now(), id
+	} else if id != p.clusterID {
+		return Snapshot{}, errors.New("the members belong to another cluster now")
+	}
 	p.wait = url.Values{
 		"wait": {"true"}, "waitIndex": {strconv.FormatUint(snapshot.Index+1, 10)}, "view": {snapshot.View}, "timeout": {timeout.String()},
+		"partial": {strconv.FormatBool(time.Since(p.wholeAt) < wholeInterval)},
 	}
 	return snapshot, nil
 }

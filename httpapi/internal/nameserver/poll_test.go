@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -14,7 +15,7 @@ type roundTripper func(*http.Request) *http.Response
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
 func TestPollWaitsOnlyAfterAListing(t *testing.T) {
-	const listing, waiting = `{"index":7,"view":"v"}`, "timeout=30s&view=v&wait=true&waitIndex=8"
+	const listing, waiting = `{"index":7,"view":"v"}`, "partial=true&timeout=30s&view=v&wait=true&waitIndex=8"
 	steps := []struct {
 		query            string
 		status           int
@@ -40,5 +41,25 @@ func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 		if _, err := source.Next(t.Context(), 0); (err != nil) != steps[i].failed || errors.Is(err, errRejected) != steps[i].rejected {
 			t.Errorf("step %d: %v", i, err)
 		}
+	}
+}
+
+// A restored cluster can repeat indexes, if its clock is wrong.
+func TestPollTakesNoChangesOfAnotherCluster(t *testing.T) {
+	var cluster string
+	source := NewPollSource(roundTripper(func(r *http.Request) *http.Response {
+		body := fmt.Sprintf(`{"partial":%t}`, r.URL.Query().Has("partial"))
+		return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"X-Etcd-Cluster-Id": {cluster}}, Body: io.NopCloser(strings.NewReader(body))}
+	}), "", "")
+	var got []string
+	for _, cluster = range []string{"a", "a", "b", "b", "b"} {
+		s, err := source.Next(t.Context(), 0)
+		got = append(got, map[bool]string{false: "all", true: "partial"}[s.Partial])
+		if err != nil {
+			got[len(got)-1] = "error"
+		}
+	}
+	if got := strings.Join(got, " "); got != "all partial error all partial" {
+		t.Error(got)
 	}
 }
