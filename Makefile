@@ -11,7 +11,11 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # The CPU profile for profile-guided optimisation (make profile).
 PROFILE := cmd/witan/load.pgo
 
-BUILD_FLAGS ?= -trimpath -pgo=$(PROFILE)
+# These tags leave out two features of libraries that call methods by name. With either, the linker keeps every
+# exported method, and each member has 5 MiB more in memory.
+TAGS := grpcnotrace,validator_novalidatefn
+
+BUILD_FLAGS ?= -trimpath -pgo=$(PROFILE) -tags $(TAGS)
 GO_BUILD = CGO_ENABLED=0 $(REUSE_MEMORY) go build $(BUILD_FLAGS) -ldflags '$(LDFLAGS)'
 
 # A third of a first run of the checks is compiling, which is faster without cgo, debug information and inlining,

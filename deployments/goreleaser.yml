@@ -18,7 +18,7 @@ builds:
     main: ./cmd/witan
     targets: [linux_amd64, linux_arm64, darwin_arm64]
     env: [CGO_ENABLED=0]
-    flags: [-trimpath, "-pgo={{ .Env.PROFILE }}"]
+    flags: [-trimpath, "-pgo={{ .Env.PROFILE }}", "-tags={{ .Env.TAGS }}"]
     ldflags: ["-s -w -X main.version=v{{ .Version }} -X main.commit={{ .ShortCommit }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
   - <<: *build

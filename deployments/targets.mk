@@ -38,7 +38,7 @@ reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries
 
 .PHONY: release
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
-	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
 
 .PHONY: deploytest
 deploytest: PKG := ./scripts/deploytest
