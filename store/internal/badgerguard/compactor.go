@@ -86,6 +86,7 @@ func (d *DB) Rest() bool {
 		return false
 	}
 	d.takeOverLocked(true)
+	d.resting.Store(true)
 	return true
 }
 

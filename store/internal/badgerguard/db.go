@@ -47,6 +47,7 @@ type DB struct {
 	highWater   *highWater
 	poll        pollState
 	rate        writeRate
+	resting     atomic.Bool  // nothing was written since Rest, so no new table is expected
 	rewrites    atomic.Int64 // value logs rewritten since the last Rotate
 
 	compacting sync.Mutex // held during the compactions that this package starts

@@ -54,7 +54,6 @@ func (d *testDB) set(key, value string) {
 	d.t.Helper()
 	d.version++
 	w := d.NewWriter()
-	defer w.Cancel()
 	must(d.t, w.Add(Entry{Key: key, Version: d.version, Value: []byte(value)}))
 	must(d.t, w.Flush())
 	must(d.t, d.Commit(commitKey, nil, d.version))

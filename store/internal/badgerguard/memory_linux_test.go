@@ -62,7 +62,6 @@ func TestPollVerifiesWhatAQuickOpenHasLeft(t *testing.T) {
 	defer d.mustClose()
 	d.set("/z", large("k"))
 	w := d.NewWriter()
-	defer w.Cancel()
 	for n := range 70 {
 		must(t, w.Add(Entry{Key: "/a" + numbered(n), Version: d.version, Value: make([]byte, quickOpenBytes/64)}))
 	}

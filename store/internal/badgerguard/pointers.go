@@ -1,19 +1,21 @@
 package badgerguard
 
 import (
-	"encoding/binary"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
+	"github.com/dgraph-io/ristretto/v2/z"
 
 	"github.com/witan-kv/witan/internal/dirglob"
 )
 
-// Open reads all tables to verify them, and notes meanwhile which keys point into the value log. So
-// VerifyValues need not read all entries a second time, which would be most of the time of a start.
+// Open notes which keys point into the value log, for all tables in parallel. So VerifyValues need not
+// merge all entries with one iterator, which would be most of the time of a start.
 
 // keySpan is the keys from first through last, without versions.
 type keySpan struct{ first, last string }
@@ -31,33 +33,52 @@ func mergeSpans(spans []keySpan) (merged []keySpan) {
 	return merged
 }
 
-// appendBlockPointers appends the span of the keys in a block that have a pointer, if any has. The block's
-// checksum must have been verified, and cut off.
-//
-// A block ends with the offsets of its entries, in the machine's byte order, and their number. An entry
-// has the length of the prefix that it shares with the first key and that of its own part of the key,
-// also in the machine's order, then that part, and then the bits of its value.
-func appendBlockPointers(spans []keySpan, block []byte) []keySpan {
-	end := len(block) - 4
-	offsets := block[end-4*int(binary.BigEndian.Uint32(block[end:])) : end]
-	var first, last []byte
-	for offset := range slices.Chunk(offsets, 4) {
-		entry := block[binary.NativeEndian.Uint32(offset):]
-		if entry[4+int(binary.NativeEndian.Uint16(entry[2:]))]&bitValuePointer == 0 {
+// maxSpanGap is the most entries without a pointer that lie between two others in a span. Stepping
+// over them costs about as much as a seek.
+const maxSpanGap = 32
+
+// maxTailBytes exceeds the checksum and the two lengths that end a table. Any value in the log is longer.
+const maxTailBytes = 64
+
+// appendTablePointers appends spans with all keys that have a pointer in a table, which must be verified.
+func appendTablePointers(spans []keySpan, path string) (_ []keySpan, err error) {
+	file, err := z.OpenMmapFile(path, os.O_RDONLY, 0)
+	if err != nil {
+		return nil, fmt.Errorf("store: %w", err)
+	}
+	o := BadgerOptions("")
+	t, err := table.OpenTable(file, table.Options{BlockSize: o.BlockSize, Compression: o.Compression})
+	if err != nil {
+		return nil, classifyOpenError(path, err)
+	}
+	defer func() { err = errors.Join(err, t.Close(-1)) }() // releasing its reference would delete the file
+	// OnDiskSize counts the values in the log, and all of the file but its tail. It may have overflowed.
+	if tail := t.Size() - int64(t.OnDiskSize()); tail >= 0 && tail < maxTailBytes {
+		return spans, nil
+	}
+	it := t.NewIterator(table.NOCACHE)
+	defer it.Close()
+	var last []byte // the newest key of the open span
+	gap := maxSpanGap + 1
+	endSpan := func() {
+		if len(last) > 0 {
+			spans[len(spans)-1].last = string(last)
+		}
+	}
+	for it.Rewind(); it.Valid(); it.Next() {
+		if it.Value().Meta&bitValuePointer == 0 {
+			gap++
 			continue
 		}
-		if last = entry; first == nil {
-			first = entry
+		key := y.ParseKey(it.Key())
+		if gap > maxSpanGap {
+			endSpan()
+			spans = append(spans, keySpan{first: string(key)})
 		}
+		last, gap = append(last[:0], key...), 0
 	}
-	if first == nil {
-		return spans
-	}
-	key := func(entry []byte) string {
-		shared, own := binary.NativeEndian.Uint16(entry), binary.NativeEndian.Uint16(entry[2:])
-		return string(y.ParseKey(slices.Concat(block[4:][:shared], entry[4:][:own])))
-	}
-	return append(spans, keySpan{key(first), key(last)})
+	endSpan()
+	return spans, nil
 }
 
 // appendMemtablePointers appends the keys that have a pointer in the memtable logs of dir. Like Badger, it

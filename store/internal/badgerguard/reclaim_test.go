@@ -29,7 +29,6 @@ func (d *testDB) delete(key string) {
 	d.t.Helper()
 	d.version++
 	w := d.NewWriter()
-	defer w.Cancel()
 	must(d.t, w.Add(Entry{Key: key, Version: d.version, Delete: true}))
 	must(d.t, w.Flush())
 	must(d.t, d.Commit(commitKey, nil, d.version))

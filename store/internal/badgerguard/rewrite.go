@@ -131,7 +131,6 @@ func (d *DB) copyLiveValues(log valueLog, s *logSurvey) error {
 
 func (d *DB) writeAll(entries []Entry) error {
 	w := d.NewWriter()
-	defer w.Cancel()
 	for _, e := range entries {
 		if err := w.Add(e); err != nil {
 			return err

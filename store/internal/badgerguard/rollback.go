@@ -31,7 +31,7 @@ func rollBackCompactions(dir string) (restored int, err error) {
 		if change.Op != pb.ManifestChange_CREATE {
 			continue
 		}
-		if _, err := verifyTable(tablePath(dir, change.Id)); err != nil {
+		if err := verifyTable(tablePath(dir, change.Id)); err != nil {
 			return 0, err
 		}
 		restored++

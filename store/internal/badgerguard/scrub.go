@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/dgraph-io/badger/v4"
 )
 
 // PollInterval is how often the owner of a DB should call Poll.
@@ -14,7 +17,7 @@ const PollInterval = 100 * time.Millisecond
 
 // Intervals in calls of Poll.
 const (
-	recordEvery = 10  // the newest table is recorded even if the manifest seems unchanged
+	recordEvery = 10  // the newest table is recorded even if the manifest seems unchanged, or the database rests
 	scrubEvery  = 200 // one table and scrubValueBytes are verified
 )
 
@@ -46,13 +49,17 @@ func (d *DB) Poll() (err error) {
 	defer p.mu.Unlock()
 	p.calls++
 	d.rate.add(-drainBytes)
-	if p.manifestChangedLocked(d.dir) || p.calls%recordEvery == 0 {
+	due := p.calls%recordEvery == 0
+	look := due || !d.resting.Load() // system calls are most of what an idle member does
+	if look && p.manifestChangedLocked(d.dir) || due {
 		d.recordProgress(progress{table: d.newestTable()})
 	}
 	if d.Badger.IsClosed() {
 		return nil
 	}
-	d.releasePagesLocked()
+	if due || look && p.unverified == nil { // verifying keys in order would fault the same pages in after each poll
+		d.releasePagesLocked()
+	}
 	if p.unverified != nil {
 		p.unverified, err = d.verifyValues(p.unverified, scrubValueBytes)
 	}
@@ -101,11 +108,18 @@ func (d *DB) scrubLocked() error {
 	if next == 0 {
 		return nil
 	}
-	// A compaction may have removed the table in the meantime.
-	if _, err := verifyTable(tablePath(d.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	return d.scrubTable(next)
+}
+
+// scrubTable returns ErrDamaged if a table is damaged and still in use. A compaction may truncate and remove
+// the file at any moment, but takes the table off the list first.
+func (d *DB) scrubTable(number uint64) error {
+	err := verifyTable(tablePath(d.dir, number))
+	if !errors.Is(err, ErrDamaged) || errors.Is(err, fs.ErrNotExist) ||
+		!slices.ContainsFunc(d.Badger.Tables(), func(t badger.TableInfo) bool { return t.ID == number }) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // VerifyChecksums makes Badger verify every block of every table. Any error is ErrDamaged.

@@ -35,8 +35,11 @@ func verifyTables(dir string, all tables) ([]keySpan, error) {
 	for i := range errs {
 		wg.Go(func() {
 			for path := range next {
-				found, err := verifyTable(path)
-				pointers[i], errs[i] = append(pointers[i], found...), errors.Join(errs[i], err)
+				err := verifyTable(path)
+				if err == nil {
+					pointers[i], err = appendTablePointers(pointers[i], path)
+				}
+				errs[i] = errors.Join(errs[i], err)
 			}
 		})
 	}
@@ -54,7 +57,7 @@ func tablePath(dir string, number uint64) string {
 
 // verifyTable verifies one table. The file holds the blocks, the index of the blocks, the length
 // of the index, its checksum, and the length of the checksum. Lengths are 4 bytes, big-endian.
-func verifyTable(path string) (pointers []keySpan, err error) {
+func verifyTable(path string) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("store: %s: %w", path, err)
@@ -62,70 +65,67 @@ func verifyTable(path string) (pointers []keySpan, err error) {
 	}()
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %w", err, ErrDamaged)
+		return fmt.Errorf("%w: %w", err, ErrDamaged)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	tail := tableTail{f: f, end: info.Size()}
 	sum := parseChecksum(tail.part())
 	index := tail.part()
 	if tail.err != nil {
-		return nil, tail.err
+		return tail.err
 	}
 	if len(index) == 0 || y.CalculateChecksum(index, sum.Algo) != sum.Sum {
-		return nil, fmt.Errorf("the checksum of its index is wrong: %w", ErrDamaged)
+		return fmt.Errorf("the checksum of its index is wrong: %w", ErrDamaged)
 	}
 	return verifyBlocks(io.NewSectionReader(f, 0, tail.end), fb.GetRootAsTableIndex(index, 0))
 }
 
 // verifyBlocks verifies that the blocks are intact and cover r without gaps.
-func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) (pointers []keySpan, _ error) {
-	in := bufio.NewReaderSize(r, 1<<16)
+func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
+	in := bufio.NewReaderSize(r, 1<<18)
 	var at uint64
 	var raw, plain []byte
 	var o fb.BlockOffset
 	for i := range index.OffsetsLength() {
 		if !index.Offsets(&o, i) || uint64(o.Offset()) != at || at+uint64(o.Len()) > uint64(r.Size()) {
-			return nil, fmt.Errorf("block %d has a wrong offset or length: %w", i, ErrDamaged)
+			return fmt.Errorf("block %d has a wrong offset or length: %w", i, ErrDamaged)
 		}
 		raw = slices.Grow(raw[:0], int(o.Len()))[:o.Len()]
 		if _, err := io.ReadFull(in, raw); err != nil {
-			return nil, err
+			return err
 		}
 		var err error
-		plain, err = snappy.Decode(plain[:cap(plain)], raw)
-		content, valid := blockContent(plain)
-		if err != nil || !valid {
-			return nil, fmt.Errorf("the checksum of the block at byte %d is wrong: %w", at, ErrDamaged)
+		if plain, err = snappy.Decode(plain[:cap(plain)], raw); err != nil || !validBlock(plain) {
+			return fmt.Errorf("the checksum of the block at byte %d is wrong: %w", at, ErrDamaged)
 		}
-		pointers = appendBlockPointers(pointers, content)
 		at += uint64(o.Len())
 	}
 	if at != uint64(r.Size()) {
-		return nil, fmt.Errorf("byte %d belongs to no block: %w", at, ErrDamaged)
+		return fmt.Errorf("byte %d belongs to no block: %w", at, ErrDamaged)
 	}
-	return pointers, nil
+	return nil
 }
 
-// blockContent verifies a decompressed block, which ends with its checksum and the length of the
-// checksum, and returns what precedes them.
-func blockContent(b []byte) (content []byte, valid bool) {
+// validBlock verifies a decompressed block, which ends with its checksum and the length of the
+// checksum.
+func validBlock(b []byte) bool {
 	if len(b) < 4 {
-		return nil, false
+		return false
 	}
 	rest, n := b[:len(b)-4], uint64(binary.BigEndian.Uint32(b[len(b)-4:]))
 	if n > uint64(len(rest)) {
-		return nil, false
+		return false
 	}
 	content, raw := rest[:uint64(len(rest))-n], rest[uint64(len(rest))-n:]
 	sum := parseChecksum(raw)
-	return content, y.CalculateChecksum(content, sum.Algo) == sum.Sum
+	return y.CalculateChecksum(content, sum.Algo) == sum.Sum
 }
 
 // tableTail reads a table from its end.

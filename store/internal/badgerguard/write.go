@@ -2,8 +2,10 @@ package badgerguard
 
 import (
 	"math"
+	"unsafe"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/pb"
 )
 
 // Entry is one version of a key.
@@ -15,19 +17,23 @@ type Entry struct {
 	Delete  bool // the entry is a tombstone; Value and Meta are ignored
 }
 
-func (e *Entry) addTo(batch *badger.WriteBatch) error {
+func (e *Entry) addTo(batch *badger.KVLoader) error {
+	key := unsafe.Slice(unsafe.StringData(e.Key), len(e.Key)) //nolint:gosec // Badger copies it
 	if e.Delete {
-		return batch.DeleteAt([]byte(e.Key), e.Version)
+		return batch.Set(&pb.KV{Key: key, Version: e.Version, Meta: []byte{bitDelete}})
 	}
-	return batch.SetEntryAt(badger.NewEntry([]byte(e.Key), e.Value).WithMeta(e.Meta), e.Version)
+	return batch.Set(&pb.KV{Key: key, Version: e.Version, Value: e.Value, UserMeta: []byte{e.Meta}})
 }
 
 // Writer writes entries in requests that are small enough for Badger not to split them. It sends
 // one request at a time, allocates disk space before each, and marks a new memtable after each.
 // The entries are not atomic: any subset may survive a crash.
+//
+// It uses Badger's loader, which keeps the order of the entries. A WriteBatch shuffles them in a map, and
+// each insertion into the memtable then misses the processor's caches.
 type Writer struct {
 	d     *DB
-	batch *badger.WriteBatch
+	batch *badger.KVLoader
 	queued
 }
 
@@ -50,7 +56,7 @@ func (q queued) with(key string, value []byte, threshold int) queued {
 	return q
 }
 
-// NewWriter returns an empty Writer. The caller should defer Cancel.
+// NewWriter returns an empty Writer. Entries that are not flushed may be lost.
 func (d *DB) NewWriter() *Writer { return &Writer{d: d} }
 
 // Limits of a request for a memtable of maxMemtableSize. Badger's own limits are 15 % of the
@@ -83,7 +89,7 @@ func (w *Writer) Add(e Entry) error {
 		if err := d.fitMemtables(); err != nil {
 			return err
 		}
-		w.batch = d.Badger.NewManagedWriteBatch()
+		w.batch = d.Badger.NewKVLoader(1)
 	}
 	w.queued = q
 	return e.addTo(w.batch)
@@ -94,11 +100,7 @@ func (w *Writer) Flush() error {
 	if w.batch == nil {
 		return nil
 	}
-	batch, q := w.batch, w.queued
-	err := w.d.request(q.inMemtable, q.inValueLog, batch.Flush)
-	if !w.d.valueWrites.isHeld() { // Cancel would wait for the request
-		batch.Cancel()
-	}
+	err := w.d.request(w.inMemtable, w.inValueLog, w.batch.Finish)
 	w.batch, w.queued = nil, queued{}
 	if err != nil {
 		return err
@@ -109,6 +111,7 @@ func (w *Writer) Flush() error {
 // request allocates the given bytes in the two logs, and calls write.
 func (d *DB) request(inMemtable, inValueLog int, write func() error) error {
 	d.pointers, d.written = nil, true
+	d.resting.Store(false)
 	d.rate.add(int64(inMemtable + inValueLog))
 	if err := d.allocateMemtable(inMemtable); err != nil {
 		return err
@@ -124,13 +127,6 @@ func (d *DB) request(inMemtable, inValueLog int, write func() error) error {
 		return err
 	}
 	return d.Err()
-}
-
-// Cancel discards the queued entries. After a successful Flush it does nothing.
-func (w *Writer) Cancel() {
-	if w.batch != nil {
-		w.batch.Cancel()
-	}
 }
 
 // Commit writes the record that declares all earlier writes complete, in a transaction of its

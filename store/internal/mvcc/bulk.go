@@ -71,7 +71,6 @@ func (w *BulkWriter) finish(unsorted []Mutation) error {
 		return err
 	}
 	rest := w.db.Guard.NewWriter()
-	defer rest.Cancel()
 	for _, m := range unsorted {
 		if err := rest.Add(versionEntry(m.Key, m.Version)); err != nil {
 			return err

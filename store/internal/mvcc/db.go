@@ -44,7 +44,7 @@ type DB struct {
 	layout  byte   // found with the checkpoint when the database was opened
 	inspect bool   // DBOptions.Inspect
 	commit  uint64 // Badger version of the newest checkpoint
-	large   int    // bytes from which a value goes to the value log
+	large   int    // see isLarge
 	journal journalParts
 	written atomic.Int64 // see Written
 	windows windowCache
@@ -114,7 +114,7 @@ func open(options badger.Options, o DBOptions) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &DB{Guard: guard, inspect: o.Inspect, large: int(o.valueThreshold()), pins: map[uint64]int{}, closed: make(chan struct{})}, nil
+	return &DB{Guard: guard, inspect: o.Inspect, large: max(int(o.valueThreshold()), leastLarge), pins: map[uint64]int{}, closed: make(chan struct{})}, nil
 }
 
 // VerifyValues checks the large values that reads within the bounds of the checkpoint can need. It must
@@ -145,9 +145,12 @@ func (d *DB) highestIndex() uint64 {
 	return max(d.Guard.Badger.MaxVersion(), firstVersion) - firstVersion
 }
 
-// logs reports whether a version goes to the value log. Such a version is cached only when a reader asks for it:
-// the system's page cache has it, and another copy would make writing it dearer.
-func (d *DB) logs(v Version) bool { return len(v.Value) >= d.large }
+// isLarge reports whether a version is cached only when a reader asks for it. Such a version is in the value log,
+// so the system's page cache has it, and another copy would make writing it dearer.
+func (d *DB) isLarge(v Version) bool { return len(v.Value) >= d.large }
+
+// leastLarge is the lowest value of DB.large. Below it a copy costs less than the lookup that the next write needs.
+const leastLarge = 1 << 10
 
 // discardBelow lets Badger discard the versions that no read at index or above can see.
 func (d *DB) discardBelow(index uint64) { d.Guard.Badger.SetDiscardTs(firstVersion + index) }

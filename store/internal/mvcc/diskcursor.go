@@ -16,6 +16,7 @@ type diskCursor struct {
 	last []byte // the previous key, whose older versions are skipped
 
 	tombstones bool // stop at deleted keys, too
+	keysOnly   bool // all values are empty
 	steps      int  // entries passed so far
 
 	tombstone bool
@@ -113,7 +114,7 @@ func (c *diskCursor) visit(item *badger.Item) (found bool, err error) {
 
 // value returns the value of the current key.
 func (c *diskCursor) value() (string, error) {
-	if c.tombstone {
+	if c.tombstone || c.keysOnly {
 		return "", nil
 	}
 	if c.older != nil {

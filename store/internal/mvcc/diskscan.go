@@ -18,7 +18,7 @@ func (v *View) scanDisk(from, to string, at, since uint64, each func(string, Ver
 	for chunk := firstChunk; ; chunk = maxChunk {
 		pending, upTo, flushed := v.collect(from, to, at, chunk)
 		disk := v.db.seek(from, upTo, at, v.searchEnd(at, flushed), since)
-		disk.tombstones = v.ScanTombstones
+		disk.tombstones, disk.keysOnly = v.ScanTombstones, v.ScanKeysOnly
 		more, err = merge(pending, disk, each)
 		steps += disk.steps + len(pending)
 		disk.close()

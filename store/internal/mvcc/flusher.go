@@ -158,7 +158,6 @@ func (e *Engine[H]) SimulatePowerCut(keep func() bool) error {
 	e.cfg.WriteLock.Unlock()
 	defer e.Fail(errors.New("power cut"))
 	w := e.layers.db.Guard.NewWriter()
-	defer w.Cancel()
 	err := e.layers.db.entries(t, e.obsoleteSegmentsLocked(minTrimEvents), func(entry badgerguard.Entry) error {
 		if !keep() {
 			return nil

@@ -101,7 +101,6 @@ func (d *DB) DropTornSegments(frontier uint64) error {
 	}
 	d.commit = newest + 1
 	w := d.Guard.NewWriter()
-	defer w.Cancel()
 	for _, key := range torn {
 		if err := w.Add(badgerguard.Entry{Key: string(key), Version: d.commit, Delete: true}); err != nil {
 			return fmt.Errorf("store: delete the history of a torn flush: %w", err)

@@ -65,6 +65,5 @@ func (im *Importer) Commit(record []byte) error {
 
 // Close closes the database. Without a successful Commit the caller should delete it.
 func (im *Importer) Close() error {
-	im.writer.Cancel()
 	return im.db.Close()
 }

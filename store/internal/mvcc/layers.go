@@ -58,7 +58,7 @@ func (l *layers) addLocked(mutations []Mutation) int64 {
 // shrinkRangesLocked keeps the range cache within its limit. Evicted nodes move to the node cache.
 func (l *layers) shrinkRangesLocked() {
 	l.ranges.shrink(func(m *Mutation) {
-		if m.Key[0] == SpaceVersioned && m.Value != "" && !l.db.logs(m.Version) {
+		if m.Key[0] == SpaceVersioned && m.Value != "" && !l.db.isLarge(m.Version) {
 			l.cache.put(m.Key, m.Version)
 		}
 	})
@@ -83,9 +83,10 @@ func (l *layers) cacheRange(scanned *load, db *DB, oldest *Memtable) {
 // rotate makes the active memtable immutable and returns it. The caller holds Engine.flushMu and
 // Config.WriteLock.
 func (l *layers) rotate() *Memtable {
+	next := newMemtable(len(l.active.added)) // only the writer changes it
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.immutable, l.active = l.active, NewMemtable()
+	l.immutable, l.active = l.active, next
 	l.immutable.next = l.active
 	return l.immutable
 }
@@ -102,16 +103,13 @@ func (l *layers) dropImmutable(flushed Bounds) {
 			l.mu.Unlock()
 		}
 	}
-	var nodes []*chain
-	for key, c := range l.immutable.chains {
-		if key[0] == SpaceVersioned {
-			nodes = append(nodes, c)
-		}
-	}
-	for chunk := range slices.Chunk(nodes, versionsPerLock) {
+	for chunk := range slices.Chunk(l.immutable.added, versionsPerLock) {
 		l.mu.Lock()
 		for _, c := range chunk {
-			if c.inRange || l.db.logs(c.newest()) {
+			if c.key[0] != SpaceVersioned {
+				continue
+			}
+			if c.inRange || l.db.isLarge(c.newest()) {
 				l.cache.remove(c.key)
 			} else {
 				l.cache.put(c.key, c.newest())

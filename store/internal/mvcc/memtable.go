@@ -49,24 +49,29 @@ func (c *chain) at(index uint64) (Version, bool) {
 // dropped as a whole. Add must not run concurrently with any other method.
 type Memtable struct {
 	chains map[string]*chain
-	events []event // ascending; append-only, so readers may keep subslices
-	purges []purge // ascending by index
-	size   int     // bytes of the versions since the last event
+	added  []*chain // the same, in the order of their first versions
+	events []event  // ascending; append-only, so readers may keep subslices
+	purges []purge  // ascending by index
+	size   int      // bytes of the versions since the last event
 	bytes  int64
 	next   *Memtable // the engine's next memtable; guarded by layers.mu
 
 	journal JournalWrite // flushed with this memtable; only the flusher uses it
 
 	// The chains are sorted only when a scan needs it, because the range cache serves most scans.
-	orderMu  sync.Mutex
-	order    any      // a *btree.BTreeG[*chain], out of the compiler's reach; see Versions
-	unsorted []*chain // not in order yet
+	orderMu sync.Mutex
+	order   any // a *btree.BTreeG[*chain], out of the compiler's reach; see Versions
+	sorted  int // this many of added are in order
 }
 
 // NewMemtable returns an empty memtable.
-func NewMemtable() *Memtable {
+func NewMemtable() *Memtable { return newMemtable(0) }
+
+// newMemtable returns an empty memtable with room for so many keys.
+func newMemtable(keys int) *Memtable {
 	return &Memtable{
-		chains: make(map[string]*chain),
+		chains: make(map[string]*chain, keys),
+		added:  make([]*chain, 0, keys),
 		order: btree.NewBTreeGOptions(func(a, b *chain) bool { return a.key < b.key },
 			btree.Options{NoLocks: true}),
 	}
@@ -100,7 +105,7 @@ func (t *Memtable) add(m Mutation) *chain {
 			c.versions = append(c.versions, tombstone)
 		}
 		t.chains[m.Key] = c
-		t.unsorted = append(t.unsorted, c)
+		t.added = append(t.added, c)
 		t.bytes += int64(len(m.Key)) + keyOverhead - versionOverhead
 	}
 	c.versions = append(c.versions, m.Version)
@@ -112,10 +117,10 @@ func sortedChains(t *Memtable) *btree.BTreeG[*chain] {
 	order := t.order.(*btree.BTreeG[*chain])
 	t.orderMu.Lock()
 	defer t.orderMu.Unlock()
-	for _, c := range t.unsorted {
+	for _, c := range t.added[t.sorted:] {
 		order.Set(c)
 	}
-	t.unsorted = t.unsorted[:0]
+	t.sorted = len(t.added)
 	return order
 }
 

@@ -13,6 +13,8 @@ type View struct {
 	// ScanTombstones makes Scan also report the tombstones that it passes on disk, so that the
 	// caller can bound its work.
 	ScanTombstones bool
+	// ScanKeysOnly lets Scan leave out values, so that it reads no value log. It then adds nothing to the range cache.
+	ScanKeysOnly bool
 
 	layers   *layers
 	db       *DB
@@ -51,7 +53,7 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 		return Version{}, false, err
 	}
 	// The writer is about to replace what it reads.
-	if key[0] == SpaceVersioned && at >= miss.newestFrom && (!v.writer || !v.db.logs(version)) {
+	if key[0] == SpaceVersioned && at >= miss.newestFrom && (!v.writer || !v.db.isLarge(version)) {
 		v.layers.fillCache(key, version, v.db, miss.epoch)
 	}
 	return version, true, nil

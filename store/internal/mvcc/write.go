@@ -11,7 +11,6 @@ import (
 // may keep any subset of the entries, so they count only after the next checkpoint.
 func (d *DB) write(t *Memtable, trim []uint64) error {
 	w := d.Guard.NewWriter()
-	defer w.Cancel()
 	if err := d.entries(t, trim, w.Add); err != nil {
 		return fmt.Errorf("store: write: %w", err)
 	}
@@ -48,8 +47,8 @@ func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) er
 	if err != nil {
 		return err
 	}
-	for key, c := range t.chains {
-		if err := pack(key, c.versions, ends, each); err != nil {
+	for _, c := range t.added {
+		if err := pack(c.key, c.versions, ends, each); err != nil {
 			return err
 		}
 	}
