@@ -21,7 +21,9 @@ func (v *view) count(s keyrange.Range, at uint64) (total int64, err error) {
 		var keys int64
 		if long {
 			scanning.Lock()
+			v.ScanKeysOnly = true // the index remembers these keys, so the range cache need not
 			keys, s.Start, long, err = v.countStep(s, at)
+			v.ScanKeysOnly = false
 			scanning.Unlock()
 		} else {
 			keys, s.Start, long, err = v.countStep(s, at)

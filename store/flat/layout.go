@@ -39,9 +39,9 @@ const (
 	// inlineBytes is the longest value that a record holds itself. Records stay small, so that counting,
 	// sorting and deleting keys reads little, and many of them fit the range cache.
 	inlineBytes = 512
-	// valueThreshold is just above the longest record. So records stay in Badger's tables, and values with
-	// keys of their own go to its value log, where no compaction rewrites them.
-	valueThreshold = inlineBytes + 4*binary.MaxVarintLen64 + 1
+	// valueThreshold is the length from which a record or a value goes to Badger's value log, where no
+	// compaction rewrites it. The record of a value with a key of its own always stays in the tables.
+	valueThreshold = 256
 	// entryOverhead is charged for a key or a lease beside its own bytes.
 	entryOverhead = 32
 )
