@@ -28,9 +28,9 @@ func (c *Config) raftQueueBytes() uint64 {
 	return uint64(max(c.scaledBytes(64<<20, 16<<20, 1), int64(c.MaxRequestBytes)*3/2))
 }
 
-// logMemtableBytes is the size of a memtable of the raft log.
+// logMemtableBytes is the size of all memtables of the raft log.
 func (c *Config) logMemtableBytes() uint64 {
-	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, 1<<20, 1))
+	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, raftlog.MinMemtableBytes, 1))
 }
 
 // freeMemory returns unused memory to the system, if the member and Go's heap have a limit. An idle member would

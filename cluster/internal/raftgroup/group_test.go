@@ -78,7 +78,7 @@ func (m *member) start(t *testing.T, dir string) (stop func()) {
 		Transport:     peer.New(peer.Config{Cluster: 1, Self: 1, Logger: zerolog.Nop()}),
 		Listener:      replica.LeaderListener(func(uint64) *replica.Replica { return m.Replica }),
 		Timing:        raftlog.NewTiming(10*time.Millisecond, 0),
-		MemtableBytes: 1 << 20,
+		MemtableBytes: raftlog.MinMemtableBytes,
 		Applied:       func(uint64) uint64 { return m.store.Applied() },
 		BeforeWrite:   func() {},
 		Halt:          func(err error) { t.Error(err) },

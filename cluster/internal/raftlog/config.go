@@ -22,7 +22,7 @@ type Config struct {
 
 	Timing        Timing
 	SnapshotCount uint64 // log entries between snapshots; 0 means no automatic snapshots
-	MemtableBytes uint64 // size of each of Pebble's up to four memtables; at most MaxMemtableBytes
+	MemtableBytes uint64 // of all of Pebble's memtables together; from MinMemtableBytes to MaxMemtableBytes
 	QueueBytes    uint64 // limit of each message queue and each log in memory; 0 means none
 
 	// Applied returns the raft index up to which a group's store is on disk.
@@ -51,15 +51,19 @@ const (
 	maxBlobFileBytes = 8 << 20
 )
 
-// MaxMemtableBytes is the largest value of Config.MemtableBytes.
-const MaxMemtableBytes = 8 << 20
-
-// On a small disk the memtables shrink, because Pebble keeps up to five write-ahead logs of their
-// size, and eight tables before it compacts.
+// The bounds of Config.MemtableBytes.
 const (
-	memtablesPerDisk = 100
-	minMemtableBytes = 1 << 20
+	MinMemtableBytes = 4 << 20
+	MaxMemtableBytes = 32 << 20
 )
+
+// On a small disk the memtables get only this part of it, because Pebble keeps a write-ahead log for each, and
+// eight tables before it compacts.
+const memtablesPerDisk = 25
+
+// memtableSize returns the size of one memtable. It is small because even a quiet member holds one or two,
+// and a burst gets more of them.
+func (c *Config) memtableSize() uint64 { return min(c.MemtableBytes/4, 2<<20) }
 
 // Timing is the heartbeat interval and the election timeout in Dragonboat's ticks.
 type Timing struct {
@@ -74,20 +78,26 @@ const minElectionTimeout = 100 * time.Millisecond
 
 // NewTiming converts the configured durations into ticks.
 //
-// Dragonboat draws each election timeout in whole ticks, between one and two times the value it is
-// given. A tick of half a heartbeat makes equal draws rare. The value is 0.7 of electionTimeout, so
-// that the first of two followers campaigns after about electionTimeout.
+// Each tick wakes the process, and the groups of a leader share their wake-ups only if their heartbeats
+// fall on the same tick. So a tick is a whole heartbeat, unless the election timeout would then have
+// fewer than ten: Dragonboat draws each timeout in whole ticks, and equal draws can split a vote.
+//
+// A draw is between one and two times the value that Dragonboat is given, and the first tick comes early.
+// The value is chosen so that the first of two followers campaigns after about electionTimeout.
 func NewTiming(heartbeat, electionTimeout time.Duration) Timing {
-	tick := max((heartbeat / 2).Truncate(time.Millisecond), time.Millisecond)
-	election := max(electionTimeout, minElectionTimeout)
-	return Timing{Tick: tick, heartbeat: 2, election: max(uint64(election*7/10/tick), 5)}
+	election, ticks := max(electionTimeout, minElectionTimeout), time.Duration(1)
+	if election < 10*heartbeat {
+		ticks = 2
+	}
+	tick := max((heartbeat / ticks).Truncate(time.Millisecond), time.Millisecond)
+	return Timing{Tick: tick, heartbeat: uint64(ticks), election: max(uint64(election*7/10/tick)+1, 5)}
 }
 
 // nodeHostConfig returns Dragonboat's settings. The measurements behind them are in docs/internals/libraries.md §5.
 func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 	logDB := config.GetTinyMemLogDBConfig()
 	logDB.Shards = datadir.LogShards
-	logDB.KVWriteBufferSize = c.MemtableBytes
+	logDB.KVWriteBufferSize, logDB.KVMaxWriteBufferNumber = c.memtableSize(), c.MemtableBytes/c.memtableSize()
 	// Entries are appended and dropped in order, so one level is enough. A compaction also rewrites the
 	// newest table of each group, so tables are small.
 	logDB.KVMaxBytesForLevelBase = 1 << 30

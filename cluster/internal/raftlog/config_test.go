@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/sstable"
 	"github.com/lni/dragonboat/v4/raftpb"
@@ -12,6 +13,24 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/internal/simtest"
 )
+
+func TestNewTiming(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		heartbeat, election time.Duration
+		want                Timing
+	}{
+		{100 * ms, 1000 * ms, Timing{100 * ms, 1, 8}},
+		{100 * ms, 5000 * ms, Timing{100 * ms, 1, 36}},
+		{100 * ms, 500 * ms, Timing{50 * ms, 2, 8}},
+		{15 * ms, 0, Timing{7 * ms, 2, 11}},
+		{ms, 5 * ms, Timing{ms, 1, 71}},
+	} {
+		if got := NewTiming(c.heartbeat, c.election); got != c.want {
+			t.Errorf("NewTiming(%v, %v) = %+v, want %+v", c.heartbeat, c.election, got, c.want)
+		}
+	}
+}
 
 // One process writes tables in several bubbles and in real time. Whether a second block in a bubble ends the
 // process depends on the garbage collector, so the test counts blocks.
@@ -30,7 +49,7 @@ func writeTables(t *testing.T) (blocks uint64) {
 	c := testConfig(t.TempDir())
 	h := mustOpen(t, c)
 	for i := range uint64(32) {
-		entries := []raftpb.Entry{{Term: 1, Index: i + 1, Cmd: make([]byte, c.MemtableBytes/10)}}
+		entries := []raftpb.Entry{{Term: 1, Index: i + 1, Cmd: make([]byte, c.memtableSize()/10)}}
 		must(t, h.log.SaveRaftState([]raftpb.Update{{ShardID: groupid.MetaShard, ReplicaID: 1, EntriesToSave: entries}}, 1))
 	}
 	must(t, h.Close())

@@ -37,7 +37,7 @@ func Open(c Config) (*Host, error) {
 	c.blobFileBytes = maxBlobFileBytes
 	if _, size, err := datadir.FreeSpace(c.DataDir); err == nil {
 		c.blobFileBytes = min(c.blobFileBytes, max(size/blobFilesPerDisk, minBlobFileBytes))
-		c.MemtableBytes = min(c.MemtableBytes, max(size/memtablesPerDisk, minMemtableBytes))
+		c.MemtableBytes = min(c.MemtableBytes, max(size/memtablesPerDisk, MinMemtableBytes))
 	}
 	h := &Host{cfg: c, dir: dir}
 	openLogs.Store(dir, &h.cfg)

@@ -52,7 +52,7 @@ func (fs pebbleFS) Create(name string) (vfs.File, error) {
 		return f, nil
 	}
 	if strings.HasSuffix(name, ".log") {
-		_ = allocateLength(file.Fd(), walBytes(c.MemtableBytes)) // if unsupported, the file grows as usual
+		_ = allocateLength(file.Fd(), walBytes(c.memtableSize())) // if unsupported, the file grows as usual
 	}
 	return retryingFile{file, c.BeforeWrite}, nil
 }

@@ -35,7 +35,7 @@ func TestWALIsPreallocated(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer probe.Close()
-	if err := allocateLength(probe.(osFile).Fd(), 1); err == nil && f.Size() != walBytes(MaxMemtableBytes) {
+	if err := allocateLength(probe.(osFile).Fd(), 1); err == nil && f.Size() != walBytes(configOf(logs[0]).memtableSize()) {
 		t.Errorf("the log has %d bytes", f.Size())
 	}
 	crashed := t.TempDir()

@@ -27,7 +27,7 @@ func testConfig(dir string) Config {
 		DataDir:       dir,
 		Identity:      &datadir.Identity{ClusterID: 1, MemberID: 1, Members: []datadir.Member{{ID: 1}}},
 		Timing:        NewTiming(10*time.Millisecond, 0),
-		MemtableBytes: 1 << 20,
+		MemtableBytes: MinMemtableBytes,
 		BeforeWrite:   func() {},
 		Halt:          func(err error) { panic(err) },
 		Logger:        zerolog.Nop(),
