@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -42,6 +43,29 @@ func TestRenewalsPassWritesOnASlowLink(t *testing.T) {
 			})
 		})
 	}
+}
+
+// An idle leader does not announce itself, so the first entries must start that in time.
+func TestLeaderStaysKnownWhenAnIdleLinkFills(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		letLeadAll(t, c.Nodes[0])
+		time.Sleep(5 * time.Second)
+
+		const rate = 1 << 20
+		c.Host(0).SetLink(c.Host(1), simtest.Link{BytesPerSecond: rate})
+		mustDo(t, c.Nodes[0], store.Command{Op: store.OpCreate, Key: store.ParseKey("/bulk"), Value: strings.Repeat("x", 6*rate)})
+		for range 40 {
+			time.Sleep(100 * time.Millisecond)
+			if c.Nodes[1].Status().Groups[0].Leader == 0 || nodetest.Space(t, c.Nodes[1]).Leader() == 0 {
+				t.Fatal("the follower has forgotten a leader")
+			}
+		}
+		if c.Nodes[1].Status().Groups[0].Keys.CreateSuccess == c.Nodes[0].Status().Groups[0].Keys.CreateSuccess {
+			t.Error("the link was not full all the time")
+		}
+	})
 }
 
 func TestStalledLeaderIsNotAnnounced(t *testing.T) {

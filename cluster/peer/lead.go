@@ -3,11 +3,64 @@ package peer
 import (
 	"encoding/binary"
 	"errors"
+	"sync"
+	"time"
+
+	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// AnnounceLead tells Config.Leads of another member that this one leads a shard in a term. It travels like
-// a post, so it does not wait behind entries as a heartbeat does.
+// backlogs knows whose heartbeats may wait behind entries. Dragonboat spreads the shards over several connections,
+// so the entries of any shard may delay a heartbeat, and its response speaks only for its own shard.
+// Times count from Transport.epoch.
+type backlogs struct {
+	mu        sync.Mutex
+	entries   map[uint64]time.Duration        // by member: when entries were last sent
+	answered  map[remoteReplica]time.Duration // the stamp of the last heartbeat that has had a response
+	announced map[remoteReplica]time.Duration
+}
+
+type remoteReplica struct{ member, shard uint64 }
+
+func newBacklogs() *backlogs {
+	return &backlogs{entries: map[uint64]time.Duration{}, answered: map[remoteReplica]time.Duration{}, announced: map[remoteReplica]time.Duration{}}
+}
+
+// sending must be called before messages are sent.
+func (b *backlogs) sending(member uint64, messages []pb.Message, now time.Duration) {
+	for i := range messages {
+		if len(messages[i].Entries) > 0 {
+			b.mu.Lock()
+			b.entries[member] = now
+			b.mu.Unlock()
+			return
+		}
+	}
+}
+
+func (b *backlogs) answer(from remoteReplica, stamp time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.answered[from] = stamp
+}
+
+// announce reports whether a replica should get an announcement now: if no heartbeat has followed the last entries
+// to it, or to keep the connection for posts open, because a full link would delay its handshake.
+func (b *backlogs) announce(to remoteReplica, now time.Duration) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.answered[to] > b.entries[to.member] && now-b.announced[to] < outboxIdle/2 {
+		return false
+	}
+	b.announced[to] = now
+	return true
+}
+
+// AnnounceLead tells Config.Leads of another member that this one leads a shard in a term, unless heartbeats
+// do that already. It travels like a post, so it does not wait behind entries as a heartbeat does.
 func (t *Transport) AnnounceLead(member, shard, term uint64) {
+	if !t.backlogs.announce(remoteReplica{member, shard}, time.Since(t.epoch)) {
+		return
+	}
 	frame := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, frameHeader), shard), term)
 	putFrameHeader(frame, frameLead)
 	t.enqueue(route{member: member}, frame)

@@ -138,8 +138,8 @@ type messageConn struct {
 	link    *link // nil when not connected
 	buf     []byte
 	acks    ackFilter
-	nextAt  time.Time // earliest time of the next dial
-	stamped time.Time // when a heartbeat last got a stamp
+	nextAt  time.Time            // earliest time of the next dial
+	stamped map[uint64]time.Time // when a heartbeat last got a stamp, by shard
 
 	claim   *Claim // of the member at the other end of link
 	checked uint64 // Transport.rechecks when it was last admitted
@@ -172,6 +172,7 @@ func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	if c.link != nil { // the time to connect is no part of a round trip
 		c.stamp(batch.Requests, now)
 	}
+	c.t.backlogs.sending(c.to, batch.Requests, now.Sub(c.t.epoch))
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
 		c.buf = make([]byte, need)

@@ -50,22 +50,26 @@ func (t *Transport) TrafficWith(member uint64) Traffic {
 // the time of its sending. Dragonboat keeps a tick count in HintHigh, which never reaches stampBit.
 const (
 	stampBit      = 1 << 63
-	stampInterval = time.Second // for each connection
+	stampInterval = time.Second // for each shard and member
 )
 
 // stampOwner is the HintHigh of this process's stamps.
 func (t *Transport) stampOwner() uint64 { return stampBit | t.cfg.Origin.Boots }
 
-// stamp puts the time into one heartbeat, if that is due.
+// stamp puts the time into the heartbeats that are due for it.
 func (c *messageConn) stamp(messages []pb.Message, now time.Time) {
-	if c.t.cfg.RoundTrip == nil || now.Sub(c.stamped) < stampInterval {
+	if c.t.cfg.RoundTrip == nil {
 		return
 	}
 	for i := range messages {
-		if m := &messages[i]; m.Type == pb.Heartbeat && m.Hint == 0 && m.HintHigh == 0 {
-			m.Hint, m.HintHigh, c.stamped = uint64(now.Sub(c.t.epoch)), c.t.stampOwner(), now
-			return
+		m := &messages[i]
+		if m.Type != pb.Heartbeat || m.Hint != 0 || m.HintHigh != 0 || now.Sub(c.stamped[m.ShardID]) < stampInterval {
+			continue
 		}
+		if c.stamped == nil {
+			c.stamped = map[uint64]time.Time{}
+		}
+		m.Hint, m.HintHigh, c.stamped[m.ShardID] = uint64(now.Sub(c.t.epoch)), c.t.stampOwner(), now
 	}
 }
 
@@ -78,6 +82,7 @@ func (t *Transport) takeStamps(member uint64, messages []pb.Message) {
 			continue
 		}
 		if uptime := time.Since(t.epoch); t.cfg.RoundTrip != nil && m.HintHigh == t.stampOwner() && m.Hint <= uint64(uptime) {
+			t.backlogs.answer(remoteReplica{member, m.ShardID}, time.Duration(m.Hint))
 			t.cfg.RoundTrip(member, uptime-time.Duration(m.Hint))
 		}
 		m.Hint, m.HintHigh = 0, 0

@@ -105,6 +105,7 @@ type Transport struct {
 	changes   configChanges
 	appends   appends
 	traffic   traffic
+	backlogs  *backlogs
 	repeating sync.Map // shards for which repeatTimeoutNow is running
 
 	rechecks atomic.Uint64 // calls of Recheck
@@ -135,6 +136,7 @@ func New(cfg Config) *Transport {
 		contacts: make(map[uint64]contact),
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
+		backlogs: newBacklogs(),
 		budget:   frameBudget{left: largeFrames},
 
 		takesPosts: make(map[uint64]bool),

@@ -18,7 +18,9 @@ import (
 )
 
 const (
-	checkInterval = 100 * time.Millisecond
+	// Each write to the raft log makes a check of its own, so an ample disk needs few others.
+	ampleCheckInterval = 500 * time.Millisecond
+	lowCheckInterval   = 100 * time.Millisecond
 
 	lowWaterBase     = 128 << 20 // bytes for the raft log and snapshots in progress
 	lowWaterPerGroup = 32 << 20  // bytes for a store's memtables and their tables
@@ -88,10 +90,14 @@ func (s *DiskSpace) Run(ctx context.Context) error {
 		if err := s.Check(); err != nil {
 			return err
 		}
+		interval := ampleCheckInterval
+		if s.Low() {
+			interval = lowCheckInterval
+		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-beat.Next(checkInterval):
+		case <-beat.Next(interval):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 // Times of the Balancer, in election timeouts.
@@ -34,13 +35,11 @@ type Balancer struct {
 
 // Run balances until ctx ends.
 func (b *Balancer) Run(ctx context.Context) {
-	ticker := time.NewTicker(balanceEvery * b.ElectionTimeout)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-beat.Next(balanceEvery * b.ElectionTimeout):
 			b.balance(ctx)
 		}
 	}

@@ -21,7 +21,7 @@ type Disk interface {
 }
 
 const (
-	reclaimInterval = 250 * time.Millisecond
+	reclaimInterval = 200 * time.Millisecond
 	reportInterval  = 10 * time.Second // between two lines in the log
 
 	// The histories of all groups together may keep the low-water mark divided by one of these, and so

@@ -45,15 +45,17 @@ func (r *Replica) setLeader(id, term uint64) {
 		r.named = id
 		r.showLeaderLocked(id, term)
 	}
+	r.awaitExpiryLocked()
 }
 
 // HearLeader takes the sender of a heartbeat for the leader, if that is news. Raft learns of a new leader
-// only after an fsync, so a member whose disk stalls would go on sending to the old one.
+// only after an fsync, so a member whose disk stalls would go on sending to the old one. A heartbeat also
+// counts as an announcement, since the leader sends none while its heartbeats arrive in time.
 func (r *Replica) HearLeader(id, term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if term >= r.leader.Term {
-		r.forgotten = false
+		r.forgotten, r.announced = false, announcement{term, time.Now().Add(r.ElectionTimeout)}
 	}
 	if r.isNewsLocked(term) {
 		r.named = id
@@ -86,7 +88,14 @@ func (r *Replica) HearAnnouncement(id, term uint64) {
 		r.showLeaderLocked(id, term)
 	}
 	r.announced = announcement{term, time.Now().Add(r.ElectionTimeout)}
-	time.AfterFunc(r.ElectionTimeout, r.expireAnnouncement)
+	r.awaitExpiryLocked()
+}
+
+// awaitExpiryLocked starts a timer if the leader rests on an announcement alone.
+func (r *Replica) awaitExpiryLocked() {
+	if r.forgotten && r.named != 0 {
+		time.AfterFunc(time.Until(r.announced.until), r.expireAnnouncement)
+	}
 }
 
 func (r *Replica) expireAnnouncement() {

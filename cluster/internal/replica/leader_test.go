@@ -57,6 +57,8 @@ func TestAnnouncementOutlastsRaftsLeader(t *testing.T) {
 			{func() { r.HearAnnouncement(8, 1) }, 0},
 			{func() { r.HearAnnouncement(9, 3) }, 9},
 			{expiry, 0},
+			{func() { r.HearLeader(9, 3); r.setLeader(0, 3) }, 9},
+			{expiry, 0},
 			{func() { r.HearAnnouncement(9, 3); r.HearLeader(9, 3); expiry() }, 9},
 			{func() { r.DoubtLeader(true); r.HearAnnouncement(9, 3) }, 0},
 		} {

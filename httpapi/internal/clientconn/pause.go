@@ -5,11 +5,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 const (
 	// A process that has had no beat for minPause has been paused.
-	beatInterval = 250 * time.Millisecond
+	beatInterval = 200 * time.Millisecond
 	minPause     = time.Second
 
 	// aftermath is how long after a pause the sockets may still hold requests from it.
@@ -31,11 +33,9 @@ type Pauses struct {
 func WatchPauses(ctx context.Context) *Pauses {
 	p := &Pauses{start: time.Now()}
 	go func() {
-		beats := time.NewTicker(beatInterval)
-		defer beats.Stop()
 		for {
 			select {
-			case <-beats.C:
+			case <-beat.Next(beatInterval):
 				p.noteRunning()
 			case <-ctx.Done():
 				return
