@@ -19,6 +19,9 @@ type options struct {
 	servers          []string
 	workloads        []string
 	replace          parameters // those that are not 0 replace the workloads' own
+	scale            int        // multiplies the keys, watchers and jobs
+	memoryLimit      string     // of witan; "" = its default
+	restart          bool       // before each workload is measured
 	groups, rounds   int
 	warmUp, duration time.Duration
 	sizing, v3, auth bool
@@ -53,6 +56,9 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.replace.jobs, "jobs", 0, "jobs that go through a queue before it is listed, or that it has before a claim"+own)
 	fs.DurationVar(&o.replace.updates, "updates", 0, "how long keys are updated before they are listed"+own)
 	fs.IntVar(&o.replace.volume, "volume", 0, "`bytes` to store while disk writes are counted"+own)
+	fs.IntVar(&o.scale, "scale", 1, "multiply the keys, watchers and jobs of each workload")
+	fs.StringVar(&o.memoryLimit, "memory-limit", "", "witan's memory limit, a `size` such as 256MiB, unless a workload names its own")
+	fs.BoolVar(&o.restart, "restart", false, "kill and start the servers between the preparation of a workload and its rounds")
 	fs.IntVar(&o.groups, "groups", 1, "witan's key groups")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
 	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round")
@@ -123,11 +129,13 @@ func (o options) validate() error {
 	for _, n := range o.sizes {
 		between("--sizes", n, 1, 100_000_000)
 	}
-	check(!o.sizing || !o.v3 && slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && len(o.workloads) == len(workloads()),
+	check(!o.sizing || !o.v3 && slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && o.scale == 1 && len(o.workloads) == len(workloads()),
 		"--sizing has its own servers, workloads and parameters")
 	check(!o.dns || !o.v3 && !o.sizing && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--dns measures one member of witan")
 	check(!o.uses || !o.v3 && !o.sizing && !o.dns && o.against == "" && slices.Equal(o.servers, o.usesServers()) && o.replace.members == 0,
 		"--uses has its own servers and members")
+	between("--scale", o.scale, 1, 100)
+	check(!o.write || o.memoryLimit == "" && !o.restart, "--write: the tables cannot show --memory-limit or --restart")
 	between("--groups", o.groups, 1, 64)
 	between("--rounds", o.rounds, 1, 1000)
 	check(o.replace.jobs >= 0 && o.replace.volume >= 0 && o.replace.updates >= 0 && o.warmUp >= 0,
@@ -159,6 +167,7 @@ func (o options) selected() (list []workload) {
 	for _, w := range o.all() {
 		if slices.Contains(o.workloads, w.name) {
 			w.parameters = w.replacedBy(o.replace)
+			w.keys, w.watchers, w.jobs = w.keys*o.scale, w.watchers*o.scale, w.jobs*o.scale
 			list = append(list, w)
 		}
 	}

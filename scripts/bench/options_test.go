@@ -22,6 +22,9 @@ func TestFlags(t *testing.T) {
 		{"--members 10 --rounds 0", "--rounds: 0 is not between"},
 		{"--duration 0s", "must be positive"},
 		{"--workloads ,", "an empty list"},
+		{"--scale 10 --memory-limit 256MiB --restart", ""},
+		{"--scale 0", "--scale: 0 is not between"},
+		{"--restart --write", "the tables cannot show"},
 		{"--sizing --sizes 10,20", ""},
 		{"--sizing --sizes 0", "--sizes: 0 is not between"},
 		{"--sizing --keys 10", "--sizing has its own"},
@@ -46,7 +49,7 @@ func TestFlags(t *testing.T) {
 }
 
 func TestFlagsReplaceOnlyWhatAWorkloadUses(t *testing.T) {
-	o, err := parseFlags(strings.Fields("--workloads put,queue-10k,queue --keys 7 --jobs 5 --members 3"), new(bytes.Buffer))
+	o, err := parseFlags(strings.Fields("--workloads put,queue-10k,queue --keys 7 --jobs 5 --members 3 --scale 2"), new(bytes.Buffer))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,8 +58,8 @@ func TestFlagsReplaceOnlyWhatAWorkloadUses(t *testing.T) {
 		got += w.title() + "\n"
 	}
 	const want = `list a queue with one job, after 0 jobs, 3 members
-list a queue with one job, after 5 jobs, 3 members
-PUT of 64 B, 64 connections, 7 keys, 3 members
+list a queue with one job, after 10 jobs, 3 members
+PUT of 64 B, 64 connections, 14 keys, 3 members
 `
 	if got != want {
 		t.Errorf("got:\n%s", got)

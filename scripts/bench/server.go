@@ -28,8 +28,9 @@ const etcd37 = "bin/etcd-3.7"
 type product struct {
 	name   string
 	binary string
-	v3     bool // it is called by gRPC
-	dns    bool // it serves DNS too
+	v3     bool     // it is called by gRPC
+	dns    bool     // it serves DNS too
+	flags  []string // for witan
 }
 
 // productsOf finds the binaries of --servers.
@@ -37,6 +38,9 @@ func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
 		p := product{name: name, v3: o.v3 || o.uses && name == etcdName, dns: o.dns}
+		if o.memoryLimit != "" && name != etcdName {
+			p.flags = []string{"--memory-limit", o.memoryLimit}
+		}
 		var err error
 		switch name {
 		case etcdName:
@@ -95,6 +99,7 @@ func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 		}
 		config.Extra = []string{"--listen-dns", c.dns}
 	}
+	config.Extra = append(config.Extra, p.flags...)
 	if c.Cluster, err = procs.New(config); err != nil {
 		c.releaseDNS()
 		return nil, errors.Join(err, os.RemoveAll(dir))

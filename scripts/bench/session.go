@@ -115,6 +115,11 @@ func (s *session) runWorkload(ctx context.Context, w workload, targets []*target
 				return fmt.Errorf("%s: %w", t.product.name, err)
 			}
 		}
+		if s.restart {
+			if _, err := measureRestart(ctx, t, turn{}); err != nil {
+				return err
+			}
+		}
 		if err := t.settle(ctx); err != nil {
 			return err
 		}

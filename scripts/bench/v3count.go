@@ -82,6 +82,17 @@ func pageAmidWrites(ctx context.Context, c *caller) error {
 	return cmp.Or(failed, err)
 }
 
+// overwritePods replaces keysPerTxn pods that lie far apart, in one transaction.
+func overwritePods(ctx context.Context, c *caller) error {
+	var txn pb.TxnRequest
+	puts := min(keysPerTxn, c.keys)
+	for i, part := 0, c.keys/puts; i < puts; i++ {
+		txn.Success = append(txn.Success, putOp(podKey(uint64(i*part+c.random.IntN(part))), c.pod(), 0))
+	}
+	_, err := c.kv.Txn(ctx, &txn)
+	return err
+}
+
 // measureFirstCount measures the CPU time of a start after kill -9 and of one count, in seconds. The start is
 // part of it because etcd reads all keys then, and witan at the first count.
 func measureFirstCount(ctx context.Context, t *target, u turn) (sample, error) {

@@ -96,6 +96,7 @@ func kubernetesWorkloads() []workload {
 			prepare: limited, measure: measureFirstCount, unit: inSeconds},
 		v3Row("count-1m", "count {keys} of up to {size}", "million", million, fillPods, countPods),
 		v3Row("page-1m", "the first 500 of {keys} of up to {size}, with their count", "million", million, fillPods, pagePods),
+		v3Row("overwrite-1m", fmt.Sprint("a transaction that overwrites ", keysPerTxn, " of {keys}, {callers}"), "million", million, fillPods, overwritePods),
 		{name: "resume", label: "one of {watchers} of different prefixes resumes {revisions} behind", series: "behind", parameters: behind,
 			prepare: missRevisions, measure: measureResume(false)},
 		{name: "resume-restarted", label: "one of {watchers} resumes {revisions} behind, after a restart", series: "behind", parameters: behind,
