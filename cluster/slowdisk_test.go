@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -238,5 +239,30 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 				t.Fatalf("renewed %v, %v", renewed, err)
 			}
 		}
+	})
+}
+
+// Raft would pause all writes for eight election timeouts when a follower holds too many entries.
+func TestSlowFollowerStopsNoWrites(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		for i := range 3 {
+			c.Config(i).MemoryLimit = 128 << 20 // the smallest queues
+		}
+		c.Restart(0, 1, 2)
+		letLeadAll(t, c.Nodes[0])
+		c.Host(1).SlowDisk(time.Second)
+		value := strings.Repeat("x", 1<<20)
+		for i := range 70 {
+			begun := time.Now()
+			if mustPut(t, c.Nodes[0], "/large", value); time.Since(begun) > time.Second {
+				t.Fatalf("write %d took %v", i, time.Since(begun))
+			}
+			time.Sleep(40 * time.Millisecond)
+		}
+		mustPut(t, c.Nodes[0], "/last", "")
+		c.Host(1).SlowDisk(0)
+		poll.Until(t, "the follower has caught up", func() bool { return exists(t, c.Nodes[1], "/last") })
 	})
 }

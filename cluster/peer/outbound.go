@@ -172,6 +172,7 @@ func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	if c.link != nil { // the time to connect is no part of a round trip
 		c.stamp(batch.Requests, now)
 	}
+	c.t.withholdSizes(batch.Requests)
 	c.t.backlogs.sending(c.to, batch.Requests, now.Sub(c.t.epoch))
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {

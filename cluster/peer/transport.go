@@ -60,6 +60,10 @@ type Config struct {
 	// TooLarge is called when a snapshot that this member sends fills most of the room that its receiver
 	// has. It must not block, and may be nil.
 	TooLarge func(shard uint64, room int64)
+	// Applied returns the raft index up to which a replica has applied its log, or false if it needs no limit. It must
+	// not block. The replica gets no entries while it has MaxUnapplied bytes to apply. If it is nil, raft's own limit holds.
+	Applied      func(shard uint64) (index uint64, ok bool)
+	MaxUnapplied uint64
 	// Silence is the time without messages after which Alive reports false. The minimum is 5 s.
 	Silence time.Duration
 	// Replicas is used to validate incoming messages.
@@ -104,6 +108,7 @@ type Transport struct {
 	budget    frameBudget
 	changes   configChanges
 	appends   appends
+	intake    intake
 	traffic   traffic
 	backlogs  *backlogs
 	repeating sync.Map // shards for which repeatTimeoutNow is running

@@ -28,6 +28,10 @@ func (c *Config) raftQueueBytes() uint64 {
 	return uint64(max(c.scaledBytes(64<<20, 16<<20, 1), int64(c.MaxRequestBytes)*3/2))
 }
 
+// MaxUnappliedBytes limits the committed entries that a follower holds for a group. It leaves room for the
+// uncommitted ones, because a replica that has reached raft's own limit rejects writes for a while if it becomes the leader.
+func (c *Config) MaxUnappliedBytes() uint64 { return c.raftQueueBytes() / 2 }
+
 // logMemtableBytes is the size of all memtables of the raft log.
 func (c *Config) logMemtableBytes() uint64 {
 	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, raftlog.MinMemtableBytes, 1))

@@ -22,6 +22,16 @@ func (h *Handler) Position(shard uint64) (peer.Position, bool) {
 	return h.Groups.Host.Position(shard)
 }
 
+// Applied is peer.Config.Applied. The meta group has no store, and few entries.
+func (h *Handler) Applied(shard uint64) (index uint64, ok bool) {
+	g := h.Groups.ByShard(shard)
+	if g == nil {
+		return 0, false
+	}
+	_, index = g.Store.Position()
+	return index, true
+}
+
 // Log implements peer.Replicas.
 func (h *Handler) Log(shard, index uint64) (last, term uint64, ok bool) {
 	if !h.Life.Reached(lifecycle.StartingReplicas) {

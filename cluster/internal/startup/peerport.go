@@ -17,6 +17,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce, Dialed: s.failedDials.Record,
 		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement,
 		SnapshotRoom: func() int64 { return s.Groups.Disk.SnapshotRoom() }, NoRoom: s.makeRoom, TooLarge: h.FitSnapshot,
+		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
 		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
 		Origin:   peer.Origin{Instance: id.Instance, Boots: id.Boots},
 		Instance: directory.Instance, Admit: directory.Admit, Refused: s.rejections.Refused, Replicas: h,
