@@ -83,3 +83,20 @@ func TestStalledLeaderIsNotAnnounced(t *testing.T) {
 		writer.Wait()
 	})
 }
+
+// Raft sends the next append of 512 KiB only with a new entry, or when a heartbeat has had its response.
+func TestMemberOfAnIdleClusterCatchesUpAtOnce(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		letLeadAll(t, c.Nodes[0])
+		c.Stop(2)
+		for range 60 {
+			mustPut(t, c.Nodes[0], "/large", strings.Repeat("x", 300<<10))
+		}
+		begun := time.Now()
+		if c.Restart(2); !exists(t, c.Nodes[2], "/large") || time.Since(begun) > 2*time.Second {
+			t.Errorf("it has taken %v of simulated time", time.Since(begun))
+		}
+	})
+}

@@ -108,6 +108,7 @@ type Transport struct {
 	budget    frameBudget
 	changes   configChanges
 	appends   appends
+	catchUp   catchUp
 	intake    intake
 	traffic   traffic
 	backlogs  *backlogs
@@ -141,6 +142,7 @@ func New(cfg Config) *Transport {
 		contacts: make(map[uint64]contact),
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
+		catchUp:  catchUp{sent: map[remoteReplica]uint64{}},
 		backlogs: newBacklogs(),
 		budget:   frameBudget{left: largeFrames},
 
