@@ -84,7 +84,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if simtest.Of(tb) != nil {
 			cfg.MemoryLimit = simulatedMemory
 		}
-		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel).With().Timestamp().Logger()
+		cfg.Logger = zerolog.New(simtest.LogWriter(tb)).Level(zerolog.InfoLevel).With().Timestamp().Logger()
 		c.configs = append(c.configs, cfg)
 	}
 	c.Nodes = make([]*cluster.Node, len(peers))

@@ -32,7 +32,7 @@ func TestRestoreRejects(t *testing.T) {
 		file, _ = clustertest.Backup(t, c.Nodes[0])
 		valid = *c.Config(0)
 	})
-	valid.Logger = zerolog.New(zerolog.NewTestWriter(t))
+	valid.Logger = zerolog.New(simtest.LogWriter(t))
 	for name, tc := range map[string]struct {
 		change func(cfg *cluster.Config)
 		file   []byte

@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // TestMemberInProcess runs a member in this process, as main does.
@@ -105,7 +106,7 @@ func testConfig(t *testing.T) config.Config {
 }
 
 func testService(t *testing.T, c config.Config) *service {
-	return &service{cfg: &c, log: newLogger(zerolog.NewTestWriter(t), "warn"), observer: observe.New(observe.Config{})}
+	return &service{cfg: &c, log: newLogger(simtest.LogWriter(t), "warn"), observer: observe.New(observe.Config{})}
 }
 
 // TestReadyLines checks the log lines that other projects' test suites wait for (docs/internals/v2-contract.md §5.9).

@@ -148,7 +148,7 @@ func TestV3Maintenance(t *testing.T) {
 		c.Restart(0)
 		c.Host(0).SlowDisk(time.Millisecond) // or no request would take any time
 		var slow atomic.Int64
-		log := zerolog.New(zerolog.NewTestWriter(t)).Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
+		log := zerolog.New(simtest.LogWriter(t)).Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
 			if text == "a v3 request was slow" {
 				slow.Add(1)
 			}
