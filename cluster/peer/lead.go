@@ -44,11 +44,11 @@ func (b *backlogs) answer(from remoteReplica, stamp time.Duration) {
 }
 
 // announce reports whether a replica should get an announcement now: if no heartbeat has followed the last entries
-// to it, or to keep the connection for posts open, because a full link would delay its handshake.
+// to it, or to open the connection for posts and keep it open, because a full link would delay its handshake.
 func (b *backlogs) announce(to remoteReplica, now time.Duration) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.answered[to] > b.entries[to.member] && now-b.announced[to] < outboxIdle/2 {
+	if last, ever := b.announced[to]; ever && now-last < outboxIdle/2 && b.answered[to] > b.entries[to.member] {
 		return false
 	}
 	b.announced[to] = now

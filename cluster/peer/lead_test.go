@@ -17,8 +17,8 @@ func TestLeadIsAnnouncedWhileEntriesMayBeOnTheirWay(t *testing.T) {
 		}
 	}
 
-	expect("at first", true)
 	b.answer(replica, now)
+	expect("at first, to open the connection", true)
 	b.sending(replica.member, []pb.Message{{Type: pb.Heartbeat}}, now+1)
 	expect("after a response", false)
 
