@@ -89,7 +89,7 @@ func verifyTable(path string) (err error) {
 
 // verifyBlocks verifies that the blocks are intact and cover r without gaps.
 func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
-	in := bufio.NewReaderSize(r, 1<<18)
+	in := bufio.NewReaderSize(r, 1<<16)
 	var at uint64
 	var raw, plain []byte
 	var o fb.BlockOffset
