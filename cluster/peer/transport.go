@@ -43,8 +43,8 @@ type Config struct {
 	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
 	// and may be nil.
 	Dialed func(member uint64, err error)
-	// RoundTrip receives the time from a heartbeat to its response, about once a second for each member
-	// that follows this one. It must not block, and may be nil.
+	// RoundTrip receives the time from a heartbeat to its response, about once a second for each replica
+	// that follows this member. It must not block, and may be nil.
 	RoundTrip func(member uint64, took time.Duration)
 	// Receive gets what another member has given to Post. It must not block. An error ends the connection.
 	// If it is nil, the member takes no posts.
