@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
@@ -99,4 +100,34 @@ func TestMemberOfAnIdleClusterCatchesUpAtOnce(t *testing.T) {
 			t.Errorf("it has taken %v of simulated time", time.Since(begun))
 		}
 	})
+}
+
+// Of two survivors that stand within a round trip, each would vote for itself, and both would wait for a new timeout.
+// Each group draws its own timeouts, so many groups make that likely.
+func TestSurvivorsDoNotSplitTheirVotes(t *testing.T) {
+	t.Parallel()
+	for _, delay := range []time.Duration{time.Millisecond, 75 * time.Millisecond} { // four round trips, for connecting and asking, are less than a timeout
+		t.Run(delay.String(), func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 8})
+				letLeadAll(t, c.Nodes[0])
+				time.Sleep(time.Second) // all logs are equal
+				before := c.Nodes[0].Status()
+				c.Host(1).SetLink(c.Host(2), simtest.Link{Delay: delay})
+				c.Host(2).SetLink(c.Host(1), simtest.Link{Delay: delay})
+				simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+				for i, old := range before.Groups {
+					var now cluster.GroupStatus
+					poll.Until(t, "there is a new leader", func() bool {
+						now = c.Nodes[1].Status().Groups[i]
+						return now.Leader != 0 && now.Leader != before.ID
+					})
+					if now.Term != old.Term+1 {
+						t.Errorf("group %d has needed %d elections", i, now.Term-old.Term)
+					}
+				}
+			})
+		})
+	}
 }

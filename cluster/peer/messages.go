@@ -56,7 +56,7 @@ var (
 	errPayload = errors.New("it has an unexpected payload")
 )
 
-// filter removes the invalid messages from a batch. It returns an error, which ends the connection,
+// filter removes the messages that raft must not get from a batch. It returns an error, which ends the connection,
 // if the batch names a wrong cluster, sender or receiver.
 func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
 	if batch.DeploymentId != t.cfg.Cluster || batch.SourceAddress != Target(sender.from) || batch.BinVer != raftio.TransportBinVersion {
@@ -75,6 +75,9 @@ func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
 		}
 		if err := t.check(sender, m, p); err != nil {
 			t.logRejected(sender.from, m, err)
+			continue
+		}
+		if t.preVotes.drops(m) {
 			continue
 		}
 		if m.Type == pb.Heartbeat && t.cfg.Heartbeat != nil {

@@ -174,6 +174,7 @@ func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	}
 	c.t.withholdSizes(batch.Requests)
 	c.t.catchUp.sending(batch.Requests)
+	c.t.preVotes.sending(batch.Requests)
 	c.t.backlogs.sending(c.to, batch.Requests, now.Sub(c.t.epoch))
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {

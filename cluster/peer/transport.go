@@ -109,6 +109,7 @@ type Transport struct {
 	changes   configChanges
 	appends   appends
 	catchUp   catchUp
+	preVotes  preVotes
 	intake    intake
 	traffic   traffic
 	backlogs  *backlogs
@@ -143,6 +144,7 @@ func New(cfg Config) *Transport {
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
 		catchUp:  catchUp{sent: map[remoteReplica]uint64{}},
+		preVotes: preVotes{latest: map[remoteReplica]preVote{}},
 		backlogs: newBacklogs(),
 		budget:   frameBudget{left: largeFrames},
 
