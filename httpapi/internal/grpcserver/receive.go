@@ -65,7 +65,7 @@ func (c *Call) RecvMsg(m any) error {
 		return nil
 	}
 	defer data.Free()
-	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
+	whole := data.MaterializeToBuffer(buffers)
 	defer whole.Free()
 	if _, txn := m.(*pb.TxnRequest); txn && whole.Len() > smallRequest && !share.Take(partBytes*ScanTxn(whole.ReadOnlyData()).Parts) {
 		return errNoMemory

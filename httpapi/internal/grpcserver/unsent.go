@@ -29,6 +29,10 @@ const (
 	maxPooled = 4 << 20
 )
 
+// buffers is the pool for whole messages. grpc-go's default pool has no size between 32 KiB and 1 MiB, and clears
+// all of a buffer each time.
+var buffers = mem.NewTieredBufferPool(4<<10, 8<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20)
+
 // unsent counts the responses that grpc-go holds for one connection. It is the pool of their buffers,
 // so it learns when each has been written or dropped.
 //
@@ -52,7 +56,7 @@ func (u *unsent) Get(size int) *[]byte {
 	if size > maxPooled {
 		b = new(make([]byte, size))
 	} else {
-		b = mem.DefaultBufferPool().Get(max(size, minBuffer))
+		b = buffers.Get(max(size, minBuffer))
 		*b = (*b)[:size]
 	}
 	u.add(cap(*b))
@@ -63,7 +67,7 @@ func (u *unsent) Get(size int) *[]byte {
 func (u *unsent) Put(b *[]byte) {
 	u.add(-cap(*b))
 	if cap(*b) <= maxPooled {
-		mem.DefaultBufferPool().Put(b)
+		buffers.Put(b)
 	}
 }
 
