@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -88,18 +89,31 @@ func TestStalledLeaderIsNotAnnounced(t *testing.T) {
 // Raft sends the next append of 512 KiB only with a new entry, or when a heartbeat has had its response.
 func TestMemberOfAnIdleClusterCatchesUpAtOnce(t *testing.T) {
 	t.Parallel()
-	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Start(t, clustertest.Options{Members: 3})
-		letLeadAll(t, c.Nodes[0])
-		c.Stop(2)
-		for range 60 {
-			mustPut(t, c.Nodes[0], "/large", strings.Repeat("x", 300<<10))
-		}
-		begun := time.Now()
-		if c.Restart(2); !exists(t, c.Nodes[2], "/large") || time.Since(begun) > 2*time.Second {
-			t.Errorf("it has taken %v of simulated time", time.Since(begun))
-		}
-	})
+	for groups, link := range map[int]simtest.Link{1: {}, 4: {BytesPerSecond: 32 << 20, Delay: 5 * time.Millisecond}} {
+		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				const writes = 80
+				c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
+				letLeadAll(t, c.Nodes[0])
+				c.Stop(2)
+				for i := range writes {
+					mustPut(t, c.Nodes[0], fmt.Sprint("/k", i), strings.Repeat("x", 300<<10))
+				}
+				c.Host(0).SetLink(c.Host(2), link)
+				begun := time.Now()
+				c.Restart(2)
+				for i := range writes {
+					if !exists(t, c.Nodes[2], fmt.Sprint("/k", i)) {
+						t.Fatalf("key %d is missing", i)
+					}
+				}
+				if took := time.Since(begun); took > 2*time.Second {
+					t.Errorf("it has taken %v of simulated time", took)
+				}
+			})
+		})
+	}
 }
 
 // Of two survivors that stand within a round trip, each would vote for itself, and both would wait for a new timeout.
