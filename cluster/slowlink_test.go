@@ -145,3 +145,51 @@ func TestSurvivorsDoNotSplitTheirVotes(t *testing.T) {
 		})
 	}
 }
+
+// Each write makes raft send the next append to a member that lags, however many are waiting for its link.
+func TestCatchingUpOnASlowLinkAmidWrites(t *testing.T) {
+	t.Parallel()
+	for name, stopped := range map[string][]int{"beside a quorum": nil, "for the quorum": {1}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				const writes, size, rate = 120, 400 << 10, 4 << 20
+				c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+				for i := range 3 {
+					c.Config(i).MemoryLimit = 128 << 20 // the smallest queues
+				}
+				c.Restart(0, 1, 2)
+				letLeadAll(t, c.Nodes[0])
+				c.Stop(2)
+				for range writes {
+					mustPut(t, c.Nodes[0], "/large", strings.Repeat("x", size))
+				}
+				c.Host(0).SetLink(c.Host(2), simtest.Link{BytesPerSecond: rate})
+				leader := c.Nodes[0]
+				term, begun := leader.Status().Term, time.Now()
+
+				ctx, leave := context.WithCancel(t.Context())
+				var writers sync.WaitGroup
+				writers.Go(func() {
+					for ctx.Err() == nil {
+						_, _ = leader.Do(ctx, withTTL("/small", 600, false), 0) // it waits while there is no quorum
+						time.Sleep(20 * time.Millisecond)
+					}
+				})
+				writers.Go(func() {
+					time.Sleep(3 * time.Second)
+					for _, i := range stopped {
+						simtest.Partition([]*simtest.Host{c.Host(i)}, []*simtest.Host{c.Host(0), c.Host(2)})
+					}
+				})
+				c.Restart(2)
+				took, least := time.Since(begun), writes*size*time.Second/rate
+				leave()
+				writers.Wait()
+				if !exists(t, c.Nodes[2], "/large") || took > least*4/3 || leader.Status().Term != term {
+					t.Errorf("it has taken %v where the link needs %v, and %d elections", took, least, leader.Status().Term-term)
+				}
+			})
+		})
+	}
+}

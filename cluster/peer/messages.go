@@ -86,7 +86,7 @@ func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
 		if m.Type == pb.Heartbeat && m.Commit > p.Commit {
 			more = t.splitHeartbeat(m, p, more)
 		}
-		more = t.catchUp.prompt(m, more)
+		more = t.progress.received(m, more)
 		t.limitIntake(m)
 		kept = append(kept, *m)
 	}

@@ -160,8 +160,24 @@ func (c *messageConn) drop() {
 // dropped. It never returns an error, which would open Dragonboat's circuit breaker.
 func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 	c.t.batches.Add(1)
-	c.sendBatch(batch)
+	for rest := batch.Requests; len(rest) > 0; {
+		n := fillFrame(rest)
+		batch.Requests, rest = rest[:n], rest[n:]
+		c.sendBatch(batch)
+	}
 	return nil
+}
+
+// fullFrame is the size from which a frame takes no more messages. Dragonboat's batches have up to 64 MiB. As one
+// frame on a slow link they would cause a long silence, and then a burst of responses.
+const fullFrame = 256 << 10
+
+// fillFrame returns how many of the messages go into the next frame.
+func fillFrame(messages []pb.Message) (n int) {
+	for size := 0; n < len(messages) && size < fullFrame; n++ {
+		size += messages[n].SizeUpperLimit()
+	}
+	return n
 }
 
 func (c *messageConn) sendBatch(batch pb.MessageBatch) {
@@ -173,7 +189,7 @@ func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 		c.stamp(batch.Requests, now)
 	}
 	c.t.withholdSizes(batch.Requests)
-	c.t.catchUp.sending(batch.Requests)
+	c.t.progress.sending(batch.Requests)
 	c.t.preVotes.sending(batch.Requests)
 	c.t.backlogs.sending(c.to, batch.Requests, now.Sub(c.t.epoch))
 	need := frameHeader + batch.SizeUpperLimit()

@@ -108,7 +108,7 @@ type Transport struct {
 	budget    frameBudget
 	changes   configChanges
 	appends   appends
-	catchUp   catchUp
+	progress  progress
 	preVotes  preVotes
 	intake    intake
 	traffic   traffic
@@ -143,7 +143,7 @@ func New(cfg Config) *Transport {
 		contacts: make(map[uint64]contact),
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
-		catchUp:  catchUp{sent: map[remoteReplica]uint64{}},
+		progress: progress{of: map[remoteReplica]*followerLog{}},
 		preVotes: preVotes{latest: map[remoteReplica]preVote{}},
 		backlogs: newBacklogs(),
 		budget:   frameBudget{left: largeFrames},
