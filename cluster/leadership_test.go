@@ -122,3 +122,29 @@ func TestMoveLeader(t *testing.T) {
 		})
 	})
 }
+
+// A leader takes no writes while it waits for the target of a transfer to catch up.
+func TestNoLeadershipForLaggingMember(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
+		logs := []*simtest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
+		c.Restart(0, 1, 2)
+		letLeadAll(t, c.Nodes[0])
+		c.Host(2).SlowDisk(2 * time.Second)
+		for i := range 400 {
+			mustPut(t, c.Nodes[0], fmt.Sprint("/k", i), "v")
+			time.Sleep(50 * time.Millisecond)
+		}
+		for _, log := range logs {
+			if attempts := log.With("leadership given away", `"to":"m2"`); len(attempts) > 0 {
+				t.Error(attempts)
+			}
+		}
+		c.Host(2).SlowDisk(0)
+		poll.Until(t, "m2 leads a group", func() bool {
+			s := c.Nodes[2].Status()
+			return slices.ContainsFunc(s.Groups, func(g cluster.GroupStatus) bool { return g.Leader == s.ID })
+		})
+	})
+}

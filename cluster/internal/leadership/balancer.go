@@ -60,7 +60,7 @@ func (b *Balancer) balance(ctx context.Context) {
 		return
 	}
 	for _, target := range r.Voters() {
-		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) {
+		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) && b.keepsUp(ctx, r, target) {
 			moved := r.TransferLeader(target, b.ElectionTimeout)
 			b.Log.Info().Any("group", r.Label()).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
 				Msg("leadership given away to spread the load")
@@ -85,4 +85,15 @@ func (b *Balancer) canLead(ctx context.Context, member uint64) bool {
 		d, err := b.Dialer.Describe(ctx, u)
 		return err == nil && d.Resting
 	})
+}
+
+// keepsUp reports whether a member has all that is committed now, a tick later. A transfer would wait for it.
+func (b *Balancer) keepsUp(ctx context.Context, r *replica.Replica, member uint64) bool {
+	position, ok := r.Host.Position(r.Shard)
+	select {
+	case <-time.After(r.Tick):
+		return ok && b.Transport.Acknowledged(member, r.Shard) >= position.Commit
+	case <-ctx.Done():
+		return false
+	}
 }
