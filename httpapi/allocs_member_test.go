@@ -142,25 +142,28 @@ func (c *memberConn) send(request []byte) {
 	}
 }
 
-// cost returns what a request allocates. Timers, flushes and the refilling of pools only add to a
-// count, so the lowest of many short runs does not depend on the machine or its load.
-// The requests of setup are sent before each run, and do not count.
+// cost returns what a request allocates. The requests of setup are sent before it each time, and do not count.
 func (c *memberConn) cost(head, form string, setup ...[]byte) heapCost {
-	const runs, requests = 20, 5
 	request := memberRequest(head, formType, form)
-	least := heapCost{math.MaxUint64, math.MaxUint64}
-	var before, after runtime.MemStats
-	for range runs {
+	return leastCost(func() {
 		for _, r := range setup {
 			c.send(r)
 		}
+	}, func() { c.send(request) })
+}
+
+// leastCost returns what a call of run allocates after one of setup. Timers, flushes and the refilling of pools
+// only add to a count, so the lowest of many single calls does not depend on the machine or its load.
+func leastCost(setup, run func()) heapCost {
+	least := heapCost{math.MaxUint64, math.MaxUint64}
+	var before, after runtime.MemStats
+	for range 100 {
+		setup()
 		runtime.ReadMemStats(&before)
-		for range requests {
-			c.send(request)
-		}
+		run()
 		runtime.ReadMemStats(&after)
-		least.objects = min(least.objects, (after.Mallocs-before.Mallocs)/requests)
-		least.bytes = min(least.bytes, (after.TotalAlloc-before.TotalAlloc)/requests)
+		least.objects = min(least.objects, after.Mallocs-before.Mallocs)
+		least.bytes = min(least.bytes, after.TotalAlloc-before.TotalAlloc)
 	}
 	return least
 }

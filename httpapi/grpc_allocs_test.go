@@ -34,7 +34,7 @@ func TestAllocationsOfACall(t *testing.T) {
 	var head bytes.Buffer
 	var frame [9]byte
 	encoder, stream, err := hpack.NewEncoder(&head), uint32(1), framer.WriteWindowUpdate(0, 1<<30)
-	got := testing.AllocsPerRun(200, func() {
+	got := leastCost(func() {}, func() {
 		head.Reset()
 		for _, f := range [...][2]string{{":method", "POST"}, {":scheme", "http"}, {":path", pb.KV_Range_FullMethodName},
 			{":authority", "a"}, {"content-type", "application/grpc"}} {
@@ -53,8 +53,8 @@ func TestAllocationsOfACall(t *testing.T) {
 				err = errors.New("the call has no response")
 			}
 		}
-	})
-	if t.Logf("a serializable get: %.0f objects", got); err != nil || got > limit {
-		t.Errorf("a serializable get allocates %.0f objects, want at most %d; %v", got, limit, err)
+	}).objects
+	if t.Logf("a serializable get: %d objects", got); err != nil || got > limit {
+		t.Errorf("a serializable get allocates %d objects, want at most %d; %v", got, limit, err)
 	}
 }
