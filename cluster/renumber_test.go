@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
@@ -13,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/startindex"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
@@ -70,9 +72,13 @@ func TestNumbersNeverGoBack(t *testing.T) {
 
 		restore := func(name string, file []byte, o clustertest.Options) {
 			c.Stop(0)
+			time.Sleep(time.Second)
 			c = clustertest.Restore(t, o, file)
 			checkAbove(t, c, seen)
 			seen = raiseNumbers(t, c.Nodes[0], name)
+			if max(seen.index, seen.users, uint64(seen.revision)) >= 1e14 {
+				t.Errorf("%s: Lua cannot write %+v", name, seen)
+			}
 		}
 		restore("of monday", monday, clustertest.Options{})
 		restore("of sunday", sunday, clustertest.Options{Groups: 2})
@@ -112,13 +118,105 @@ func TestInitialMembersAgreeOnTheFirstNumber(t *testing.T) {
 		seen := raiseNumbers(t, c.Nodes[0], "a")
 		c.Restart(2)
 		clustertest.SameHashes(t, c)
-		micros := uint64(before.UnixMicro())
-		checkAbove(t, c, numbers{micros, micros, int64(micros)})
+		clock := startindex.First(before, 0, zerolog.Nop())
+		checkAbove(t, c, numbers{clock, clock, int64(clock)})
 		if e, err := watchOne(t, c.Nodes[2], store.ParseKey("/"), seen.index); err != nil || e.Index != seen.index {
 			t.Errorf("the first change: %v, %v", e, err)
 		}
 		if next := raiseNumbers(t, c.Nodes[2], "b"); next.revision != seen.revision+1 || next.users != seen.users+1 {
 			t.Errorf("%+v follows %+v", next, seen)
 		}
+	})
+}
+
+func TestClusterBeginsWhereRestoreSays(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		members            int
+		bump, revisionBump uint64
+		force              bool
+		distance           int64 // from the backup; negative for the clock
+	}{
+		"by the clock":           {1, offline.DefaultIndexBump, 0, false, -1},
+		"no bump, and forced":    {1, 0, 0, true, 0},
+		"three members":          {3, 1000, 0, false, 1000},
+		"a bump in etcd's words": {1, offline.DefaultIndexBump, 1, false, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				source := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+				old := raiseNumbers(t, source, "old")
+				file, _ := clustertest.Backup(t, source)
+				c := clustertest.Prepare(t, clustertest.Options{Members: tt.members})
+				var r offline.Restored
+				for i := range c.Nodes {
+					cfg := c.Config(i).Offline()
+					cfg.RevisionBump, c.Config(i).ForceNewCluster = tt.revisionBump, tt.force
+					var err error
+					if r, err = offline.Restore(t.Context(), cfg, bytes.NewReader(file), tt.bump); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if tt.distance >= 0 && (r.FirstRevision != old.revision+tt.distance || r.FirstIndex != old.index+uint64(tt.distance)) {
+					t.Errorf("index %d and revision %d follow %+v", r.FirstIndex, r.FirstRevision, old)
+				}
+				time.Sleep(time.Second)
+				c.Restart([]int{0, 1, 2}[:tt.members]...)
+				if got := raiseNumbers(t, c.Nodes[0], "new"); got.index != r.FirstIndex+1 || got.revision != r.FirstRevision+1 || got.users < old.users+1000 {
+					t.Errorf("%+v follows index %d and revision %d", got, r.FirstIndex, r.FirstRevision)
+				}
+			})
+		})
+	}
+}
+
+// raftNumbers returns the terms and raft indexes that the clients of both APIs see.
+func raftNumbers(t *testing.T, n *cluster.Node) map[string]uint64 {
+	t.Helper()
+	v2, v3 := mustPut(t, n, "/k", ""), nodetest.Space(t, n).Status()
+	return map[string]uint64{
+		"X-Raft-Term": v2.Term, "X-Raft-Index": v2.RaftIndex, "the term in the statistics": n.Status().Term,
+		"raft_term": v3.Header.RaftTerm, "raftTerm": v3.RaftTerm, "raftIndex": v3.RaftIndex, "raftAppliedIndex": v3.RaftAppliedIndex,
+	}
+}
+
+func TestTermsRiseUnderOneClusterID(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
+		c := clustertest.Restore(t, clustertest.Options{Members: 2}, file)
+		id, seen := c.Nodes[0].ClusterID(), raftNumbers(t, c.Nodes[0])
+		stop := func(members ...int) {
+			for _, i := range members {
+				c.Stop(i)
+			}
+			time.Sleep(time.Second)
+		}
+		start := func(step string, members ...int) {
+			c.Restart(members...)
+			before := seen
+			for _, i := range members {
+				seen = raftNumbers(t, c.Nodes[i])
+				for name, number := range seen {
+					if number <= before[name] || c.Nodes[i].ClusterID() != id {
+						t.Errorf("%s: %s goes from %d in cluster %x to %d in %x", step, name, before[name], id, number, c.Nodes[i].ClusterID())
+					}
+				}
+			}
+			stop(members...)
+		}
+		stop(0, 1)
+		for i := range c.Nodes {
+			c.Config(i).DataDir = t.TempDir()
+			if _, err := offline.Restore(t.Context(), c.Config(i).Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
+				t.Fatal(err)
+			}
+		}
+		start("the same restore again", 0, 1)
+		c.Config(0).ForceNewCluster, c.Config(1).ForceNewCluster = true, true
+		start("a recovery", 0)
+		start("a restart", 0)
+		start("a recovery of the other member", 1)
 	})
 }

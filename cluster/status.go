@@ -87,7 +87,7 @@ func (n *Node) Status() Status {
 	leader, term, _ := n.keys.Groups[0].Leader()
 	s := Status{
 		ClusterID: n.members.Identity.ClusterID, ID: n.members.Identity.MemberID, Name: n.cfg.Name,
-		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.parts.Started,
+		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: n.groups.Meta.Offset.Term(term), StartTime: n.parts.Started,
 		Upgrade: n.parts.Upgrader.Status(),
 	}
 	s.AppendsReceived, s.AppendsSent = n.members.Transport.AppendFlows()
@@ -98,13 +98,13 @@ func (n *Node) Status() Status {
 	}
 	voters := replica.VotersByShard(n.groups.Host)
 	leader, term, _ = n.groups.Meta.Leader()
-	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[groupid.MetaShard]}
+	s.Meta = MetaStatus{Leader: leader, Term: n.groups.Meta.Offset.Term(term), Voters: voters[groupid.MetaShard]}
 	groups, _ := n.groups.Running()
 	for _, g := range n.keys.Groups {
 		leader, term, _ := g.Leader()
 		raftIndex, index, hash := g.Store.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
-			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
+			Group: g.ID, Leader: leader, Term: n.groups.Meta.Offset.Term(term), RaftIndex: raftIndex, Index: index, Hash: hash,
 			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.groups.StoreBytes(groups[g.ID]),
 		})
 		s.ClosedIndex = index
@@ -113,7 +113,7 @@ func (n *Node) Status() Status {
 		leader, term, _ := g.Leader()
 		raftIndex, _, hash := g.V3.Store.Digest()
 		s.Added = append(s.Added, AddedStatus{
-			Kind: g.Name(), Leader: leader, Term: term, RaftIndex: raftIndex, Hash: hash, Voters: voters[g.Shard], StoreBytes: n.groups.StoreBytes(g),
+			Kind: g.Name(), Leader: leader, Term: n.groups.Meta.Offset.Term(term), RaftIndex: raftIndex, Hash: hash, Voters: voters[g.Shard], StoreBytes: n.groups.StoreBytes(g),
 		})
 	}
 	for _, hub := range n.keys.Hubs() {

@@ -22,6 +22,14 @@ type Answer struct {
 	History *store.RevisionPage // the result for Read.History, in place of Event
 }
 
+// answer returns r with the raft term and index that clients see.
+func (n *Node) answer(r v2groups.Response) Answer {
+	if offset := n.groups.Meta.Offset; r.Term != 0 { // an invalid request has reached no group
+		r.Term, r.RaftIndex = offset.Term(r.Term), offset.Index(r.RaftIndex)
+	}
+	return Answer(r)
+}
+
 // Errors of requests, other than *store.Error. Compare with errors.Is.
 var (
 	// ErrTimeout means that no result came in time. A write may still happen.
@@ -49,7 +57,7 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 		return Answer{}, err
 	}
 	r, err := n.keys.Do(ctx, &cmd, seen)
-	return Answer(r), err
+	return n.answer(r), err
 }
 
 // ReadOnly reports whether writes other than deletes are rejected with ErrReadOnly.
@@ -71,7 +79,7 @@ type Read struct {
 // must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
 func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	found, err := n.keys.Get(ctx, v2groups.Read(r))
-	return Answer(found), err
+	return n.answer(found), err
 }
 
 // WaitIndex waits until this member has all changes at or below key up to index. After timeout,
@@ -84,5 +92,5 @@ func (n *Node) WaitIndex(ctx context.Context, key store.Key, index uint64, timeo
 // Answer.Index is delivered, so a client can resume from there.
 func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answer, error) {
 	w, r, err := n.keys.Watch(req)
-	return w, Answer(r), err
+	return w, n.answer(r), err
 }

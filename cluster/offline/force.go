@@ -42,6 +42,10 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 		log.Warn().Msg("--force-new-cluster was done at an earlier start and is not done again; remove the flag (a start without it makes it count again)")
 		return id, nil
 	}
+	if id != nil && !id.Started && hasInitialState(id) && len(id.Members) == 1 && id.Marked(datadir.Numbered) {
+		id.Forced = true // it was just restored and is alone already, so it keeps the numbers of the restore
+		return id, nil
+	}
 	log.Warn().Msg("--force-new-cluster: this member goes on alone; all other members are removed for good")
 	next, err := forcedIdentity(ctx, &c, id, lock)
 	if err != nil {

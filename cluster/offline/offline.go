@@ -31,7 +31,7 @@ type Config struct {
 	EventHistory int   // events kept per group; 0 keeps all that the stores have
 	MemoryLimit  int64 // bytes for the whole process; 0 means no limit
 	Logger       zerolog.Logger
-	Now          func() time.Time // the clock that numbers a recovered cluster; nil means time.Now
+	Now          func() time.Time // the clock that numbers a restored or recovered cluster; nil means time.Now
 
 	// The member and the cluster that Restore creates.
 	Name           string
@@ -41,7 +41,7 @@ type Config struct {
 	Groups         int // 0 means as many as the backup's cluster had
 	// MaxClusterVersion is the newest cluster version with which it may begin; 0 means any.
 	MaxClusterVersion int
-	// RevisionBump is etcdutl's --bump-revision. Unlike the bump of Restore, it is always added.
+	// RevisionBump is etcdutl's --bump-revision. Unless it is 0, it is an exact bump, even if it equals DefaultIndexBump.
 	RevisionBump uint64
 
 	// What Restore demands of a snapshot of etcd. By default its SHA-256 may be missing, but not wrong.
@@ -55,6 +55,13 @@ func (c *Config) stores(id *datadir.Identity) *groupstore.Config {
 		DataDir: c.DataDir, Identity: id, EventHistory: cmp.Or(c.EventHistory, math.MaxInt32),
 		MemoryLimit: c.MemoryLimit, Logger: c.Logger,
 	}
+}
+
+func (c *Config) now() time.Time {
+	if c.Now != nil {
+		return c.Now()
+	}
+	return time.Now()
 }
 
 func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", "cluster").Logger() }

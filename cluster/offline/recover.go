@@ -11,18 +11,17 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/startindex"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/startindex"
 	"github.com/witan-kv/witan/store"
 )
 
 // A recovery makes one survivor the only member of its cluster (docs/internals/v2-contract.md §5.7). The member keeps its
 // id, the cluster id, all keys, their indexes and the tree's history. New indexes, revisions and
-// tokens begin at the FirstIndex of the new identity (package numbering). There are three steps:
+// tokens begin at the FirstIndex of the new identity (package startindex). There are three steps:
 //
 //  1. Apply the entries that the member knows to be committed.
 //  2. Write the new identity beside the old one. This is the point of no return.
@@ -143,7 +142,7 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	}
 	next := *id
 	next.Members = []datadir.Member{{ID: id.MemberID, Name: cmp.Or(self.Name, c.Name), PeerURLs: self.PeerURLs}}
-	next.Removed, next.Lineage = removed, hex.EncodeToString(random)
+	next.Removed, next.Lineage = removed, hex.EncodeToString(random)+datadir.Continued
 	next.Auth, next.V3Auth = m.users()
 	next.FirstVersion, next.ClaimsV3 = t.Version, t.ClaimsV3
 	next.BootstrapID, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.bootstrapID()) // the new log gives a new id
@@ -165,15 +164,12 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 
 // firstNumber returns the number at which the recovered cluster begins. Its stores may be closed.
 func (m *member) firstNumber(c *Config) uint64 {
-	highest, now := m.meta.Auth().V3.Version, time.Now
+	highest := m.meta.Auth().V3.Version
 	for _, g := range m.groups {
 		index, _ := g.store.Position()
 		highest = max(highest, index)
 	}
-	if c.Now != nil {
-		now = c.Now
-	}
-	return startindex.First(now(), highest, c.log())
+	return startindex.First(c.now(), highest, c.log())
 }
 
 // finishRecovery does step 3 if step 2 has been done, and otherwise nothing.

@@ -1,7 +1,6 @@
 package offline
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,21 +16,12 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
-	"github.com/witan-kv/witan/cluster/internal/startindex"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
-
-// DefaultIndexBump is the default gap between a backup's index and the first index of the restored
-// cluster. It matters if the clock is wrong, or the cluster is held below version 3. Otherwise the
-// cluster begins at the time in microseconds, which is above all that clients saw after the backup.
-const DefaultIndexBump = startindex.Gap
-
-// maxFirstIndex keeps later index arithmetic far from overflow.
-const maxFirstIndex = 1 << 62
 
 // Restored is the result of Restore.
 type Restored struct {
@@ -54,9 +44,9 @@ type Restored struct {
 }
 
 // Restore creates the data directory of one initial member of a new cluster from the backup, or snapshot of
-// etcd 3, in r. The cluster's indexes and revisions start at least bump above the backup's, and rise to
-// the clock at its first start. DefaultIndexBump is not added to numbers that came from a clock. All
-// members of c.InitialCluster must be restored from the same backup with the same settings.
+// etcd 3, in r. The cluster's indexes and revisions start exactly bump above the backup's, or with
+// DefaultIndexBump at a number from the clock. All members of c.InitialCluster must be restored from the
+// same backup with the same settings.
 //
 // c.DataDir must be missing, empty, or that of a member which has only waited for its cluster. After
 // an error it holds no data, and is missing if it was. After a crash it holds a marker file, and no
@@ -72,16 +62,19 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if c.Groups == 0 {
 		c.Groups = info.Groups
 	}
-	first, err := c.planStart(&info, bump)
-	if err != nil {
-		return Restored{}, err
-	}
 	if err := c.validateRestore(); err != nil {
 		return Restored{}, err
 	}
 	v3Users, err := v3auth.Decode(info.FlatAuth)
 	if err != nil {
 		return Restored{}, err
+	}
+	first, err := c.planStart(&info, v3Users, bump)
+	if err != nil {
+		return Restored{}, err
+	}
+	if first.users > 0 {
+		v3Users = v3Users.Renumbered(first.users)
 	}
 	unified := info.Unified && first.version >= formats.ClusterContinuity
 	if unified {
@@ -125,8 +118,8 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}
 	treeUsers, flatUsers := userReports(id.Auth, v3Users)
 	return Restored{
-		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: first.index,
-		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, FirstRevision: int64(first.revision),
+		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: max(first.index, first.clock),
+		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, FirstRevision: int64(max(first.revision, first.clock)),
 		TreeUsers: treeUsers, Unified: unified, Etcd: etcdReport(in),
 	}, nil
 }
@@ -142,38 +135,6 @@ func (c *Config) openChecked(ctx context.Context, r io.Reader, tempDir string) (
 		return nil, errors.New("the snapshot of etcd has no SHA-256 at its end; for a copy of member/snap/db, add --skip-hash-check")
 	}
 	return in, nil
-}
-
-// start is where the numbers of a restored cluster begin.
-type start struct {
-	index    uint64
-	revision uint64 // 0 if it begins at cluster version 1, without the v3 key space
-	version  int    // of the cluster
-}
-
-// planStart returns the start of a cluster that is restored from a backup. One that is held at version 2 has
-// the v3 key space from its bootstrap only if the backup's cluster had one.
-func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
-	version := min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.ClusterContinuity)
-	revision := uint64(info.Revision)
-	if info.FlatAuth != "" || version == formats.ClusterContinuity { // users can be there before the v3 key space is
-		revision = max(revision, 1)
-	}
-	if newest, most := max(info.Index, revision), max(bump, c.RevisionBump); newest > maxFirstIndex || most > maxFirstIndex-newest {
-		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, most)
-	}
-	if bump == DefaultIndexBump && version == formats.ClusterContinuity && startindex.FromClock(max(info.Index, revision)) {
-		bump = 0 // it would run ahead of the clock, and the next restore would begin lower
-	}
-	bump = max(bump, c.RevisionBump, uint64(2*len(c.InitialCluster)+1))
-	switch held := version == formats.ClusterInitial; {
-	case held && (info.HasFlat || info.FlatAuth != ""):
-		return start{}, fmt.Errorf("cluster: restore: the backup has keys, leases or users of the v3 API, which need cluster version %d; remove --max-cluster-version",
-			formats.ClusterGroups)
-	case held || revision == 0: // the v3 key space that it gains begins at the first index
-		return start{index: max(info.Index, revision) + bump, version: formats.ClusterInitial}, nil
-	}
-	return start{info.Index + bump, revision + bump, version}, nil
 }
 
 func (c *Config) bootstrap() *bootstrap.Config {
@@ -270,5 +231,5 @@ func lineageOf(c *Config, checksum string, first start) string {
 	}
 	slices.Sort(members)
 	sum := sha256.Sum256([]byte(strings.Join(append(text, members...), "\n")))
-	return hex.EncodeToString(sum[:16])
+	return hex.EncodeToString(sum[:16]) + first.mark
 }

@@ -27,7 +27,7 @@ restore is "witan restore" without variables, --config-file and witan's own flag
   --initial-cluster              all members of the new cluster (default default=http://localhost:2380)
   --initial-advertise-peer-urls  this member's peer URLs (default http://localhost:2380)
   --initial-cluster-token        tells the new cluster from others (default etcd-cluster)
-  --bump-revision                the least distance of new revisions from the file's; needs --mark-compacted
+  --bump-revision                the exact distance of new revisions from the file's; needs --mark-compacted
   --mark-compacted               older revisions count as compacted, as after every restore
   --skip-hash-check              take a snapshot of etcd whose SHA-256 is missing or wrong
   --wal-dir                      has no effect

@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/internal/startindex"
 )
 
 const restoreHelp = `witan restore makes the data directory of a member of a new cluster of a backup.
@@ -28,9 +29,9 @@ FILE can also be s3://BUCKET/NAME[?endpoint=URL], or - for standard input.
 
   --from                         another way to give FILE
   --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
-  --index-bump                   the least distance of new indexes and revisions from the backup's
-                                 (default 1000000000, or none if those came from a clock)
-  --bump-revision                the same in etcd's words, and added to any number (default 0)
+  --index-bump                   begin exactly so far above the backup's index and revision
+                                 (default: begin at a number of 14 digits from the clock)
+  --bump-revision                the same in etcd's words; 0 means the default
   --mark-compacted               has no effect: older revisions always count as compacted
   --skip-hash-check              take a snapshot of etcd whose SHA-256 is wrong
 
@@ -41,8 +42,8 @@ the backup) count here. Run it for every member of --initial-cluster with the
 same file and the same settings, then start all of them.
 
 The old cluster may have gone on after the backup was made, and clients may have
-seen higher indexes and revisions than it holds. So at its first start the new
-cluster raises both to the time in microseconds. Check the members' clocks.
+seen higher indexes and revisions than it holds. So the new cluster takes both
+from the clock, unless you give a bump. Check the members' clocks.
 `
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
@@ -86,10 +87,16 @@ func wholeNumber(n *uint64) func(string) error {
 // runRestore is `witan restore`.
 func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
 	r := restoration{indexBump: offline.DefaultIndexBump}
-	settings, files, err := config.SplitArgs(r.flags(), args)
+	flags := r.flags()
+	settings, files, err := config.SplitArgs(flags, args)
 	if err != nil {
 		return reportError(stderr, err)
 	}
+	flags.Visit(func(f *flag.Flag) {
+		if f.Name == "index-bump" { // it is exact even if it equals the default
+			r.revisionBump = max(r.revisionBump, r.indexBump)
+		}
+	})
 	if r.from != "" {
 		files = append(files, r.from)
 	}
@@ -139,6 +146,9 @@ func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr 
 		printWarnings(stderr, []string{"--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed"})
 	}
 	printRestored(report, r.from, &cfg, &restored)
+	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && startindex.FromClock(restored.FirstIndex) {
+		fmt.Fprintln(report, "the numbers rise with the clock until the members first meet, and their logs name the final number; --index-bump fixes it in advance")
+	}
 	return nil
 }
 

@@ -19,7 +19,7 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "cmd/witan/... httpapi/... cluster store/backup discovery offline loneauth shell buildinfo durable writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster store/backup discovery offline startindex loneauth shell buildinfo durable writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
@@ -48,7 +48,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit loneauth unified apierror", "all APIs share it"},
 	{"httpapi/internal/reply", "route apierror", "members and gateways share it"},
 	{"httpapi/internal/probe", "", "members and gateways share it"},
-	{"httpapi/internal/token", "v3auth pemfile", "it knows neither requests nor passwords"},
+	{"httpapi/internal/token", "v3auth pemfile startindex", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
@@ -89,7 +89,6 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/groupstore", "raftlog datadir peer store groupid", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob groupid", "it does not know what entries mean"},
 	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid", "it opens neither the log nor a store"},
-	{"cluster/internal/startindex", "", "it only chooses a number"},
 	{"cluster/internal/groupid", "", "it only names groups"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
 	{"cluster/peer", "", "it only moves bytes between members"},
@@ -125,6 +124,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/formats", "", "it is a list of numbers"},
 	{"internal/etcdversion", "", "it knows only version numbers"},
 	{"internal/strictjson", "", "it knows only JSON"},
+	{"internal/startindex", "", "it only chooses a number"},
 	{"internal/keyrange", "", "it knows only bytes"},
 	{"internal/pipe", "", "it is only a goroutine"},
 	{"internal/beat", "", "it knows only the clock"},

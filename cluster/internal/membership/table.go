@@ -36,7 +36,7 @@ type Table struct {
 	Added []AddedGroup `json:"added,omitempty"`
 	// ClaimsV3 says that /version names etcd 3. See noteStart.
 	ClaimsV3 bool `json:"claimsV3,omitempty"`
-	// FirstNumber is where a restored cluster has begun (package numbering), and otherwise 0.
+	// FirstNumber is where a restored cluster has begun (package startindex), 1 if the restore has numbered it, and otherwise 0.
 	FirstNumber uint64 `json:"firstNumber,omitempty"`
 }
 

@@ -35,6 +35,7 @@ type Config struct {
 	ElectionTimeout time.Duration   // also the longest time that a working member needs to respond
 	Tick            time.Duration   // Dragonboat's unit of time
 	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
+	Offset          *Offset
 
 	// Post and PostBulk are those of peer.Transport.
 	Post, PostBulk func(member, shard uint64, parts ...[]byte) bool

@@ -64,6 +64,7 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	if err := s.renumber(ctx, groups); err != nil {
 		return fmt.Errorf("cluster: renumber the restored cluster: %w", err)
 	}
+	s.continueTerms()
 	s.warnIfRenamed()
 	if err := s.Members.Publish(ctx, s.cfg.Name, s.cfg.ClientURLs, s.processNonce); err != nil {
 		return err

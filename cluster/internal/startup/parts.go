@@ -28,7 +28,8 @@ func (s *starter) createParts() {
 	s.Peers = new(peerhandler.Handler) // filled below: it and the transport need each other
 	transport := s.newTransport(directory, latency)
 	meta := replica.New(groupid.Meta(), replica.Config{
-		Self: id.MemberID, Timeout: c.RequestTimeout, ElectionTimeout: c.ElectionTimeout, Tick: c.GroupSet.Timing.Tick,
+		Offset: new(replica.Offset),
+		Self:   id.MemberID, Timeout: c.RequestTimeout, ElectionTimeout: c.ElectionTimeout, Tick: c.GroupSet.Timing.Tick,
 		Stopped: s.Life.Stopped(), Post: transport.Post, PostBulk: transport.PostBulk,
 	})
 	s.Members = &membership.Manager{

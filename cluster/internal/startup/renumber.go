@@ -1,12 +1,14 @@
 package startup
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
-	"github.com/witan-kv/witan/cluster/internal/startindex"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/startindex"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -18,6 +20,9 @@ import (
 func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error {
 	if s.id.Published || s.id.Lineage == "" || len(s.id.Ancestors) > 0 || s.id.FirstVersion < formats.ClusterContinuity {
 		return nil
+	}
+	if s.id.Marked(datadir.Numbered) {
+		return s.Members.Renumber(ctx, 1) // it raises nothing, and keeps a member of 79228f90 from proposing its clock
 	}
 	first, err := s.agreeOnFirstNumber(ctx, groups)
 	if err != nil {
@@ -38,6 +43,13 @@ func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error 
 	}
 	s.cfg.Log.Info().Uint64("number", first).Msg("the indexes and revisions of the restored cluster begin above this number")
 	return nil
+}
+
+// continueTerms sets the offset of the raft terms and indexes that clients see. It must follow renumber.
+func (s *starter) continueTerms() {
+	if s.id.Marked(datadir.Continued) {
+		s.Members.MetaGroup.Offset.Set(cmp.Or(s.Members.State.Table().FirstNumber, s.id.FirstIndex))
+	}
 }
 
 // agreeOnFirstNumber returns the cluster's first number, and proposes one if there is none. A member whose

@@ -130,7 +130,7 @@ func (s *Group) headerAt(revision int64) *pb.ResponseHeader {
 
 // fillHeader completes a header that has its revision.
 func (s *Group) fillHeader(h *pb.ResponseHeader) {
-	h.ClusterId, h.MemberId, h.RaftTerm = s.cfg.ClusterID, s.Group.Self, s.Group.Term()
+	h.ClusterId, h.MemberId, h.RaftTerm = s.cfg.ClusterID, s.Group.Self, s.Group.Offset.Term(s.Group.Term())
 }
 
 // linearize waits until the store has every write that any client may have seen.

@@ -22,8 +22,8 @@ func (s *Group) Status() *pb.StatusResponse {
 	stats, size := s.Store.Stats(), s.cfg.StoreBytes()
 	free, lowWater := s.cfg.Disk.Free()
 	resp := &pb.StatusResponse{
-		Header: s.Header(), Leader: leader, RaftTerm: term,
-		RaftIndex: max(at.Commit, applied), RaftAppliedIndex: applied,
+		Header: s.Header(), Leader: leader, RaftTerm: s.Group.Offset.Term(term),
+		RaftIndex: s.Group.Offset.Index(max(at.Commit, applied)), RaftAppliedIndex: s.Group.Offset.Index(applied),
 		DbSize: size, DbSizeInUse: min(stats.LiveBytes+stats.HistoryBytes, size),
 		DbSizeQuota: cmp.Or(s.cfg.QuotaBytes, size+max(free-lowWater, 0)),
 	}

@@ -37,5 +37,7 @@ func TestRevisionBeforeEnabling(t *testing.T) {
 	expect("before disabling", enabled, false)
 
 	expect("of a restored predecessor", claims{user: v3auth.Root, version: uint64(time.Now().UnixMicro())}, false)
+	expect("of a predecessor with 14 digits", claims{user: v3auth.Root, version: 10_000_000_000_001}, false)
+	expect("an issuer's round number", claims{user: v3auth.Root, version: 1e13}, true)
 	expect("an issuer's huge number", claims{user: v3auth.Root, version: 1<<53 - 1}, true)
 }

@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/internal/startindex"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -27,18 +28,12 @@ type claims struct {
 // holds reports whether neither the table nor the token's own expiry has ended it.
 //
 // Enabling auth takes no revision in etcd, so the version just before it holds too. Auth was disabled
-// at that version, so no member has issued a token with it.
+// at that version, so no member has issued a token with it. A restored predecessor may have had the same key. Its tokens
+// are rejected, because no new password could end them.
 func (c *claims) holds(t *v3auth.Table, now time.Time) bool {
 	u, exists := t.Users[c.user]
-	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !c.ofRestored(t, now) &&
+	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !startindex.OfPredecessor(c.version, t.Version, now) &&
 		(c.expires.IsZero() || now.Before(c.expires))
-}
-
-// ofRestored reports whether the version is that of a restored cluster, a past time in microseconds, while t
-// counts from 1. Such a token is a predecessor's that had the same key, and no new password could end it.
-func (c *claims) ofRestored(t *v3auth.Table, now time.Time) bool {
-	const earliest = 1_000_000_000_000_000 // the year 2001
-	return t.Version < earliest && earliest <= c.version && c.version <= uint64(max(now.UnixMicro(), 0))
 }
 
 // format is a kind of token.

@@ -156,7 +156,7 @@ or on PATH.`,
 	flags.String("initial-cluster", "default=http://localhost:2380", "all members of the new cluster")
 	flags.String("initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs")
 	flags.String("initial-cluster-token", "etcd-cluster", "tells the new cluster from others")
-	flags.Uint64("bump-revision", 0, "the least distance of new revisions from the file's; needs --mark-compacted")
+	flags.Uint64("bump-revision", 0, "the exact distance of new revisions from the file's; needs --mark-compacted")
 	flags.Bool("mark-compacted", false, "older revisions count as compacted, as after every restore")
 	flags.Bool("skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is missing or wrong")
 	flags.String("wal-dir", "", "has no effect")
