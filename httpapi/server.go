@@ -150,6 +150,7 @@ type Server struct {
 	router  atomic.Pointer[router] // replaced by Start
 	waiting atomic.Pointer[string] // why the member has not started yet
 	started chan struct{}          // closed by Start
+	created time.Time
 
 	grpc      *grpcserver.Server
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
@@ -202,7 +203,7 @@ func newServer(c Config) *Server {
 		config: c,
 		log:    c.Logger.With().Str("component", "httpapi").Logger(),
 		bodies: httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
-		memory: memory, started: make(chan struct{}),
+		memory: memory, started: make(chan struct{}), created: time.Now(),
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cancel := context.WithCancel(context.Background())

@@ -11,19 +11,18 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
-// startHold is how long a member that is starting lets gRPC clients wait for its handshake. It covers an ordinary
-// restart. Later they get a response, since a member that cannot start has to tell health checks and operators so.
+// startHold is how long a member that is starting lets all gRPC clients wait for its handshake. It covers an ordinary
+// restart. Later Go's get a response, since a member that cannot start has to tell health checks and operators so.
 const startHold = 2 * time.Second
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
-// /livez, /metrics, the console and the probes that need no quorum. Every other request gets 503 with
-// the reason set by Waiting, so clients try another member and operators see why.
+// /livez, /metrics, the console and the probes that need no quorum. Other requests get 503 with the reason
+// set by Waiting, or no response if only that makes their client try another member.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.grpc.HoldHandshakes(startHold)
 	s.Waiting("the member is about to start")
-	reject := http.HandlerFunc(s.rejectStarting)
-	s.router.Store(newRouter(s.ownHandlers(reject), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
+	s.router.Store(newRouter(s.ownHandlers(http.HandlerFunc(s.rejectStarting)), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
 		switch {
 		case rt.Console && h == nil:
 			return http.NotFoundHandler()
@@ -34,7 +33,7 @@ func NewStartingServer(c Config) *Server {
 		case rt.Starting == route.Unhealthy || rt.Starting == route.NotReady:
 			return s.startingProbe(time.Now().Add(startHold))
 		}
-		return reject
+		return http.HandlerFunc(s.serveStarting)
 	}))
 	return s
 }
@@ -61,15 +60,21 @@ func (s *Server) startingProbe(holdUntil time.Time) http.HandlerFunc {
 // Waiting sets the reason that is reported to clients until Start.
 func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
+// serveStarting handles a request that needs the cluster, before Start.
+func (s *Server) serveStarting(w http.ResponseWriter, r *http.Request) {
+	switch rt := route.Of(r); {
+	case rt.Pattern == "/" && rt.Allows(r.Method) && !s.config.NoConsole && httpserver.Accepts(r, "text/html"):
+		console.Welcome(w, true) // the page shows the reason
+	case s.serveEarly(w, r):
+	case rt.Starting == route.Silent && !takesRejection(r):
+		s.keepSilent(w, r)
+	default:
+		s.rejectStarting(w, r)
+	}
+}
+
 // rejectStarting tells a client why the member has not started, in the form that its route asks for.
 func (s *Server) rejectStarting(w http.ResponseWriter, r *http.Request) {
-	if rt := route.Of(r); rt.Pattern == "/" && rt.Allows(r.Method) && !s.config.NoConsole && httpserver.Accepts(r, "text/html") {
-		console.Welcome(w, true) // the page shows the reason
-		return
-	}
-	if s.serveEarly(w, r) {
-		return
-	}
 	e := s.notStarted()
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {

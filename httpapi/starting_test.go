@@ -24,7 +24,7 @@ func TestStarting(t *testing.T) {
 	defer c.HangUp()
 	ask := func(method, path, form string) (*http.Response, string) {
 		t.Helper()
-		resp, err := c.Do(method, path, form, nil)
+		resp, err := c.Do(method, path, form, []string{"User-Agent: Go-http-client/1.1"})
 		if err != nil {
 			t.Fatalf("%s %s: %v", method, path, err)
 		}

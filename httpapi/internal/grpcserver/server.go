@@ -95,6 +95,7 @@ type Server struct {
 
 	holding context.Context // lasts while handshakes are held
 	endHold context.CancelFunc
+	holdAll time.Time // until when those of all clients are
 
 	mu    sync.Mutex
 	grpc  *grpc.Server // nil until the first connection, so that a server without one has no workers
@@ -112,6 +113,7 @@ func New(c Config) *Server {
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]struct{}{}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.HoldHandshakes(0)
+	s.endHold()
 	s.health.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
 	healthpb.RegisterHealthServer(s.checks, s.health)
 	s.relay = relay.New(relay.Config{

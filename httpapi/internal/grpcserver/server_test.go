@@ -39,14 +39,14 @@ type rawClient struct {
 	statuses chan string   // of calls; closed with the connection
 }
 
-func connectRaw(t *testing.T, s *Server) *rawClient {
+func connectRaw(t *testing.T, s *Server, settings ...http2.Setting) *rawClient {
 	near, far := net.Pipe()
 	t.Cleanup(func() { _ = near.Close() })
 	c := &rawClient{http2.NewFramer(near, near), make(chan struct{}), make(chan string, 1)}
 	c.ReadMetaHeaders = hpack.NewDecoder(headerTableSize, nil)
 	go s.Take(far, []byte(http2.ClientPreface))
 	go c.read()
-	if err := c.WriteSettings(); err != nil {
+	if err := c.WriteSettings(settings...); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -138,4 +138,20 @@ func TestHoldHandshakes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCCoreIsHeldUntilReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newTestServer(t, func(*Call) error { return nil })
+		s.HoldHandshakes(time.Second)
+		begin := time.Now()
+		time.AfterFunc(time.Hour, s.Ready)
+		time.Sleep(time.Minute)
+		c := connectRaw(t, s, http2.Setting{ID: http2.SettingEnablePush}, http2.Setting{ID: http2.SettingMaxConcurrentStreams})
+		<-c.greeted
+		c.put(t)
+		if status, took := <-c.statuses, time.Since(begin); status != "0" || took != time.Hour {
+			t.Errorf("the call ended with the status %q after %v", status, took)
+		}
+	})
 }

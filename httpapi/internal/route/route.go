@@ -122,6 +122,7 @@ type Starting uint8
 // The responses of a member that is starting.
 const (
 	Rejected  Starting = iota // 503 with the reason
+	Silent                    // no response, as in etcd, unless the caller is known to leave after a 503
 	Served                    // the handler needs no cluster
 	Unhealthy                 // Rejected, with the field that health checks written for etcd expect
 	NotReady                  // a failed probe, unless the request asks for no quorum

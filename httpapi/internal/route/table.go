@@ -22,18 +22,18 @@ const Other = "other"
 // binds no handler, and a gateway forwards it.
 var Table = numbered(slices.Concat([]*Route{
 	// etcd's v2 API.
-	{Pattern: Keys, Methods: "HEAD,GET,PUT,POST,DELETE", Read: ByKey, Write: ByKey, Label: "/v2/keys", Waits: Parked},
-	{Pattern: Members, Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members"},
-	{Pattern: Members + "/*", Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members"},
-	{Pattern: "/v2/machines", Methods: "GET,HEAD", Read: Public, Write: Public, Label: "/v2/machines"},
-	{Pattern: "/v2/stats/store", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
-	{Pattern: "/v2/stats/self", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
-	{Pattern: "/v2/stats/leader", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
-	{Pattern: "/v2/auth/enable", Methods: "GET,PUT,DELETE", Read: Public, Write: Root, Label: "/v2/auth"},
-	{Pattern: "/v2/auth/users", Methods: "GET", Read: Root, Write: Root, Label: "/v2/auth"},
-	{Pattern: "/v2/auth/users/*", Read: Root, Write: Root, Label: "/v2/auth"}, // the methods depend on the rest of the path
-	{Pattern: "/v2/auth/roles", Methods: "GET", Read: Root, Write: Root, Label: "/v2/auth"},
-	{Pattern: "/v2/auth/roles/*", Read: Root, Write: Root, Label: "/v2/auth"},
+	{Pattern: Keys, Methods: "HEAD,GET,PUT,POST,DELETE", Read: ByKey, Write: ByKey, Label: "/v2/keys", Waits: Parked, Starting: Silent},
+	{Pattern: Members, Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members", Starting: Silent},
+	{Pattern: Members + "/*", Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members", Starting: Silent},
+	{Pattern: "/v2/machines", Methods: "GET,HEAD", Read: Public, Write: Public, Label: "/v2/machines", Starting: Silent},
+	{Pattern: "/v2/stats/store", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats", Starting: Silent},
+	{Pattern: "/v2/stats/self", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats", Starting: Silent},
+	{Pattern: "/v2/stats/leader", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats", Starting: Silent},
+	{Pattern: "/v2/auth/enable", Methods: "GET,PUT,DELETE", Read: Public, Write: Root, Label: "/v2/auth", Starting: Silent},
+	{Pattern: "/v2/auth/users", Methods: "GET", Read: Root, Write: Root, Label: "/v2/auth", Starting: Silent},
+	{Pattern: "/v2/auth/users/*", Read: Root, Write: Root, Label: "/v2/auth", Starting: Silent}, // the methods depend on the rest of the path
+	{Pattern: "/v2/auth/roles", Methods: "GET", Read: Root, Write: Root, Label: "/v2/auth", Starting: Silent},
+	{Pattern: "/v2/auth/roles/*", Read: Root, Write: Root, Label: "/v2/auth", Starting: Silent},
 	{Pattern: "/v2/config/local/proxy", Methods: "GET", Read: Public, Write: Public, Label: "/v2/config"}, // only on gateways
 
 	// Additions to v2. Those of locks, queues and the like are in useRoutes.
@@ -63,7 +63,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/ui/*", Methods: "GET", Read: Public, Write: Public, Label: "/ui", Console: true, Starting: Served},
 
 	// Monitoring and debugging.
-	{Pattern: "/version", Methods: "GET", Read: Public, Write: Public, Label: "/version", Exempt: true},
+	{Pattern: "/version", Methods: "GET", Read: Public, Write: Public, Label: "/version", Exempt: true, Starting: Silent},
 	{Pattern: "/health", Methods: "GET", Read: Public, Write: Public, Label: "/health", Exempt: true, Starting: Unhealthy},
 	{Pattern: "/livez", Methods: "GET", Read: Public, Write: Public, Label: "/livez", Exempt: true, Starting: Served},
 	{Pattern: LiveCheck, Methods: "GET", Read: Public, Write: Public, Label: "/livez", Exempt: true, Starting: Served},

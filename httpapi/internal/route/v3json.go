@@ -85,7 +85,7 @@ func v3Routes() []*Route {
 // rejects it as etcd does. The services decide who may call, as they do for gRPC.
 func call(path, method string) *Route {
 	path = "/v3/" + path
-	return &Route{Pattern: path, Call: method, Methods: "GET,POST", Read: Public, Write: Public, Label: path, V3: true}
+	return &Route{Pattern: path, Call: method, Methods: "GET,POST", Read: Public, Write: Public, Label: path, V3: true, Starting: Silent}
 }
 
 func (rt *Route) waiting(w Waits) *Route {
