@@ -55,7 +55,7 @@ func TestBackupPage(t *testing.T) {
 	if code, body := get(t, restored.url+"/v2/keys/dir?wait=true&recursive=true&waitIndex=4"); code != http.StatusBadRequest || !strings.Contains(body, `"errorCode":401`) {
 		t.Errorf("a watch from before: %d %s", code, body)
 	}
-	if code, body := put(t, restored.url, "/new", "key"); code != http.StatusCreated || !regexp.MustCompile(`"modifiedIndex":\d{16},`).MatchString(body) {
+	if code, body := put(t, restored.url, "/new", "key"); code != http.StatusCreated || !regexp.MustCompile(`"modifiedIndex":\d{14},`).MatchString(body) {
 		t.Errorf("a new key: %d %s", code, body)
 	}
 	if code, body := get(t, restored.url+"/v3/keys/leased"); code != http.StatusOK || body != "value" {
