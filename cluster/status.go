@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -30,6 +31,7 @@ type Status struct {
 	Groups      []GroupStatus
 	Added       []AddedStatus
 	Upgrade     UpgradeStatus
+	Origin      origin.Origin
 
 	// Replication traffic, summed over all groups.
 	AppendsReceived, AppendsSent peer.Flow
@@ -88,7 +90,7 @@ func (n *Node) Status() Status {
 	s := Status{
 		ClusterID: n.members.Identity.ClusterID, ID: n.members.Identity.MemberID, Name: n.cfg.Name,
 		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: n.groups.Meta.Offset.Term(term), StartTime: n.parts.Started,
-		Upgrade: n.parts.Upgrader.Status(),
+		Upgrade: n.parts.Upgrader.Status(), Origin: n.members.Directory.Origin(),
 	}
 	s.AppendsReceived, s.AppendsSent = n.members.Transport.AppendFlows()
 	for _, m := range n.members.State.Members() {

@@ -4303,6 +4303,13 @@ components:
           description: The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
           items: { $ref: '#/components/schemas/AddedGroupStats' }
         upgrade: { $ref: '#/components/schemas/UpgradeStats' }
+        origin:
+          type: object
+          description: Where the cluster's history begins. A higher index or revision means newer data only within one `founding`.
+          properties:
+            founding: { type: string, description: 'A random id that changes with every bootstrap, restore and recovery.' }
+            parent: { type: string, description: The founding that the cluster was recovered from. }
+            firstIndex: { type: integer, format: int64, description: The index at which a restored or recovered cluster began. }
     ClusterReport:
       type: object
       required: [self, time, quorum, members, groups, findings]

@@ -25,7 +25,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
@@ -121,6 +121,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/servicelist", "internal/service openapi/client", "it only fetches lists"},
 	{"internal/service", "", "it is only a format"},
 	{"internal/durable", "", "it knows only files"},
+	{"internal/origin", "", "members and clients share it"},
 	{"internal/formats", "", "it is a list of numbers"},
 	{"internal/etcdversion", "", "it knows only version numbers"},
 	{"internal/strictjson", "", "it knows only JSON"},
@@ -162,7 +163,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/beat internal/formats internal/etcdversion internal/unixsocket"
+const anyLayer = "internal/beat internal/formats internal/etcdversion internal/origin internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/origin"
 )
 
 // Cluster and member ids are computed from the flags, as in etcd, so two bootstraps with the same
@@ -18,6 +19,20 @@ import (
 
 // BootstrapID returns the bootstrap id of this member's cluster, or 0 while it is unknown.
 func (d *Directory) BootstrapID() uint64 { return cmp.Or(d.bootstrapID.Load(), d.state.BootstrapID()) }
+
+// Origin returns where the cluster's history begins.
+func (d *Directory) Origin() (o origin.Origin) {
+	if id := d.BootstrapID(); id != 0 {
+		o.Founding = peer.Target(id)
+	}
+	if a := d.id.Ancestors; len(a) > 0 && a[len(a)-1] != 0 {
+		o.Parent = peer.Target(a[len(a)-1])
+	}
+	if d.id.Lineage != "" {
+		o.FirstIndex = max(d.id.FirstIndex, d.state.Table().FirstNumber)
+	}
+	return o
+}
 
 // LearnBootstrapID records a bootstrap id that is known to be this cluster's, unless there is one.
 func (d *Directory) LearnBootstrapID(bootstrapID uint64) {

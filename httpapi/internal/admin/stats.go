@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -230,9 +231,10 @@ func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 		Meta        metaStats     `json:"meta"`
 		Added       []addedStats  `json:"added,omitempty"`
 		Upgrade     *upgradeStats `json:"upgrade,omitempty"`
+		Origin      origin.Origin `json:"origin,omitzero"`
 	}{
 		status.ClosedIndex, groups, metaStats{formatID(status.Meta.Leader), status.Meta.Term, formatIDs(status.Meta.Voters)},
-		added, newUpgradeStats(&status.Upgrade),
+		added, newUpgradeStats(&status.Upgrade), status.Origin,
 	}, "")
 }
 
