@@ -166,6 +166,21 @@ func TestBackupDatedInTheFuture(t *testing.T) {
 	})
 }
 
+// A recovered cluster makes its first backup at once, and leaves the earlier backups alone.
+func TestBackupsOutliveARecovery(t *testing.T) {
+	data, dir := t.TempDir(), t.TempDir()
+	flags := append(peerFlags(t, "a/b"), "--backup-dir", dir, "--backup-keep", "1")
+	p := startProcess(t, data, flags...)
+	awaitBackups(t, dir, 1, "")
+	p.Stop(t, syscall.SIGTERM)
+	p = startProcess(t, data, append(flags, "--force-new-cluster")...)
+	p.awaitLog(t, "a scheduled backup was made")
+	p.Stop(t, syscall.SIGTERM)
+	if names := ownBackups(t, dir); len(names) != 2 || !strings.Contains(p.Log(), "backups of another founding") {
+		t.Errorf("there are %v", names)
+	}
+}
+
 func ownBackups(t *testing.T, dir string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "a%2Fb-*"))

@@ -41,11 +41,10 @@ func (d Dir) List(_ context.Context, prefix string) (names []string, err error) 
 }
 
 // RemoveUnfinished implements Target.
-func (d Dir) RemoveUnfinished(ctx context.Context, prefix string) error {
+func (d Dir) RemoveUnfinished(ctx context.Context, prefix string, own func(name string) bool) error {
 	names, err := d.List(ctx, prefix)
 	for _, name := range names {
-		final, temporary := strings.CutSuffix(name, durable.TempSuffix)
-		if _, isBackup := cutSuffix(final); temporary && isBackup {
+		if final, temporary := strings.CutSuffix(name, durable.TempSuffix); temporary && own(final) {
 			err = errors.Join(err, d.Remove(ctx, name))
 		}
 	}

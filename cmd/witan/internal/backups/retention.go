@@ -9,19 +9,21 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/origin"
 )
 
-// The name of a backup consists of the member's name, the cluster ID, the index, the time, and the
-// revision of the v3 API unless that is still the first:
+// The name of a backup consists of the member's name, the cluster ID, the index, the time, the
+// revision of the v3 API unless that is still the first, and the founding, which earlier releases left out:
 //
 //	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
-//	infra1-7e27652122e8b2ae-00000000000000004711-20260103T150405Z-r815.wbk
+//	infra1-7e27652122e8b2ae-00000000000000004711-20260103T150405Z-r815_5be1c07a93d2f648.wbk
 //
 // The name of an encrypted backup ends in .wbk.age. A backup gets its name only when it is complete.
 const (
 	suffix       = ".wbk"
 	timeLayout   = "20060102T150405Z"
 	revisionMark = "-r"
+	foundingMark = "_"
 )
 
 // stored is a complete backup.
@@ -30,6 +32,7 @@ type stored struct {
 	index    uint64
 	revision int64     // 0 if the name has none
 	created  time.Time // by the member's wall clock, which may have been wrong
+	founding string    // "" if the name has none
 }
 
 // newStored names a backup. prefix ends with the hyphen before the index.
@@ -43,24 +46,68 @@ func newStored(prefix string, index uint64, revision int64, created time.Time) s
 	return b
 }
 
+// withFounding returns a result of newStored with a founding, unless that is unknown.
+func (b stored) withFounding(founding string) stored {
+	if founding != "" {
+		b.name, b.founding = strings.TrimSuffix(b.name, suffix)+foundingMark+founding+suffix, founding
+	}
+	return b
+}
+
+// isAheadOf reports whether b has changes that other lacks.
+func (b stored) isAheadOf(other stored) bool {
+	return b.index > other.index || b.revision > other.revision
+}
+
+// mayBeOf reports whether the name of b fits a cluster of that origin.
+func (b stored) mayBeOf(o origin.Origin) bool {
+	if b.founding != "" {
+		return b.founding == o.Founding
+	}
+	return b.index >= o.FirstIndex
+}
+
+// ownBackups returns those of all that are of the cluster's present history. Any other may be the only copy of its
+// data, whatever its numbers are. present is the cluster as it is now.
+//
+// A backup of an earlier release counts only if it is not ahead of the first backup with this founding. With more
+// than keep of those, the first may be gone, and so are all earlier backups that have ever counted.
+func ownBackups(all []stored, o origin.Origin, present stored, keep int) []stored {
+	var own, earlier []stored
+	for _, b := range all {
+		switch {
+		case !b.mayBeOf(o):
+		case b.founding == o.Founding:
+			own = append(own, b)
+		default:
+			earlier = append(earlier, b)
+		}
+	}
+	if len(own) > keep {
+		return own
+	}
+	return append(own, slices.DeleteFunc(earlier, func(b stored) bool { return b.isAheadOf(present) || slices.ContainsFunc(own, b.isAheadOf) })...)
+}
+
 // cutSuffix returns name without the suffix of a plain or an encrypted backup, and whether it has one.
 func cutSuffix(name string) (string, bool) {
 	return strings.CutSuffix(strings.TrimSuffix(name, agefile.Suffix), suffix)
 }
 
 // parseNames returns the backups among names that consist of prefix, an index, a time and perhaps a
-// revision.
+// revision and a founding.
 func parseNames(prefix string, names []string) (all []stored) {
 	for _, name := range names {
 		rest, ok := strings.CutPrefix(name, prefix)
 		rest, whole := cutSuffix(rest)
+		rest, founding, _ := strings.Cut(rest, foundingMark)
 		rest, marked, _ := strings.Cut(rest, revisionMark)
 		revision, revisionErr := strconv.ParseInt(cmp.Or(marked, "0"), 10, 64)
 		digits, stamp, _ := strings.Cut(rest, "-")
 		index, indexErr := strconv.ParseUint(digits, 10, 64)
 		created, timeErr := time.Parse(timeLayout, stamp)
 		if ok && whole && indexErr == nil && timeErr == nil && revisionErr == nil {
-			all = append(all, stored{name, index, revision, created})
+			all = append(all, stored{name, index, revision, created, founding})
 		}
 	}
 	return all
@@ -97,7 +144,7 @@ func newestAge(all []stored, now time.Time) (age time.Duration, found bool) {
 func surplus(all []stored, made stored, keep int) (remove, ahead []stored) {
 	oldestFirst(all, made.created)
 	for _, b := range all {
-		if b.index > made.index || b.revision > made.revision {
+		if b.isAheadOf(made) {
 			ahead = append(ahead, b)
 		} else if b.name != made.name {
 			remove = append(remove, b)

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/origin"
 )
 
 // retryInterval is the longest wait after a failed backup.
@@ -25,8 +26,8 @@ type Target interface {
 	// List returns the names that begin with prefix.
 	List(ctx context.Context, prefix string) ([]string, error)
 	Remove(ctx context.Context, name string) error
-	// RemoveUnfinished removes the partial data of interrupted saves whose names begin with prefix.
-	RemoveUnfinished(ctx context.Context, prefix string) error
+	// RemoveUnfinished removes the partial data of interrupted saves whose names begin with prefix and are own.
+	RemoveUnfinished(ctx context.Context, prefix string, own func(name string) bool) error
 	// Path returns the path or URL that Open takes for the named backup.
 	Path(name string) string
 }
@@ -46,6 +47,7 @@ type Config struct {
 type Scheduler struct {
 	target     Target
 	prefix     string // of the names of this member's backups
+	origin     origin.Origin
 	interval   time.Duration
 	keep       int
 	recipients agefile.Recipients
@@ -60,6 +62,7 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 		target: c.Target, interval: c.Interval, keep: c.Keep, recipients: c.Recipients, node: node, log: c.Logger,
 		// A member's name may contain characters that a file name may not.
 		prefix: url.PathEscape(c.Member) + "-" + strconv.FormatUint(node.ClusterID(), 16) + "-",
+		origin: node.Status().Origin,
 	}
 	s.metrics.register(c.Observer, c.Interval)
 	return s
@@ -68,7 +71,12 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 // Run makes a backup whenever the newest one is older than the interval, until ctx ends. Backups of
 // earlier runs count, so frequent restarts do not prevent backups. Failures are logged and retried.
 func (s *Scheduler) Run(ctx context.Context) {
-	wait := s.due(ctx, time.Now())
+	var wait time.Duration
+	if source, err := s.node.OpenBackup(ctx); err == nil { // else the backup reports the error
+		present := stored{index: source.Info().Index, revision: source.Info().Revision}
+		source.Close()
+		wait = s.due(ctx, present, time.Now())
+	}
 	for {
 		timer := time.NewTimer(wait)
 		select {
@@ -98,10 +106,15 @@ func (s *Scheduler) Run(ctx context.Context) {
 
 // due returns how long to wait before the first backup. A backup that is dated in the future does
 // not count, since its age is unknown.
-func (s *Scheduler) due(ctx context.Context, now time.Time) time.Duration {
-	own, err := s.list(ctx)
+func (s *Scheduler) due(ctx context.Context, present stored, now time.Time) time.Duration {
+	all, err := s.list(ctx)
 	if err != nil {
 		return 0 // the backup reports what is wrong with the target
+	}
+	own := ownBackups(all, s.origin, present, s.keep)
+	if others := len(all) - len(own); others > 0 {
+		s.log.Warn().Int("count", others).Str("files", s.target.Path(s.prefix)).Str("founding", s.origin.Founding).
+			Msg("backups of another founding of this cluster are kept")
 	}
 	for _, b := range own {
 		if b.created.After(now) {
@@ -116,7 +129,7 @@ func (s *Scheduler) due(ctx context.Context, now time.Time) time.Duration {
 	return max(s.interval-age, 0)
 }
 
-// list returns the complete backups of this member.
+// list returns the complete backups with this member's name and cluster id.
 func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 	names, err := s.target.List(ctx, s.prefix)
 	return parseNames(s.prefix, names), err
@@ -124,11 +137,11 @@ func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 
 // prune removes old backups after made was saved.
 func (s *Scheduler) prune(ctx context.Context, made stored) error {
-	own, err := s.list(ctx)
+	all, err := s.list(ctx)
 	if err != nil {
 		return err
 	}
-	remove, ahead := surplus(own, made, s.keep)
+	remove, ahead := surplus(ownBackups(all, s.origin, made, s.keep), made, s.keep)
 	for _, b := range ahead {
 		s.log.Warn().Str("file", s.target.Path(b.name)).Uint64("index", made.index).Int64("revision", made.revision).
 			Msg("a backup has a higher index than the cluster and is kept")
@@ -139,9 +152,15 @@ func (s *Scheduler) prune(ctx context.Context, made stored) error {
 	return err
 }
 
+// mayOwn reports whether this member may have given a backup that name. A clone may be saving others right now.
+func (s *Scheduler) mayOwn(name string) bool {
+	parsed := parseNames(s.prefix, []string{name})
+	return len(parsed) == 1 && parsed[0].mayBeOf(s.origin)
+}
+
 // save makes a backup.
 func (s *Scheduler) save(ctx context.Context) (stored, error) {
-	if err := s.target.RemoveUnfinished(ctx, s.prefix); err != nil {
+	if err := s.target.RemoveUnfinished(ctx, s.prefix, s.mayOwn); err != nil {
 		return stored{}, err
 	}
 	source, err := s.node.OpenBackup(ctx)
@@ -149,7 +168,7 @@ func (s *Scheduler) save(ctx context.Context) (stored, error) {
 		return stored{}, err
 	}
 	defer source.Close()
-	made := newStored(s.prefix, source.Info().Index, source.Info().Revision, source.Info().Time)
+	made := newStored(s.prefix, source.Info().Index, source.Info().Revision, source.Info().Time).withFounding(s.origin.Founding)
 	made.name += s.recipients.Suffix()
 	return made, s.target.Save(ctx, made.name, func(file io.Writer) error {
 		return s.recipients.Encrypt(file, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -10,26 +11,30 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/witan-kv/witan/internal/origin"
 )
 
 const prefix = "a-1f-"
 
 // parse turns "7@-2" into the backup at index 7 that is dated two hours before now. "7r5@-2" has
-// the revision 5 too. A backup with ".age" at the end is encrypted.
+// the revision 5 too. A backup with ".age" at the end is encrypted, and one with "_a" is of that founding.
 func parse(t *testing.T, now time.Time, text string) (all []stored) {
 	t.Helper()
 	for field := range strings.FieldsSeq(text) {
 		var index uint64
 		var hours int
 		var revision int64
+		extension := path.Ext(field)
+		field, founding, _ := strings.Cut(strings.TrimSuffix(field, extension), "_")
 		if !strings.Contains(field, "r") {
 			field = strings.Replace(field, "@", "r1@", 1)
 		}
 		if _, err := fmt.Sscanf(field, "%dr%d@%d", &index, &revision, &hours); err != nil {
 			t.Fatal(err)
 		}
-		b := newStored(prefix, index, revision, now.Add(time.Duration(hours)*time.Hour))
-		b.name += path.Ext(field)
+		b := newStored(prefix, index, revision, now.Add(time.Duration(hours)*time.Hour)).withFounding(founding)
+		b.name += extension
 		all = append(all, b)
 	}
 	return all
@@ -65,7 +70,7 @@ func TestDueAndAge(t *testing.T) {
 					}
 				}
 				s := Scheduler{target: dir, prefix: prefix, interval: 24 * time.Hour}
-				due := s.due(t.Context(), now).Hours()
+				due := s.due(t.Context(), stored{}, now).Hours()
 				if age := s.metrics.age() / 3600; due != tt.due || age != tt.age {
 					t.Errorf("due in %vh with an age of %vh, want %v and %v", due, age, tt.due, tt.age)
 				}
@@ -103,6 +108,56 @@ func TestSurplus(t *testing.T) {
 		if !slices.Equal(remove, parse(t, now, tt.remove)) || !slices.Equal(ahead, parse(t, now, tt.ahead)) {
 			t.Errorf("%s: removes %v and reports %v, want %q and %q", tt.name, remove, ahead, tt.remove, tt.ahead)
 		}
+	}
+}
+
+// The cluster has the founding a, keeps two backups, and makes four from index 100 on.
+func TestOtherFoundings(t *testing.T) {
+	now := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
+	for _, tt := range []struct {
+		name        string
+		firstIndex  uint64
+		found, kept string
+		due         float64 // hours
+	}{
+		{"restarted", 0, "7@-2_a 8r2@-1_a.age", "", 23},
+		{"upgraded", 0, "7@-2 8r2@-1.age", "", 23},
+		{"beside a clone", 0, "7@-5_a 9000@-1_b", "9000@-1_b", 19},
+		{"recovered", 90, "6@-3 7@-2_b 8@-1_b.age", "6@-3 7@-2_b 8@-1_b.age", 0},
+		{"recovered, then upgraded", 90, "7@-2 90@-1", "7@-2", 23},
+		{"founded again, and passing the old numbers", 0, "7@-2_b 101@-1", "7@-2_b 101@-1", 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			dir := Dir{Root: t.TempDir()}
+			create := func(name string) {
+				if err := os.WriteFile(dir.Path(name), nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, b := range parse(t, now, tt.found) {
+				create(b.name)
+			}
+			want := []string{parse(t, now, "95@0_b")[0].name + ".tmp"}
+			create(want[0])
+			s := Scheduler{target: dir, prefix: prefix, interval: 24 * time.Hour, keep: 2, origin: origin.Origin{Founding: "a", FirstIndex: tt.firstIndex}}
+			made := parse(t, now, "100r2@0_a 110r2@1_a 120r2@2_a 130r2@3_a")
+			if due := s.due(t.Context(), made[0], now).Hours(); due != tt.due {
+				t.Errorf("due in %vh, want %v", due, tt.due)
+			}
+			for _, b := range made {
+				create(b.name)
+				if err := errors.Join(dir.RemoveUnfinished(t.Context(), prefix, s.mayOwn), s.prune(t.Context(), b)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, b := range append(parse(t, now, tt.kept), made[2:]...) {
+				want = append(want, b.name)
+			}
+			slices.Sort(want)
+			if got, err := dir.List(t.Context(), ""); err != nil || !slices.Equal(got, want) {
+				t.Errorf("left are %q, %v; want %q", got, err, want)
+			}
+		})
 	}
 }
 

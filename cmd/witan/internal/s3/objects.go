@@ -36,14 +36,14 @@ func (l *Location) Remove(ctx context.Context, name string) error {
 	return l.wrap("remove "+name+" from", l.client.RemoveObject(ctx, l.bucket, l.key(name), minio.RemoveObjectOptions{}))
 }
 
-// RemoveUnfinished aborts the uploads of names that begin with prefix. No listing
+// RemoveUnfinished aborts the uploads of names that begin with prefix and are own. No listing
 // shows their parts, but they are paid for. It never fails: a policy that
 // forbids this must not prevent new uploads.
-func (l *Location) RemoveUnfinished(ctx context.Context, prefix string) error {
+func (l *Location) RemoveUnfinished(ctx context.Context, prefix string, own func(name string) bool) error {
 	ctx, cancel := withRequestTimeout(ctx)
 	defer cancel()
 	for upload := range l.client.ListIncompleteUploads(ctx, l.bucket, l.key(prefix), true) {
-		if upload.Err == nil {
+		if upload.Err == nil && own(strings.TrimPrefix(upload.Key, l.key(""))) {
 			_ = l.client.AbortMultipartUpload(ctx, l.bucket, upload.Key, upload.UploadID)
 		}
 	}

@@ -86,7 +86,7 @@ func TestFailedUploadLeavesNothing(t *testing.T) {
 		_, err := l.client.NewMultipartUpload(t.Context(), l.bucket, name, minio.PutObjectOptions{})
 		must(t, err)
 	}
-	must(t, l.RemoveUnfinished(t.Context(), "own-"))
+	must(t, l.RemoveUnfinished(t.Context(), "", func(name string) bool { return strings.HasPrefix(name, "own-") }))
 	if left := unfinished(t, l); !slices.Equal(left, []string{"other-killed"}) {
 		t.Errorf("unfinished uploads: %q", left)
 	}
