@@ -27,7 +27,7 @@ import (
 func TestUses(t *testing.T) {
 	t.Parallel()
 	onUses(t, testLock, testSemaphore, testLeavingWaiters, testElection, testBarrier, testQueue, testFailedJobs, testWaitingWorkers,
-		testTopic, testSubscribers, testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
+		testTopic, testSubscribers, testCopiedIDs, testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
 }
 
 // usesHistory is the number of events that the cluster of onUses keeps.

@@ -110,3 +110,30 @@ func testStreamAfterBurst(u *usesCluster) {
 	}
 	expectSame(u.T, "the seconds until the last message", int(time.Since(began).Seconds()), 0)
 }
+
+// testCopiedIDs writes messages and jobs under their ids, as a restore or a mirror does.
+func testCopiedIDs(u *usesCluster) {
+	set := func(key, value string) string { return `{"op":"set","key":"` + key + `","value":"` + value + `"}` }
+	write := func(n int, op string) { u.m0.with(asJSON).expect(batchOf(n, op), 200) }
+	for topic, between := range map[string]int{"near": 1, "far": coord.TopicPage} { // the event is on the same page, or on a later one
+		ids := u.publish("elsewhere", "a b")
+		u.publish(topic, "new")
+		write(between, set("/topics/"+topic+"/other", ""))
+		write(1, set("/topics/"+topic+"/"+ids[1], "restored"))
+		write(1, set("/topics/"+topic+"/"+coord.ID(1<<50), "ahead"))
+		u.m1.expectMessages(topic+"/messages?after="+ids[0], "restored new", `"missed":0`)
+		u.m1.expectMessages(topic+"/messages", "restored new", `"missed":0`)
+	}
+
+	push := func() uint64 {
+		id, _ := coord.ParseID(u.m0.expect("POST /v2/queues/copied/jobs new", 201).ID)
+		return id
+	}
+	const copies = 5
+	first, last := push(), push()
+	for i := range uint64(copies) {
+		write(1, set("/queues/copied/jobs/"+coord.ID(last+(copies+1+i)*(last-first)), "old"))
+	}
+	push()
+	u.m0.expectJobs("copied", copies+3, 0, 0, 0)
+}

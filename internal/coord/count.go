@@ -147,7 +147,7 @@ func (t Topic) LagAfter(ctx context.Context, c *Counter, index uint64) (Lag, err
 
 // addStretch adds the messages after l's position and up to end to its lag.
 func (t Topic) addStretch(ctx context.Context, c *Counter, l *Lag, end uint64) error {
-	for n, err := range t.inOrder(ctx, t.Dir, l.Index, Read{Limit: 16, KeysOnly: true}) {
+	for n, err := range t.messages(ctx, l.Index, Read{Limit: 16, KeysOnly: true}) {
 		if err != nil || n.Created > end {
 			return err
 		}

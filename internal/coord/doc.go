@@ -12,6 +12,7 @@
 //	barrier.go, round.go   barriers
 //	queue.go and the rest  jobs: pick, claim, finish, delay, move, count
 //	topic.go, feed.go      publishing and reading; subscriber.go stores positions
+//	numbered.go            jobs and messages that were restored or copied
 package coord
 
 // The directories below which names are kept.

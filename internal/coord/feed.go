@@ -110,16 +110,46 @@ func (f *Feed) fill(ctx context.Context, wait time.Duration) error {
 	case err != nil:
 		return err
 	}
-	for _, change := range changes {
-		if change.IsNew && isInOrder(t.Dir, change.Node) {
-			f.pending = append(f.pending, published{index: change.Created})
-		}
+	if f.pending, index, err = f.publishedIn(ctx, changes, index); err != nil {
+		return err
 	}
 	f.seen, f.Listing, f.caughtUp = max(f.seen, index), false, len(changes) < TopicPage
 	if wait >= probeInterval && len(changes) == 0 { // a member without a quorum is silent too
 		_, err = t.Sync(ctx, t.Dir)
 	}
 	return err
+}
+
+// publishedIn returns the messages of a page of the history that ends at end, and the index up to which they are all.
+// The event of a restored message comes later than its id says, so a page that is not the last may lack it.
+func (f *Feed) publishedIn(ctx context.Context, changes []Change, end uint64) (page []published, _ uint64, err error) {
+	if len(changes) >= TopicPage {
+		if page, end, err = f.kept(ctx, end); err != nil {
+			return nil, 0, err
+		}
+	}
+	for _, change := range changes {
+		if m, ok := asMessage(change.Node); ok && !change.Removed && isIn(f.Topic.Dir, m.Key) && f.seen < m.Created && m.Created <= end {
+			page = append(page, published{index: m.Created})
+		}
+	}
+	slices.SortFunc(page, byIndex)
+	return slices.Compact(page), end, nil
+}
+
+func byIndex(a, b published) int { return cmp.Compare(a.index, b.index) }
+
+// kept lists a page of the messages after seen and up to end, and returns the index up to which they are all.
+func (f *Feed) kept(ctx context.Context, end uint64) (page []published, _ uint64, _ error) {
+	for n, err := range f.Topic.messages(ctx, f.seen, Read{Limit: TopicPage, KeysOnly: true}) {
+		if err != nil || n.Created > end {
+			return page, end, err
+		}
+		if page = append(page, published{index: n.Created}); len(page) == TopicPage {
+			return page, n.Created, nil
+		}
+	}
+	return page, end, nil
 }
 
 // list fills pending with a page of the kept messages, and with the gaps between them.
@@ -132,18 +162,9 @@ func (f *Feed) list(ctx context.Context) error {
 	if old {
 		end = f.since
 	}
-	var page []published
-	for n, err := range f.Topic.inOrder(ctx, f.Topic.Dir, f.seen, Read{Limit: TopicPage, KeysOnly: true}) {
-		if err != nil {
-			return err
-		}
-		if n.Created > end {
-			break
-		}
-		if page = append(page, published{index: n.Created}); len(page) == TopicPage {
-			end = n.Created
-			break
-		}
+	page, end, err := f.kept(ctx, end)
+	if err != nil {
+		return err
 	}
 	if !old {
 		if page, err = f.markGaps(ctx, page, last, end); err != nil {
@@ -183,7 +204,7 @@ func (f *Feed) markGaps(ctx context.Context, kept []published, last, end uint64)
 	}
 	verify(last)
 	page = append(page, kept...)
-	slices.SortStableFunc(page, func(a, b published) int { return cmp.Compare(a.index, b.index) })
+	slices.SortStableFunc(page, byIndex)
 	return page, nil
 }
 
@@ -194,8 +215,8 @@ func (f *Feed) first(ctx context.Context) (Node, error) {
 		return Node{}, nil
 	}
 	page, err := t.Get(ctx, child(t.Dir, ID(p.index)), Read{Limit: 1, Stale: true})
-	if err != nil || isInOrder(t.Dir, page.Node) {
-		return page.Node, err
+	if m, ok := asMessage(page.Node); err != nil || ok {
+		return m, err
 	}
 	// Messages mostly expire in runs. One more read finds the end of this one.
 	next, err := t.NextKept(ctx, p.index, page.Index+1)
@@ -207,7 +228,7 @@ func (f *Feed) first(ctx context.Context) (Node, error) {
 
 // NextKept returns the index of the first kept message after an index, or end if that is lower.
 func (t Topic) NextKept(ctx context.Context, after, end uint64) (uint64, error) {
-	for n, err := range t.inOrder(ctx, t.Dir, after, Read{Limit: 1, KeysOnly: true}) {
+	for n, err := range t.messages(ctx, after, Read{Limit: 1, KeysOnly: true}) {
 		return min(end, n.Created), err
 	}
 	return end, nil

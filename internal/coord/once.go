@@ -89,9 +89,15 @@ func (s Store) doOnce(ctx context.Context, dir string, o Once, note string, ops 
 	}
 }
 
-// appendOnce is doOnce for an Append, and returns the name of the key.
+// appendOnce is doOnce for an Append, and returns the name of the key. It passes over names that are taken.
 func (s Store) appendOnce(ctx context.Context, dir string, o Once, op Op) (string, error) {
 	nodes, earlier, err := s.doOnce(ctx, dir, o, "", op)
+	for n := 1; s.cause(err).Reason == Exists; n = min(2*n, maxSkip) {
+		if err := s.skipIDs(ctx, op.Key, n); err != nil {
+			return "", err
+		}
+		nodes, earlier, err = s.doOnce(ctx, dir, o, "", op)
+	}
 	switch {
 	case err != nil:
 		return "", err

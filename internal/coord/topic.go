@@ -130,6 +130,8 @@ func (t Topic) extend(ctx context.Context, l link, value string) (string, error)
 	switch outrun := t.cause(err).conflict(); {
 	case err == nil:
 		return id, nil
+	case outrun && unknown == nil && !t.inMember() && t.cause(err).Op > 0: // a member goes on with appendOnce
+		return "", cmp.Or(t.skipIDs(ctx, t.Dir, 1), errOutrun)
 	case outrun && unknown == nil:
 		return "", errOutrun
 	case outrun:
@@ -187,11 +189,15 @@ type link struct {
 
 // links yields the links after an index, oldest first.
 func (t Topic) links(ctx context.Context, after uint64) iter.Seq2[link, error] {
+	dir := child(t.Dir, "_links")
 	return func(yield func(link, error) bool) {
-		for n, err := range t.inOrder(ctx, child(t.Dir, "_links"), after, Read{Limit: TopicPage}) {
+		for n, err := range t.Children(ctx, dir, Read{After: ID(after), Limit: TopicPage, Stale: true}) {
 			if err != nil {
 				yield(link{}, err)
 				return
+			}
+			if !isInOrder(dir, n) { // a restored link is no part of this chain
+				continue
 			}
 			number, nonce, _ := strings.Cut(n.Value, " ")
 			if previous, err := strconv.ParseUint(number, 10, 64); err == nil && !yield(link{n.Created, previous, nonce}, nil) {
@@ -201,16 +207,27 @@ func (t Topic) links(ctx context.Context, after uint64) iter.Seq2[link, error] {
 	}
 }
 
-// inOrder yields the in-order keys of dir after an index.
-func (t Topic) inOrder(ctx context.Context, dir string, after uint64, r Read) iter.Seq2[Node, error] {
+// messages yields the kept messages after an index.
+func (t Topic) messages(ctx context.Context, after uint64, r Read) iter.Seq2[Node, error] {
 	r.After, r.Stale = ID(after), true
 	return func(yield func(Node, error) bool) {
-		for n, err := range t.Children(ctx, dir, r) {
-			if (err != nil || isInOrder(dir, n)) && !yield(n, err) {
+		for n, err := range t.Children(ctx, t.Dir, r) {
+			if m, ok := asMessage(n); (err != nil || ok) && !yield(m, err) {
 				return
 			}
 		}
 	}
+}
+
+// asMessage reports whether a key of a topic is a message, and returns it with its id as Created. A message that was
+// restored has an id from before its creation. A higher id would let readers skip the messages that come next.
+func asMessage(n Node) (_ Node, ok bool) {
+	id, ok := ParseID(n.Name())
+	if !ok || n.Dir || id > n.Created {
+		return Node{}, false
+	}
+	n.Created = id
+	return n, true
 }
 
 // isInOrder reports whether a POST to dir has created n.

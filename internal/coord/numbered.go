@@ -1,0 +1,90 @@
+package coord
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The ids of jobs and messages are indexes. This file is for keys that were written again, as by a restore: their
+// ids are then not the indexes of their creation, and may be of another cluster.
+
+const (
+	idDigits = 20
+	// maxSkip is the most indexes that one batch of skipIDs uses up.
+	maxSkip = 256
+)
+
+// ParseID is the inverse of ID.
+func ParseID(name string) (index uint64, ok bool) {
+	if len(name) != idDigits {
+		return 0, false
+	}
+	index, err := strconv.ParseUint(name, 10, 64)
+	return index, err == nil
+}
+
+// Part is what a key is to its queue or topic.
+type Part uint8
+
+// The parts that hold an index.
+const (
+	PartJob      Part = iota + 1 // due, delayed or failed
+	PartClaim                    // or the count of a job's claims
+	PartMessage                  // of a topic
+	PartLink                     // of a topic's chain
+	PartHead                     // of that chain
+	PartPosition                 // of a subscriber; the index is in the value
+)
+
+// Numbered is a key below QueuesDir or TopicsDir that holds an index.
+type Numbered struct {
+	Dir  string // of the queue or topic
+	Part Part
+	ID   uint64
+	At   int // where the id begins in the key
+}
+
+// ParseNumbered reports whether key is such a key.
+func ParseNumbered(key string) (k Numbered, ok bool) {
+	inQueue := strings.HasPrefix(key, QueuesDir+"/")
+	if !inQueue && !strings.HasPrefix(key, TopicsDir+"/") {
+		return k, false
+	}
+	parent, name := path.Dir(key), nameOf(key)
+	k.Dir, k.At = path.Dir(parent), len(parent)+1
+	switch kind := nameOf(parent); {
+	case inQueue && (kind == claimsDir || kind == triesDir):
+		k.Part = PartClaim
+	case inQueue && (kind == jobsDir || kind == failedDir || kind == delayedDir):
+		k.Part, k.At = PartJob, k.At+strings.LastIndexByte(name, '_')+1
+	case inQueue:
+		return k, false
+	case name == "position" && nameOf(k.Dir) == subscribersDir:
+		return Numbered{Dir: path.Dir(k.Dir), Part: PartPosition}, true
+	case name == "_last":
+		return Numbered{Dir: parent, Part: PartHead}, true
+	case kind == "_links":
+		k.Part = PartLink
+	default:
+		k.Dir, k.Part = parent, PartMessage
+	}
+	id := key[k.At:]
+	if inQueue {
+		id, _, _ = strings.Cut(id, "-") // see freeID
+	}
+	k.ID, ok = ParseID(id)
+	return k, ok && !strings.Contains(k.Dir, "/_")
+}
+
+// skipIDs uses up n indexes, after an Append to dir has found its name taken by a copied key. The failure
+// has used up none, so the Append would fail until somebody else writes.
+func (s Store) skipIDs(ctx context.Context, dir string, n int) error {
+	ops := []Op{{Kind: Set, Key: child(dir, "_skip"), TTL: RecordTTL}}
+	if s.inMember() { // a client may talk to etcd, which has no batches
+		ops = slices.Repeat(ops, n)
+	}
+	return s.Write(ctx, ops...)
+}
