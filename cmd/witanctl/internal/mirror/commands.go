@@ -31,6 +31,9 @@ directories and TTLs. Each side may be witan or etcd.
 With --api 3 it copies the keys of v3 that begin with PREFIX (default all), with
 their leases. With --to-api 3 it copies the files of v2 into keys of v3.
 
+If the source was restored, recovered or wiped, and the destination has newer
+changes, it stops with an error. To notice that across runs it needs a state.
+
 The global flags are for the destination, the --from flags for the source. Only
 the endpoints that you name are used. See docs/migrate.md.`,
 		Example: `  witanctl mirror --from http://main:2379 --to http://standby:2379 --follow --state-key /_mirror

@@ -41,7 +41,7 @@ func (c *copier) addDifference(result *comparison, d difference) {
 func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison, err error) {
 	for err = rpctypes.ErrCompacted; errors.Is(err, rpctypes.ErrCompacted); {
 		result = comparison{diffs: []difference{}}
-		if result.snapshot, err = c.ends.read(ctx); err != nil {
+		if result.snapshot, err = c.ends.read(ctx, 0); err != nil {
 			return result, err
 		}
 		result.size, err = result.merge(func(p pair) error {
@@ -49,7 +49,7 @@ func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison
 			case p.kind == "", forSwitch && p.kind == diffTTL && p.want.expires():
 			case forSwitch && p.kind == diffMissing && p.want.dir:
 				result.directories = append(result.directories, p.changes...)
-			case forSwitch && p.kind == diffValue && !c.toV3 && p.got.value == string([]rune(p.want.value)):
+			case forSwitch && p.kind == diffValue && c.isAltered(p):
 				result.altered.add(c.to.absolute(p.key))
 			default:
 				c.addDifference(&result, difference{p.kind, c.to.absolute(p.key)})
@@ -61,6 +61,11 @@ func (c *copier) compare(ctx context.Context, forSwitch bool) (result comparison
 		})
 	}
 	return result, err
+}
+
+// isAltered reports whether two values differ only in the bytes that etcd's v2 cannot return.
+func (c *copier) isAltered(p pair) bool {
+	return !c.toV3 && p.got.value == string([]rune(p.want.value))
 }
 
 // verify prints the differences and changes no key. It fails if there are any.

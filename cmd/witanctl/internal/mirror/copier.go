@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 // options are the flags that say what to do.
@@ -36,6 +37,13 @@ type cluster interface {
 	index(ctx context.Context) (uint64, error)
 }
 
+// source is the cluster that is copied.
+type source interface {
+	cluster
+	// identify notes the id of the cluster that the endpoints lead to now.
+	identify(ctx context.Context) error
+}
+
 // target is a destination.
 type target interface {
 	cluster
@@ -47,8 +55,8 @@ type target interface {
 
 // ends are the part of a copy that depends on the APIs.
 type ends interface {
-	// read takes the source at its present index.
-	read(ctx context.Context) (snapshot, error)
+	// read takes the source at an index, or with 0 at its present one.
+	read(ctx context.Context, at uint64) (snapshot, error)
 	// checkSource fails if the source has nothing to copy.
 	checkSource(ctx context.Context, s snapshot) error
 	// write saves the state as unknown, and then makes the changes of a merge.
@@ -80,10 +88,16 @@ type copier struct {
 	options
 	app      *cli.App
 	progress *cli.Progress
-	from     cluster
+	from     source
 	to       target
 	ends     ends
-	survey   *survey // only for migrate
+	survey   *survey        // only for migrate
+	stats    *client.Client // of the source, whichever API is copied
+
+	founding      string // of the source, or "" if unknown; it does not change while a feed runs
+	savedFounding string // what is stored beside the state
+	copied        uint64 // state.Index, also after that was reset for a new comparison
+	gap           bool   // the source's history has not reached back to it
 
 	state    state
 	started  bool     // this copy has written to the destination, now or in an earlier run
@@ -96,7 +110,7 @@ type copier struct {
 	ending    bool          // a signal has come after a safe verdict
 }
 
-func (c *copier) run(ctx context.Context, from cluster, to target, e ends) error {
+func (c *copier) run(ctx context.Context, from source, to target, e ends) error {
 	c.from, c.to, c.ends = from, to, e
 	defer c.progress.Clear()
 	if c.verifyOnly {
@@ -134,13 +148,13 @@ func (c *copier) unit() string {
 
 // isStateKey reports whether a key holds the state, and so is not part of the copy.
 func (c *copier) isStateKey(key string) bool {
-	return c.stateKey != "" && c.to.absolute(key) == c.stateKey
+	return c.stateKey != "" && (c.to.absolute(key) == c.stateKey || c.to.absolute(key) == c.stateKey+foundingSuffix)
 }
 
 // copyAll makes the destination equal to the source at one index.
 func (c *copier) copyAll(ctx context.Context) error {
 	for {
-		s, err := c.ends.read(ctx)
+		s, err := c.ends.read(ctx, 0)
 		if err == nil {
 			err = c.copySnapshot(ctx, s)
 		}
@@ -152,6 +166,9 @@ func (c *copier) copyAll(ctx context.Context) error {
 }
 
 func (c *copier) copySnapshot(ctx context.Context, s snapshot) error {
+	if err := c.confirmFounding(ctx); err != nil {
+		return err
+	}
 	if err := c.checkFirstCopy(ctx, s); err != nil {
 		return err
 	}

@@ -3,7 +3,8 @@
 //
 // A copier merges the sorted keys of both sides and writes the differences. To follow, it then applies the source's
 // events in order, from the index or revision of that comparison on. Whenever the events are not enough, because
-// the history is gone or the destination does not fit them, it compares again.
+// the history is gone or the destination does not fit them, it compares again. If the source has begun another
+// history, it first checks that this undoes no change at the destination (setback.go).
 //
 // Its ends read and write, and poll what makes no event: the refresh of a TTL, and the grant, renewal and end of a
 // lease. v2ends read a whole tree, and write to another (v2side) or to v3's keys (v3tree). v3ends read and

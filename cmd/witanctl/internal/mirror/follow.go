@@ -7,10 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 const (
@@ -40,13 +37,13 @@ func (c *copier) keepFollowing(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return c.stopped(ctx)
-		case errors.Is(err, client.ErrHistoryCleared), errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, errDiverged):
+		case isGap(err), errors.Is(err, errDiverged):
 			if c.keepExtra && c.state.Index > 0 {
 				return fmt.Errorf("%w; deletes may have been missed, which 'witanctl v3 mirror --overwrite' repairs", err)
 			}
 			c.warnf("Comparing both sides again: %v", err)
-			c.state.Index = 0
-		case isTemporary(err):
+			c.state.Index, c.gap = 0, isGap(err)
+		case isTemporary(err), errors.Is(err, errReplaced):
 			c.warnf("Trying again: %s", cli.Message(err))
 		default:
 			return err
@@ -80,7 +77,7 @@ func (c *copier) stopped(ctx context.Context) error {
 func (c *copier) startFollowing(ctx context.Context) (err error) {
 	resume, s := c.state.Index > 0, snapshot{index: c.state.Index}
 	if !resume {
-		if s, err = c.ends.read(ctx); err != nil {
+		if s, err = c.ends.read(ctx, 0); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,8 @@ import "time"
 // node is a key of either API, or a directory of v2.
 type node struct {
 	key, value string
-	lease      int64 // v3
+	lease      int64  // v3
+	modified   uint64 // the index or revision of its last change
 
 	dir    bool
 	root   bool // it is v2's "/", which is compared but not counted

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
@@ -31,7 +32,7 @@ type state struct {
 // loadState continues from the saved state, if there is one.
 func (c *copier) loadState(ctx context.Context) error {
 	c.state = state{Source: c.from.identity(), Destination: c.to.identity(), Index: c.startAfter}
-	data, err := c.readState(ctx)
+	data, err := c.readSaved(ctx, "")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -42,25 +43,47 @@ func (c *copier) loadState(ctx context.Context) error {
 	if err := strictjson.DecodeFormat(data, &saved, formats.MirrorStateV3); err != nil {
 		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", c.stateFile+c.stateKey, err)
 	}
-	if saved.Source != c.state.Source || saved.Destination != c.state.Destination {
+	_, savedKeys := splitIdentity(saved.Source) // checkState judges another cluster id
+	if _, keys := splitIdentity(c.state.Source); savedKeys != keys || saved.Destination != c.state.Destination {
 		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", c.stateFile+c.stateKey)
 	}
-	c.state, c.started = saved, true
-	return nil
+	c.state, c.copied, c.started = saved, saved.Index, true
+	return c.loadFounding(ctx)
 }
 
-func (c *copier) readState(ctx context.Context) ([]byte, error) {
+// splitIdentity returns the cluster id and the prefix of a side. A prefix of v3 is quoted, and so equals none of v2.
+func splitIdentity(identity string) (id, prefix string) {
+	identity = strings.TrimPrefix(identity, "v3 ")
+	prefix = strings.TrimLeft(identity, "0123456789abcdef")
+	return strings.TrimSuffix(identity, prefix), prefix
+}
+
+// readSaved reads the file or key that has the state's name with a suffix.
+func (c *copier) readSaved(ctx context.Context, suffix string) ([]byte, error) {
 	switch {
 	case c.stateFile != "":
-		return os.ReadFile(c.stateFile)
+		return os.ReadFile(c.stateFile + suffix)
 	case c.stateKey == "":
 		return nil, fs.ErrNotExist
 	}
-	return c.to.readKey(ctx, c.stateKey)
+	return c.to.readKey(ctx, c.stateKey+suffix)
+}
+
+func (c *copier) writeSaved(ctx context.Context, suffix string, data []byte) error {
+	switch {
+	case c.stateFile != "":
+		return durable.WriteFile(c.stateFile+suffix, append(data, '\n'))
+	case c.stateKey == "":
+		return nil
+	}
+	return c.to.writeKey(ctx, c.stateKey+suffix, data)
 }
 
 // checkState notices a side that has lost data since the state was saved.
 func (c *copier) checkState(ctx context.Context) error {
+	if err := c.from.identify(ctx); err != nil {
+		return err
+	}
 	index, err := c.from.index(ctx)
 	if err != nil {
 		return err
@@ -68,29 +91,29 @@ func (c *copier) checkState(ctx context.Context) error {
 	if index < c.startAfter {
 		return fmt.Errorf("the source is at revision %d, so --rev is in the future", index)
 	}
-	if index < c.state.Index {
-		return fmt.Errorf("the source is at %s %d but was at %d: it has lost data; "+
-			"to copy it anyway, remove the state and add --overwrite", c.unit(), index, c.state.Index)
+	reached, err := c.to.index(ctx)
+	if err != nil {
+		return err
 	}
-	if index, err = c.to.index(ctx); err == nil && index < c.state.DestinationIndex {
-		c.state.Index = 0
+	if reached < c.state.DestinationIndex {
+		c.state.Index, c.copied = 0, 0
 	}
-	return err
+	return c.checkHistory(ctx, index)
 }
 
 // saveState records that all is copied up to index.
 func (c *copier) saveState(ctx context.Context, index uint64) error {
 	c.state.Format.Format, c.state.Index, c.started = formats.MirrorState, index, true
+	c.copied, c.gap = index, false
 	if c.toV3 {
 		c.state.Format.Format = formats.MirrorStateV3
 	}
 	data, err := json.Marshal(c.state)
-	switch {
-	case err != nil:
-	case c.stateKey != "":
-		err = c.to.writeKey(ctx, c.stateKey, data)
-	case c.stateFile != "":
-		err = durable.WriteFile(c.stateFile, append(data, '\n'))
+	if err == nil {
+		err = c.writeSaved(ctx, "", data)
+	}
+	if err == nil {
+		err = c.saveFounding(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)

@@ -86,6 +86,7 @@ func (m *v2ends) connectAndRun(ctx context.Context, from, to cli.Connection) err
 	if !m.copiesHidden() && !m.migrate { // whose verdict says it
 		m.warnf("Note: etcd does not list hidden keys (names that begin with _); give each as the PREFIX of another run.")
 	}
+	m.stats = m.source.client
 	return m.run(ctx, m.source, m.destination, m)
 }
 
@@ -108,12 +109,14 @@ func (m *v2ends) list(ctx context.Context, side treeTarget, name string) (tree, 
 }
 
 // read reads both sides, the source last: its index is the newer fact.
-func (m *v2ends) read(ctx context.Context) (snapshot, error) {
+func (m *v2ends) read(ctx context.Context, at uint64) (snapshot, error) {
 	destination, _, err := m.list(ctx, m.destination, "destination")
 	if err != nil {
 		return snapshot{}, err
 	}
-	source, index, err := m.list(ctx, m.source, "source")
+	side := *m.source
+	side.at = at
+	source, index, err := m.list(ctx, &side, "source")
 	return snapshot{index, m.destination.view(source).sorted(), destination.sorted(), source}, err
 }
 
@@ -137,6 +140,7 @@ func (m *v2ends) write(ctx context.Context, s snapshot) (size, writes int, _ err
 		return 0, 0, err
 	}
 	for key, n := range s.tree {
+		m.noteNumbered(key)
 		if !m.source.witan && strings.Contains(n.value, "\ufffd") {
 			m.warnOncef("Warning: etcd shows bytes that are not UTF-8 as U+FFFD, and they are copied so; check %q.", m.source.absolute(key))
 		}

@@ -26,9 +26,16 @@ func (m *v2ends) watch(ctx context.Context, after uint64, f *feed) error {
 		Since: after + 1, Recursive: true, Stream: m.source.witan, Hidden: m.copiesHidden(), Base64: true,
 		Retry: func(error) bool { return false }, // keepFollowing checks the source first
 	}
+	var opened uint64 // the index at which the stream began
 	for r, err := range m.source.client.Watch(ctx, m.source.prefix, options) {
 		if err != nil {
 			return m.source.wrap(err)
+		}
+		if r.Index != opened { // the client opens a stream again without a sign, if that has ended in good order
+			if err := m.confirmFounding(ctx); err != nil {
+				return err
+			}
+			opened = r.Index
 		}
 		if c, wanted := m.changeOf(&r.Event); wanted {
 			f.add(ctx, event{r.Node.ModifiedIndex, []change{c}})
@@ -79,6 +86,7 @@ func (m *v2ends) apply(ctx context.Context, events []event) error {
 	}
 	for _, c := range changes {
 		m.trackChange(c)
+		m.noteNumbered(c.key)
 	}
 	m.written = time.Now()
 	return m.saveState(ctx, events[len(events)-1].index)

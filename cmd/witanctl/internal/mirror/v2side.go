@@ -38,6 +38,7 @@ type v2side struct {
 	role
 	client *client.Client
 	prefix string
+	at     uint64 // the index at which walk reads; 0 for the present
 
 	clusterID string
 	witan     bool // it has batches and reliable streams, and lists hidden keys
@@ -58,7 +59,11 @@ func (s *v2side) probe(ctx context.Context) (err error) {
 	if s.witan, err = s.client.IsWitan(ctx); err != nil {
 		return s.wrap(err)
 	}
-	_, err = s.index(ctx)
+	return s.identify(ctx)
+}
+
+func (s *v2side) identify(ctx context.Context) error {
+	_, err := s.index(ctx)
 	return err
 }
 
@@ -123,7 +128,7 @@ func (s *v2side) relative(key string) string {
 
 // newNode converts a node that has just been read.
 func (s *v2side) newNode(n *client.Node) *node {
-	converted := &node{key: s.relative(n.Key), value: n.Value, dir: n.Dir}
+	converted := &node{key: s.relative(n.Key), value: n.Value, dir: n.Dir, modified: n.ModifiedIndex}
 	converted.root = s.prefix == "/" && converted.key == "/"
 	if n.Expiration != nil {
 		converted.deadline, converted.expiration = time.Now().Add(time.Duration(n.TTL)*time.Second), *n.Expiration
@@ -144,7 +149,7 @@ func (s *v2side) lookUp(ctx context.Context, key string) (*node, error) {
 
 // walk visits the whole tree. A prefix that does not exist has no nodes.
 func (s *v2side) walk(ctx context.Context, hidden bool, visit func(*node)) (uint64, error) {
-	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: hidden, Base64: true}
+	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: hidden, Base64: true, AtIndex: s.at}
 	index, err := s.client.Walk(ctx, s.prefix, &opts, func(n *client.Node) error {
 		visit(s.newNode(n))
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -104,6 +105,14 @@ func (s *v2side) refresh(ctx context.Context, key string, n *node) (bool, error)
 
 // inOrderDigits is the length of the names that POST makes of an index.
 const inOrderDigits = 20
+
+// noteNumbered warns of a key of a queue or a topic. A copy must keep their ids, which are indexes of the source.
+func (m *v2ends) noteNumbered(key string) {
+	if k, ok := coord.ParseNumbered(m.destination.absolute(key)); ok && !m.toV3 {
+		m.warnOncef("Note: queues and topics, such as %q, keep the ids of the source. Before you use them at the destination, "+
+			"see \"Copies of queues and topics\" in docs/coordination.md.", k.Dir)
+	}
+}
 
 // warnOfLimits warns if new in-order keys would sort before copied ones.
 func (s *v2side) warnOfLimits(ctx context.Context, c *copier, source tree) error {

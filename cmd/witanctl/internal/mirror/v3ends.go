@@ -35,6 +35,10 @@ func (c *v3ends) connectAndRun(ctx context.Context, from, to cli.Connection) err
 		return err
 	}
 	defer c.source.close()
+	if err := c.dialStats(ctx, from); err != nil {
+		return err
+	}
+	defer c.stats.Close()
 	if err := c.destination.connect(ctx, c.app, to); err != nil {
 		return err
 	}
@@ -56,7 +60,7 @@ func (c *v3ends) connectAndRun(ctx context.Context, from, to cli.Connection) err
 
 // newNode converts a key of one side. That of the source has the lease that its copy is on.
 func (c *v3ends) newNode(side *v3side, kv *mvccpb.KeyValue) (*node, error) {
-	n := &node{key: string(kv.Key[len(side.prefix):]), value: string(kv.Value), lease: kv.Lease}
+	n := &node{key: string(kv.Key[len(side.prefix):]), value: string(kv.Value), lease: kv.Lease, modified: uint64(kv.ModRevision)}
 	if n.key == "" && c.destination.prefix == "" {
 		return nil, fmt.Errorf("the key %q would have no name at the destination; choose a prefix there", kv.Key)
 	}
@@ -85,9 +89,9 @@ func (c *v3ends) at(ctx context.Context, revision uint64) snapshot {
 	return snapshot{index: revision, source: c.list(ctx, c.source, revision), destination: c.list(ctx, c.destination, 0)}
 }
 
-func (c *v3ends) read(ctx context.Context) (snapshot, error) {
+func (c *v3ends) read(ctx context.Context, at uint64) (snapshot, error) {
 	revision, err := c.source.index(ctx)
-	return c.at(ctx, revision), err
+	return c.at(ctx, cmp.Or(at, revision)), err
 }
 
 func (c *v3ends) checkSource(ctx context.Context, s snapshot) error {

@@ -139,7 +139,7 @@ func (*v3tree) view(source tree) tree {
 		if n.dir {
 			continue
 		}
-		file := &node{key: key, value: n.value}
+		file := &node{key: key, value: n.value, modified: n.modified}
 		for _, owner := range lineage(key) {
 			if o := source[owner]; o.expires() && (!file.expires() || o.deadline.Before(file.deadline)) {
 				file.deadline = o.deadline

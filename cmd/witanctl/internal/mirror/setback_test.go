@@ -1,0 +1,152 @@
+package mirror_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// standby is a source with a mirror for each pair of APIs, which has copied the key /app/old.
+type standby struct {
+	v3pair
+	primary *witantest.Member
+	dir     string
+	lines   []string
+}
+
+func newStandby(t *testing.T, flags ...string) *standby {
+	t.Parallel()
+	s := &standby{primary: witantest.Start(t, flags...), dir: t.TempDir()}
+	s.v3pair = connectV3(t, s.primary, witantest.Start(t))
+	s.lines = []string{
+		"mirror --overwrite --state-file " + filepath.Join(s.dir, "v2"),
+		"mirror --overwrite --api 3 /app/ --state-file " + filepath.Join(s.dir, "v3"),
+		"mirror --overwrite --to-api 3 --to-prefix tree --state-key tree/state",
+	}
+	s.write("/app/old", "1")
+	s.runAll("", 0, "Copied")
+	return s
+}
+
+func (s *standby) write(key, value string) {
+	s.from.set(key, value, nil)
+	s.source.put(key, value, 0)
+}
+
+func (s *standby) runAll(flags string, code int, text string) {
+	s.t.Helper()
+	for _, line := range s.lines {
+		s.run(line+flags, code, text)
+	}
+}
+
+func (s *standby) followAll() (outs []output) {
+	for _, line := range s.lines {
+		out, _ := s.start(line + " --follow")
+		out.await(s.t, "Resumed")
+		outs = append(outs, out)
+	}
+	return outs
+}
+
+func (s *standby) await(key string) {
+	s.t.Helper()
+	witantest.Eventually(s.t, "the standby has "+key, func() bool {
+		return s.to.tree("")[key] != "" && s.destination.key(key) != nil && s.destination.key("tree"+key) != nil
+	})
+}
+
+func (s *standby) restart(flags ...string) {
+	s.primary.Restart(flags...)
+	s.primary.AwaitHealthy()
+	s.v3pair = connectV3(s.t, s.primary, &witantest.Member{URL: s.to.url}) // without the broken connections
+}
+
+func (s *standby) exec(program string, args ...string) {
+	s.t.Helper()
+	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+		s.t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+// stop leaves a data directory in which all writes are known to be committed.
+func (s *standby) stop() {
+	s.restart()
+	s.primary.Kill()
+}
+
+func TestSourceLosesWrites(t *testing.T) {
+	// Each prepares a data directory from before the last writes, and returns the flags to start it with.
+	for name, prepare := range map[string]func(s *standby, dir string) []string{
+		"wiped": func(*standby, string) []string { return nil },
+		"restored": func(s *standby, dir string) []string {
+			m := s.primary
+			s.exec(witantest.Binary(s.t, "witanctl"), "backup", dir+".wbk", "--endpoints", m.URL, "--timeout", "1m", "--total-timeout", "1m")
+			s.exec(witantest.Binary(s.t, "witan"), "restore", dir+".wbk", "--data-dir", dir, "--name", m.Name,
+				"--initial-cluster", m.Name+"="+m.PeerURL, "--initial-advertise-peer-urls", m.PeerURL)
+			return nil
+		},
+		"forced": func(s *standby, dir string) []string {
+			s.stop()
+			s.exec("cp", "-a", s.primary.DataDir, dir)
+			s.restart()
+			return []string{"--force-new-cluster"}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const stops = "may have the only copy of newer changes"
+			s := newStandby(t)
+			dir := filepath.Join(filepath.Dir(s.primary.DataDir), "earlier")
+			flags := prepare(s, dir)
+			outs := s.followAll()
+			s.write("/app/today", "1")
+			s.await("/app/today")
+			s.restart(append(flags, "--data-dir", dir)...)
+			for _, out := range outs {
+				out.await(t, stops)
+			}
+			for _, key := range []string{"a", "b", "c", "d", "e"} { // beyond the old numbers
+				s.write("/app/"+key, "1")
+			}
+			s.runAll("", 1, stops)
+			s.runAll(" --follow", 1, stops)
+
+			remove := func(suffix string) {
+				s.source.check(nil, os.Remove(filepath.Join(s.dir, "v2"+suffix)))
+				s.source.check(nil, os.Remove(filepath.Join(s.dir, "v3"+suffix)))
+				s.destination.txn(clientv3.OpDelete("tree/state" + suffix))
+			}
+			remove(".founding") // as an earlier release leaves its state
+			s.runAll(" --follow", 1, stops)
+			s.await("/app/today")
+			remove("")
+			s.runAll("", 0, "Copied")
+		})
+	}
+}
+
+func TestRecoveryWithoutLoss(t *testing.T) {
+	s := newStandby(t, "--groups", "4")
+	recoverSource := func() {
+		s.stop()
+		s.exec(witantest.Binary(t, "witan"), "recover", "--apply", s.primary.DataDir)
+		s.restart()
+	}
+	recoverSource()
+	s.write("/app/old", "written since")
+	s.runAll("", 0, "lacks nothing")
+
+	s.write("/app/old", "not copied yet")
+	recoverSource()
+	s.runAll("", 0, "lacks nothing")
+
+	s.followAll()
+	recoverSource()
+	s.write("/app/new", "1")
+	s.await("/app/new")
+}
