@@ -68,6 +68,7 @@ func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr 
 	snapshot.AddCommand(snapshotRestoreCommand(identityFiles), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
 		return printSnapshotStatus(ctx, args[0], *identityFiles, *format, stdout)
 	}})
+	snapshot.AddCommand(snapshotConvertCommand(identityFiles))
 	root.AddCommand(snapshot, &cobra.Command{Use: "version", Run: func(*cobra.Command, []string) {
 		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", etcdversion.V3, etcdversion.Series(etcdversion.V3), version)
 	}})
@@ -131,6 +132,18 @@ func snapshotRestoreCommand(identityFiles *[]string) *cobra.Command {
 		return r.run(cmd.Context(), &c, stderr, stderr)
 	}
 	return cmd
+}
+
+// snapshotConvertCommand writes a snapshot of etcd to standard output as a backup. It is for `witanctl restore`.
+func snapshotConvertCommand(identityFiles *[]string) *cobra.Command {
+	return &cobra.Command{Use: "convert", Hidden: true, Args: oneFile, RunE: func(cmd *cobra.Command, args []string) error {
+		in, err := openBackup(cmd.Context(), args[0], *identityFiles...)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = in.Close() }() // it was only read
+		return offline.ConvertSnapshot(cmd.Context(), in, cmd.OutOrStdout())
+	}}
 }
 
 // missingCommands returns the commands of etcdutl 3.5 to 3.7 that work on etcd's data directory. Each fails with
