@@ -33,6 +33,8 @@ func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
 // TestV3TreeScripts runs the commands for many keys on those of v3.
 func TestV3TreeScripts(t *testing.T) { runScripts(t, "v3trees/*", "--max-txn-ops", "8") }
 
+func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "etcd") }
+
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
 
 func TestUnprotectedV3(t *testing.T) {
@@ -43,10 +45,10 @@ func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") 
 
 // runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each
 // gets a new member with these flags, whose audit log is the file audit. $DEAD is an address at which
-// nothing listens, and $WITANCTL is the real binary.
+// nothing listens, and $WITAN and $WITANCTL are the real binaries.
 func runScripts(t *testing.T, pattern string, flags ...string) {
 	t.Parallel()
-	witantest.Binary(t, "witan") // skips or fails once, not in each script
+	witan := witantest.Binary(t, "witan") // skips or fails once, not in each script
 	witanctl := witantest.Binary(t, "witanctl")
 	params := scriptParams()
 	params.Files, _ = filepath.Glob("testdata/" + pattern + ".txtar") // testscript fails without files
@@ -55,6 +57,7 @@ func runScripts(t *testing.T, pattern string, flags ...string) {
 		m := witantest.Start(script, append([]string{"--audit-log", filepath.Join(env.WorkDir, "audit")}, flags...)...)
 		env.Vars = append(env.Vars, testEnv(m.URL)...)
 		env.Setenv("WITANCTL", witanctl)
+		env.Setenv("WITAN", witan)
 		env.Setenv("DEAD", witantest.FreeAddr(script))
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -19,7 +20,7 @@ type BackupInfo struct {
 }
 
 // ErrNoBackup is the error for a file that does not begin like a backup.
-var ErrNoBackup = errors.New("not a backup of witan; for a dump use 'witanctl load', and for a snapshot of etcd 'witan restore'")
+var ErrNoBackup = errors.New("not a backup of witan, nor a snapshot of etcd; for a dump use 'witanctl load'")
 
 // ReadBackup calls visit for each node and v3 key of a backup. The checksum is verified at
 // the end, so the nodes may be used only after it has returned without an error.
@@ -49,6 +50,9 @@ func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 		n := Node{Key: saved.Key, Value: saved.Value, Dir: saved.Dir}
 		if saved.HasTTL {
 			n.TTL = secondsLeft(saved.Left)
+		}
+		if k, ok := coord.ParseNumbered(n.Key); ok && k.Part == coord.PartPosition && n.Value == "" {
+			n.Index = saved.CreatedIndex // which is the position
 		}
 		visit(V2, n)
 		info.Nodes++

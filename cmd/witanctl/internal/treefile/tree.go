@@ -14,7 +14,7 @@ type Node struct {
 	Dir   bool
 	TTL   int64  // seconds left; 0 for none
 	Lease int64  // only in the layout V3; 0 for none
-	Index uint64 // modifiedIndex or mod_revision; only for nodes read from a cluster
+	Index uint64 // modifiedIndex or mod_revision; only for nodes read from a cluster, and for positions of subscribers
 }
 
 // Tree is nodes at and below one root, in the order of its layout. The directory "/" is never

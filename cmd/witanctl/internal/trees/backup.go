@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/durable"
@@ -28,6 +29,7 @@ const stallTimeout = time.Minute
 
 func backupCommand(app *cli.App) *cobra.Command {
 	var dir string
+	var stale snapfile.Stale
 	var keys, keyFiles []string
 	cmd := &cobra.Command{
 		Use:   "backup [FILE]",
@@ -35,7 +37,8 @@ func backupCommand(app *cli.App) *cobra.Command {
 		Long: `Download a backup of the whole cluster, with the keys of both APIs. The file gets
 its name only when it is complete and its checksum is right; "-" is standard
 output. By default it is named after the cluster, the index and the v3 revision.
-If no endpoint has a quorum, a member gives its own copy, with a warning.
+If no endpoint has a quorum, a member gives its own copy, with a warning. That
+copy replaces an existing FILE only with --stale.
 
 With recipients, the backup is encrypted with age before it is written, and the
 default name ends in .wbk.age. The private key of any recipient decrypts it.
@@ -64,9 +67,10 @@ Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 			case err == nil && !stat.Mode().IsRegular():
 				return fmt.Errorf("%s is not a regular file; use --backup-dir for a directory and - for a pipe", file)
 			}
-			return saveBackup(ctx, app, c, recipients, cmp.Or(dir, filepath.Dir(file)), file)
+			return saveBackup(ctx, app, c, recipients, cmp.Or(dir, filepath.Dir(file)), file, stale)
 		}),
 	}
+	stale.Bind(cmd)
 	cmd.Flags().StringVar(&dir, "backup-dir", "", "write into this `directory`")
 	cmd.Flags().StringArrayVar(&keys, "recipient", nil, "encrypt to this public `key` of age or SSH; may be repeated")
 	cmd.Flags().StringArrayVar(&keyFiles, "recipients-file", nil, "encrypt to the public keys in this `file`; may be repeated")
@@ -108,7 +112,7 @@ func withBackupClient(app *cli.App, run func(context.Context, *client.Client, []
 }
 
 // saveBackup writes a backup to file, which is in dir, or gets the default name there if it is "".
-func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string) error {
+func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string, stale snapfile.Stale) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
@@ -120,6 +124,9 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients 
 	}
 	defer temp.Discard()
 	info, err := downloadFor(ctx, app, c, recipients, temp)
+	if err == nil && info.NoQuorum && file != "" { // a default name tells the state of the keys
+		err = stale.Check(file)
+	}
 	if err != nil {
 		return err
 	}

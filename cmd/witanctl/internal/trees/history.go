@@ -92,7 +92,7 @@ In v3 give revisions.`,
 }
 
 func rollbackCommand(app *cli.App) *cobra.Command {
-	r := review{app: app, prune: true}
+	r := review{app: app, prune: true, renumber: true}
 	cmd := &cobra.Command{
 		Use:   "rollback KEY INDEX",
 		Short: "Revert a key or a directory to its state at an index",

@@ -9,13 +9,14 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/store/backup"
 )
 
 func restoreCommand(app *cli.App) *cobra.Command {
-	r := review{app: app}
+	r := review{app: app, renumber: true, unedited: true}
 	var identityFiles []string
 	cmd := &cobra.Command{
 		Use:   "restore FILE [DIR]",
@@ -24,7 +25,11 @@ func restoreCommand(app *cli.App) *cobra.Command {
 cluster, in the same way as load. They get new indexes, and watchers see them.
 Only the keys of the chosen API are restored, and no users or roles. In v3, a lease
 that has ended is granted again with its id and its full TTL. To make a new cluster
-from a backup, with all of that and its indexes, run "witan restore" on each member.`,
+from a backup, with all of that and its indexes, run "witan restore" on each member.
+
+FILE may be a snapshot in etcd's format, if the server's program is beside witanctl
+or on PATH. Jobs and messages keep their order, and in another cluster may get new
+ids; see "Copies of queues and topics" in docs/coordination.md.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
@@ -37,7 +42,10 @@ from a backup, with all of that and its indexes, run "witan restore" on each mem
 				if in, _, err = agefile.Decrypt(in, identityFiles); err != nil {
 					return nil, err
 				}
-				tree, info, err = treefile.ParseBackup(in, s.Layout(), root)
+				err = snapfile.AsBackup(ctx, app, in, func(in io.Reader) (err error) {
+					tree, info, err = treefile.ParseBackup(in, s.Layout(), root)
+					return err
+				})
 				return tree, err
 			})
 			if err != nil {

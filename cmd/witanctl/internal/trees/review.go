@@ -19,6 +19,8 @@ type review struct {
 	app                       *cli.App
 	dryRun, yes, quiet, prune bool
 	ifUnchanged               bool
+	renumber                  bool // queues and topics may be changed so that they work
+	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 }
 
 func (r *review) bind(cmd *cobra.Command) {
@@ -28,6 +30,10 @@ func (r *review) bind(cmd *cobra.Command) {
 }
 
 func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) error {
+	wanted, err := r.fitIDs(ctx, s, wanted)
+	if err != nil {
+		return err
+	}
 	p, err := r.compare(ctx, s, wanted)
 	if err != nil {
 		return err

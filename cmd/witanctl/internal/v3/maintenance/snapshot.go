@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
 	"github.com/witan-kv/witan/internal/agefile"
@@ -89,13 +90,10 @@ numbers of etcdutl 3.7, and needs the server's program beside witanctl or on PAT
 	return cmd
 }
 
-// etcdMagic is in the first page of etcd's database, at etcdMagicAt.
-const etcdMagic, etcdMagicAt = "\xed\xda\x0c\xed", 16
-
 // summarize describes the open file name, of either format.
 func summarize(ctx context.Context, app *cli.App, name string, file io.Reader) (*summary, error) {
 	in := bufio.NewReader(file)
-	if head, _ := in.Peek(etcdMagicAt + len(etcdMagic)); string(head[min(etcdMagicAt, len(head)):]) != etcdMagic {
+	if !snapfile.IsEtcd(in) {
 		return summarizeBackup(in)
 	}
 	var stdin io.Reader
@@ -103,7 +101,7 @@ func summarize(ctx context.Context, app *cli.App, name string, file io.Reader) (
 		name, stdin = "-", in
 	}
 	var out bytes.Buffer
-	if err := witanSnapshot(ctx, app, stdin, &out, "status", "--write-out=json", "--", name); err != nil {
+	if err := snapfile.Witan(ctx, app, stdin, &out, "status", "--write-out=json", "--", name); err != nil {
 		return nil, err
 	}
 	var s summary
@@ -173,7 +171,7 @@ or on PATH.`,
 				line = append(line, "--"+f.Name+"="+f.Value.String())
 			}
 		})
-		return witanSnapshot(cmd.Context(), app, app.Stdin, app.Stdout, append(line, "--", args[0])...)
+		return snapfile.Witan(cmd.Context(), app, app.Stdin, app.Stdout, append(line, "--", args[0])...)
 	}
 	return cmd
 }

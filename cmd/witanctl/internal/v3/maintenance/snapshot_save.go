@@ -18,6 +18,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/snapfile"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -30,19 +31,21 @@ const (
 )
 
 func saveCommand(app *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var stale snapfile.Stale
+	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Download a snapshot of the cluster",
 		Long: `Download a snapshot, with the keys, leases and users of both APIs. The file gets
 its name only when it is complete and its checksum is right. This also works
 with etcd, and "witan restore" takes the snapshots of both.
 
-A member without a quorum gives its own copy, with a warning.`,
+A member without a quorum gives its own copy, with a warning. That copy replaces
+an existing FILE only with --stale.`,
 		Example: "  witanctl snapshot save snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
-			version, err := save(cmd.Context(), app, args[0])
+			version, err := save(cmd.Context(), app, args[0], stale)
 			if err != nil {
 				return cli.Failf(exitNotSaved, "%w", err)
 			}
@@ -52,9 +55,11 @@ A member without a quorum gives its own copy, with a warning.`,
 			return app.Printf("Snapshot saved at %s\n%s", args[0], version)
 		},
 	}
+	stale.Bind(cmd)
+	return cmd
 }
 
-func save(ctx context.Context, app *cli.App, file string) (version string, _ error) {
+func save(ctx context.Context, app *cli.App, file string, stale snapfile.Stale) (version string, _ error) {
 	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
 	}
@@ -66,7 +71,7 @@ func save(ctx context.Context, app *cli.App, file string) (version string, _ err
 	}
 	defer temp.Discard()
 	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) (err error) {
-		version, err = download(ctx, app, c, temp)
+		version, err = download(ctx, app, c, temp, func() error { return stale.Check(file) })
 		return err
 	})
 	if err != nil {
@@ -75,8 +80,9 @@ func save(ctx context.Context, app *cli.App, file string) (version string, _ err
 	return version, temp.Commit(file)
 }
 
-// download copies a snapshot to out. Its last message is the SHA-256 of all the others.
-func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer) (version string, _ error) {
+// download copies a snapshot to out. Its last message is the SHA-256 of all the others. It fails with
+// the error of checkStale if the member had no quorum.
+func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer, checkStale func() error) (version string, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := pb.NewMaintenanceClient(c.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
@@ -95,6 +101,7 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 			if header, _ := stream.Header(); len(header.Get(backup.NoQuorumHeader)) > 0 {
 				progress.Clear()
 				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
+				return version, checkStale()
 			}
 			return version, nil
 		case errors.Is(err, io.EOF):

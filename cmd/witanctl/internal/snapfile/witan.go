@@ -1,4 +1,4 @@
-package maintenance
+package snapfile
 
 import (
 	"context"
@@ -18,10 +18,10 @@ import (
 // second signal would end it before it has cleaned up.
 const stopGrace = time.Second
 
-// witanSnapshot runs `witan snapshot ARGS`. Only the server's program knows data directories and etcd's
+// Witan runs `witan snapshot ARGS`. Only the server's program knows data directories and etcd's
 // files; witanctl stays small and portable without that code. witan prints its own errors, and its exit code
 // becomes witanctl's.
-func witanSnapshot(ctx context.Context, app *cli.App, stdin io.Reader, stdout io.Writer, args ...string) error {
+func Witan(ctx context.Context, app *cli.App, stdin io.Reader, stdout io.Writer, args ...string) error {
 	program, err := findWitan()
 	if err != nil {
 		return err
