@@ -20,6 +20,8 @@ type snapshotStream struct {
 
 	stored  uint64 // chunks that Dragonboat has taken
 	partial int64  // their bytes, until the snapshot is complete or abandoned
+
+	observed observedSnapshot
 }
 
 // checkChunk validates a snapshot chunk. Dragonboat writes a chunk to the file that the chunk

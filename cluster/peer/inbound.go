@@ -53,6 +53,10 @@ func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer t.untrack(in)
+	if o, ok := t.cfg.Replicas.(observer); ok {
+		o.Connected(in.from, 1)
+		defer o.Connected(in.from, -1)
+	}
 	t.serve(in, rw)
 }
 

@@ -26,6 +26,8 @@ const (
 	writeTimeout   = 10 * time.Second
 	arrivalTimeout = time.Minute
 	redialPause    = 100 * time.Millisecond
+
+	slowestSync = 16 << 20 // bytes a second
 )
 
 var errNoAddress = errors.New("peer: the member has no known address")
@@ -271,15 +273,21 @@ type snapshotConn struct {
 	to   uint64
 	conn *outbound
 	sent int64 // bytes of the snapshot
+
+	observed observedSnapshot
 }
 
 // Close implements raftio.ISnapshotConnection. The written chunks still arrive: the receiver sends
 // nothing, so the connection ends with a FIN and not with an RST.
-func (c *snapshotConn) Close() { c.conn.Close() }
+func (c *snapshotConn) Close() {
+	c.observed.finish(false)
+	c.conn.Close()
+}
 
 // SendChunk implements raftio.ISnapshotConnection.
 func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 	c.count(&chunk)
+	c.observed.add(c.t, c.to, &chunk)
 	buf := make([]byte, frameHeader+chunk.Size())
 	n := len(pb.MustMarshalTo(&chunk, buf[frameHeader:]))
 	frame := buf[:frameHeader+n]
@@ -288,17 +296,19 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 	c.t.traffic.sent(c.to, frame, 1, err == nil)
 	if err == nil && chunk.IsLastChunk() {
 		c.awaitArrival()
+		c.observed.finish(true)
 	}
 	return err
 }
 
 // awaitArrival waits until the receiver has read all chunks, which it shows by closing the connection. On a
-// slow link they stay in buffers for long, and raft would meanwhile send the snapshot again.
+// slow link they stay in buffers for long, and raft would meanwhile send the snapshot again. The receiver also
+// syncs the whole file only then.
 func (c *snapshotConn) awaitArrival() {
 	conn, ok := c.conn.Conn.(interface{ CloseWrite() error })
 	if !ok || conn.CloseWrite() != nil {
 		return
 	}
-	_ = c.conn.SetReadDeadline(time.Now().Add(arrivalTimeout))
+	_ = c.conn.SetReadDeadline(time.Now().Add(arrivalTimeout + time.Duration(c.sent/slowestSync)*time.Second))
 	_, _ = c.conn.Read(make([]byte, 1)) // raft finds out by itself if they were lost
 }

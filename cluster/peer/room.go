@@ -44,8 +44,10 @@ func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
 	if !t.chunks(*c) {
 		return fmt.Errorf("%w: part %d", errSnapshotUnwanted, c.ChunkId)
 	}
+	s.observed.add(t, in.from, c)
 	if s.stored, s.partial = s.stored+1, s.partial+size; c.IsLastChunk() {
 		s.partial = 0
+		s.observed.finish(true)
 	}
 	return nil
 }
@@ -68,6 +70,7 @@ func (t *Transport) rejectSnapshot(in *inbound) {
 // abandon makes Dragonboat delete a partial snapshot, by ending it with an empty chunk so that it is invalid.
 // Otherwise each broken transfer would keep its file for a quarter of an hour.
 func (t *Transport) abandon(s *snapshotStream) {
+	s.observed.finish(false)
 	if s.partial == 0 {
 		return
 	}

@@ -3,19 +3,28 @@ package raftgroup
 import (
 	"context"
 	"errors"
+	"sort"
+	"sync"
 	"time"
 
 	"github.com/lni/dragonboat/v4"
+
+	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
-// Dragonboat compacts a raft log by the number of its entries only. With large values that is
-// many gigabytes, so a group also compacts it by size.
+// Dragonboat would compact a raft log by the number of its entries only, which can be many gigabytes, and without
+// regard to the followers. So a group decides by itself: by number and by size, as far as no follower needs the entries.
 
 const (
 	maxLogBytes     = 512 << 20
 	minLogBytes     = 16 << 20
 	snapshotTimeout = 10 * time.Second
 	cutPoll         = 10 * time.Millisecond
+
+	maxKeptEntries = 5_000   // after a cut by number, for a follower that restarts
+	markBytes      = 1 << 20 // precision of LogBytesAfter
+	heldPoll       = time.Second
 )
 
 // LogBytes returns the size limit for one group's raft log on a disk of size bytes. All groups
@@ -24,42 +33,110 @@ func LogBytes(groups int, size uint64) uint64 {
 	return min(max(size/16/uint64(groups), minLogBytes), maxLogBytes)
 }
 
-// logSize counts the bytes of applied entries. Except for dropTo, only the apply goroutine uses it.
+// logSize counts the applied entries and their bytes, and says when the log is due to be cut.
 type logSize struct {
-	limit  uint64
-	bytes  uint64      // applied after the entry half
-	half   uint64      // raft index at which bytes last reached limit/2
-	dropTo chan uint64 // raft index up to which runCompaction may delete the log
+	limit uint64 // bytes
+	count uint64 // entries between two cuts; 0 means no limit
+	due   wakeup.Signal
+
+	mu     sync.Mutex
+	last   logMark   // the latest entry
+	half   logMark   // the entry that completed the latest half of the limit
+	marks  []logMark // ascending, at least markBytes apart
+	dropTo uint64    // raft index up to which the limits let the log be deleted
 }
 
-func newLogSize(limit uint64) logSize { return logSize{limit: limit, dropTo: make(chan uint64, 1)} }
+// logMark is an entry, with the bytes that this process has applied up to it.
+type logMark struct{ index, bytes uint64 }
 
-// add counts an entry. After each half of the limit, the entries before that half may be deleted.
+func newLogSize(limit, count, applied uint64) *logSize {
+	return &logSize{limit: limit, count: count, due: wakeup.New(), last: logMark{index: applied}, marks: []logMark{{}}}
+}
+
+// add counts an entry. After each half of the limit, the entries before that half may be deleted. After each
+// multiple of count, all but the latest may. Multiples make that independent of restarts.
 func (s *logSize) add(index uint64, size int) {
-	if s.bytes += uint64(size); s.bytes < s.limit/2 {
-		return
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var dropTo uint64
+	if s.count > 0 && index/s.count > s.last.index/s.count {
+		dropTo = index - max(min(s.count/2, maxKeptEntries), 1)
 	}
-	if s.half > 0 {
-		select {
-		case s.dropTo <- s.half:
-		default: // a compaction is still pending; a later one will cover these entries
-		}
+	s.last = logMark{index, s.last.bytes + uint64(size)}
+	if s.last.bytes-s.marks[len(s.marks)-1].bytes >= markBytes {
+		s.marks = append(s.marks, s.last)
 	}
-	s.half, s.bytes = index, 0
+	if s.last.bytes-s.half.bytes >= s.limit/2 {
+		dropTo, s.half = max(dropTo, s.half.index), s.last
+	}
+	if dropTo > s.dropTo {
+		s.dropTo = dropTo
+		s.due.Wake()
+	}
 }
 
-// runCompaction compacts the log whenever g.logSize asks for it, until ctx ends.
+// target returns dropTo, and forgets the marks before the index up to which the log has been cut.
+func (s *logSize) target(cut uint64) uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.marks = s.marksFromLocked(cut)
+	return s.dropTo
+}
+
+// marksFromLocked returns the marks from the last at or before index on, or all if there is no such mark.
+func (s *logSize) marksFromLocked(index uint64) []logMark {
+	after := sort.Search(len(s.marks), func(i int) bool { return s.marks[i].index > index })
+	return s.marks[max(after-1, 0):]
+}
+
+// LogBytesAfter returns the approximate size of the entries after index that this process has applied.
+func (g *Group) LogBytesAfter(index uint64) int64 {
+	s := g.logSize
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return int64(s.last.bytes - s.marksFromLocked(index)[0].bytes)
+}
+
+// runCompaction compacts the log whenever g.logSize asks for it, until ctx ends. The entries that a follower needs
+// wait until it needs none of them, or for the next time: each compaction flushes the store.
 func (g *Group) runCompaction(ctx context.Context) {
+	var cut uint64
+	var retry <-chan time.Time
 	for {
+		due := false
 		select {
-		case index := <-g.logSize.dropTo:
-			if err := g.compactLog(ctx, index); err != nil && ctx.Err() == nil {
-				g.log.Debug().Err(err).Uint64("index", index).Msg("the raft log is not cut yet")
-			}
+		case <-g.logSize.due:
+			due = true
+		case <-retry:
 		case <-ctx.Done():
 			return
 		}
+		target := g.logSize.target(cut)
+		index := g.droppableUpTo(target)
+		if retry = nil; index < target {
+			retry = beat.Next(heldPoll)
+		}
+		if index <= cut || index < target && !due {
+			continue
+		}
+		if err := g.compactLog(ctx, index); err == nil {
+			cut = index
+		} else if ctx.Err() == nil { // a later compaction will cover these entries
+			g.log.Debug().Err(err).Uint64("index", index).Msg("the raft log is not cut yet")
+		}
 	}
+}
+
+// droppableUpTo returns the highest index up to limit that no follower needs. limit must have been applied before
+// the call, so that a snapshot which begins later includes it.
+func (g *Group) droppableUpTo(limit uint64) uint64 {
+	switch {
+	case g.streaming.Load(): // its receiver may be unknown yet, and Dragonboat would defer the compaction anyway
+		return 0
+	case g.droppableLog == nil:
+		return limit
+	}
+	return min(limit, g.droppableLog())
 }
 
 // compactLog takes a snapshot and deletes the log before index. The snapshot is cheap: it only

@@ -2,18 +2,17 @@ package raftgroup
 
 import "testing"
 
-// A compaction keeps the newest half of the limit.
+// A compaction keeps the newest half of either limit.
 func TestLogSize(t *testing.T) {
-	s := newLogSize(100)
-	for index := range uint64(12) {
-		s.add(index+1, 10)
-	}
-	select {
-	case index := <-s.dropTo:
-		if index != 5 {
-			t.Errorf("the log may go up to entry %d", index)
+	for want, s := range map[uint64]*logSize{5: newLogSize(10*markBytes, 0, 0), 4: newLogSize(maxLogBytes, 8, 0)} {
+		for index := range uint64(12) {
+			s.add(index+1, markBytes)
 		}
-	default:
-		t.Error("the log may grow without end")
+		if index := s.target(2); index != want || len(s.due) == 0 {
+			t.Errorf("the log may go up to entry %d, want %d", index, want)
+		}
+		if bytes := (&Group{logSize: s}).LogBytesAfter(3); bytes != 9*markBytes {
+			t.Errorf("%d bytes follow entry 3", bytes)
+		}
 	}
 }

@@ -6,7 +6,9 @@ package raftgroup
 
 import (
 	"context"
+	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
@@ -19,7 +21,7 @@ import (
 	"github.com/witan-kv/witan/internal/envelope"
 )
 
-// Config holds the settings of one group. All fields but Lineage are required.
+// Config holds the settings of one group. All fields but Lineage are required, unless they say otherwise.
 type Config struct {
 	Replica *replica.Replica
 	Auth    proposal.Auth
@@ -27,6 +29,12 @@ type Config struct {
 	BootCount uint64 // number of times this member has started
 	Lineage   string // names the state that the raft log continues; "" for an empty store
 	LogBytes  uint64 // limit for the raft log; see LogBytes
+	// LogEntries is the number of entries between two cuts of the raft log. 0 means no limit.
+	LogEntries uint64
+	// DroppableLog returns the highest raft index that no follower needs. It may be nil.
+	DroppableLog func() uint64
+	// Installing is called when the store begins to read a snapshot. progress gets a copy of the bytes. It may be nil.
+	Installing func() (progress io.Writer, end func(complete bool))
 	// HistoryBytes is the limit for Machine.LimitHistory; see HistoryBytes. 0 means none.
 	HistoryBytes int64
 
@@ -55,11 +63,15 @@ type Group struct {
 	proposer  proposer
 	droppable func(context.Context) uint64
 	lineage   string
-	logSize   logSize
+	logSize   *logSize
 	history   history
 	halt      func(error) error
 	latency   Latency
 	log       zerolog.Logger
+
+	droppableLog func() uint64
+	installing   func() (io.Writer, func(bool))
+	streaming    atomic.Bool // a snapshot is being written for a follower; Dragonboat does that for one at a time
 }
 
 // proposer is a proposal.Proposer of any kind.
@@ -80,11 +92,14 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 		proposer:  p,
 		droppable: m.Droppable,
 		lineage:   c.Lineage,
-		logSize:   newLogSize(c.LogBytes),
+		logSize:   newLogSize(c.LogBytes, c.LogEntries, m.Store.Applied()),
 		history:   newHistory(c.HistoryBytes, m.LimitHistory),
 		halt:      c.Halt,
 		latency:   c.Latency,
 		log:       c.Log,
+
+		droppableLog: c.DroppableLog,
+		installing:   c.Installing,
 	}
 	g.NewStateMachine = func(_, _ uint64) sm.IOnDiskStateMachine {
 		return &stateMachine[C, R]{g: g, machine: m, proposer: p}

@@ -101,11 +101,17 @@ func (r *reclaimer) due() (keep int64, due bool) {
 	if free > r.highest-mark/shortDivisor {
 		return 0, false
 	}
-	needed := mark + mark/2
-	for _, g := range r.groups {
-		needed += g.Store.CompactionBytes()
+	return mark / shortDivisor / groups, SpareBytes(r.disk, r.groups) < 0
+}
+
+// SpareBytes returns how much more may be written before the disk is short of space.
+func SpareBytes(disk Disk, groups []*Group) int64 {
+	free, mark := disk.Free()
+	spare := free - mark - mark/2
+	for _, g := range groups {
+		spare -= g.Store.CompactionBytes()
 	}
-	return mark / shortDivisor / groups, free < needed
+	return spare
 }
 
 // round shrinks each raft log and each history to about keep bytes. The logs come first, because

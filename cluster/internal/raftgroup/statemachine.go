@@ -88,12 +88,17 @@ func (m *stateMachine[C, R]) Sync() error {
 	return err
 }
 
-// PrepareSnapshot implements sm.IOnDiskStateMachine.
-func (m *stateMachine[C, R]) PrepareSnapshot() (any, error) { return m.g.Store.Snapshot() }
+// PrepareSnapshot implements sm.IOnDiskStateMachine. Only a snapshot for another member is prepared and saved.
+func (m *stateMachine[C, R]) PrepareSnapshot() (any, error) {
+	snap, err := m.g.Store.Snapshot()
+	m.g.streaming.Store(err == nil)
+	return snap, err
+}
 
 // SaveSnapshot implements sm.IOnDiskStateMachine.
 func (m *stateMachine[C, R]) SaveSnapshot(prepared any, w io.Writer, stop <-chan struct{}) error {
 	snap := prepared.(Snapshot)
+	defer m.g.streaming.Store(false)
 	defer snap.Close()
 	if err := snap.WriteTo(w, stop); err != nil {
 		return snapshotError(err)
@@ -102,7 +107,12 @@ func (m *stateMachine[C, R]) SaveSnapshot(prepared any, w io.Writer, stop <-chan
 }
 
 // RecoverFromSnapshot implements sm.IOnDiskStateMachine.
-func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct{}) error {
+func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct{}) (err error) {
+	if m.g.installing != nil {
+		progress, end := m.g.installing()
+		defer func() { end(err == nil) }()
+		r = io.TeeReader(r, progress)
+	}
 	if err := m.g.Store.Restore(r, stop); err != nil {
 		return snapshotError(err)
 	}

@@ -1,0 +1,34 @@
+package peer
+
+import pb "github.com/lni/dragonboat/v4/raftpb"
+
+// observer is an optional interface of Config.Replicas. A leader learns from it for whom to keep its log.
+type observer interface {
+	// Connected is called with 1 when a raft connection from a member begins, and with -1 when it ends.
+	Connected(member uint64, change int64)
+	// BeginSnapshot is called for each snapshot to or from a member. Both results may be nil.
+	BeginSnapshot(sending bool, member, shard, index uint64) (chunk func([]byte), end func(complete bool))
+}
+
+// observedSnapshot reports the snapshot of one connection to the observer.
+type observedSnapshot struct {
+	chunk func([]byte)
+	end   func(complete bool)
+}
+
+func (s *observedSnapshot) add(t *Transport, member uint64, c *pb.Chunk) {
+	if o, ok := t.cfg.Replicas.(observer); ok && c.ChunkId == 0 {
+		s.chunk, s.end = o.BeginSnapshot(c.From == t.cfg.Self, member, c.ShardID, c.Index)
+	}
+	if s.chunk != nil {
+		s.chunk(c.Data)
+	}
+}
+
+// finish has an effect only the first time.
+func (s *observedSnapshot) finish(complete bool) {
+	if s.end != nil {
+		s.end(complete)
+	}
+	*s = observedSnapshot{}
+}
