@@ -142,6 +142,7 @@ func (n *Node) Metrics() prometheus.Collector {
 		ClusterID: n.members.Identity.ClusterID, Name: n.cfg.Name,
 		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, V3: n.groups.V3, Transport: n.members.Transport,
 		Latencies: n.groups.Latency, Members: n.members.State, Position: n.parts.Peers.Position, Disk: n.groups.DiskMetrics,
+		Transfers: &n.groups.Transfers, Behind: n.groups.Behind,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

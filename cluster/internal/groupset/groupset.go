@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
@@ -50,6 +51,7 @@ type Deps struct {
 	Upgrader *upgrade.Upgrader
 	Latency  metrics.Latencies
 	Log      zerolog.Logger
+	Waiting  func(what string) // see cluster.Config
 
 	RebuildFrom     []string // peer URLs at which to ask for a copy of a damaged store; may be empty
 	ReplaceOutdated bool     // see groupstore.Config
@@ -63,6 +65,9 @@ type Set struct {
 	Keys *v2groups.Keyspace // empty before OpenStores
 	Disk *datadir.DiskSpace // nil before OpenStores
 	Host *raftlog.Host      // nil before OpenLog
+
+	Transfers   catchup.Transfers
+	connections sync.Map // see Connections
 
 	v3        atomic.Pointer[v3group.Group] // nil until its replica runs
 	diskSize  uint64                        // at the start
@@ -81,6 +86,7 @@ type Set struct {
 // New returns a Set that has opened nothing. The steps of the stop work on it at any stage of the start.
 func New(c Config, d Deps) *Set {
 	s := &Set{Config: c, Deps: d, Keys: new(v2groups.Keyspace), changed: make(chan struct{})}
+	s.Transfers.Log, s.Transfers.Waiting = d.Log, d.Waiting
 	s.cutOff.Store(new(make(chan struct{})))
 	return s
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
@@ -20,6 +21,7 @@ type Group struct {
 	V3 *v3group.Group // nil in a key group
 	// CheckEntry is proposal.CheckEntry for the commands of this group.
 	CheckEntry func(entry []byte, member, bootCount uint64) error
+	Followers  catchup.Followers
 
 	begin datadir.Replica
 	store groupstore.Store
@@ -33,6 +35,7 @@ type Group struct {
 }
 
 func (s *Set) add(g *Group) {
+	g.Followers.Logger = s.Log.With().Any("group", g.Label()).Logger()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.groups = append(s.groups, g)

@@ -3,6 +3,7 @@ package groupset
 import (
 	"context"
 	"fmt"
+	"io"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
@@ -43,7 +44,7 @@ func (s *Set) OpenStores(ctx context.Context) (err error) {
 func (s *Set) storeCount() int { return s.Dir.Identity.Groups + 1 }
 
 func (s *Set) openKeyGroup(ctx context.Context, r datadir.Replica) error {
-	st, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(), store.Open)
+	st, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(r), store.Open)
 	if err != nil {
 		return err
 	}
@@ -56,7 +57,7 @@ func (s *Set) openV3Group(ctx context.Context, r datadir.Replica) (*Group, error
 	if err := r.CheckKind(); err != nil {
 		return nil, err
 	}
-	m, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(), v3group.Open)
+	m, err := groupstore.OpenOrRebuild(ctx, s.storeConfig(), r, s.storePeers(r), v3group.Open)
 	if err != nil {
 		return nil, err
 	}
@@ -86,6 +87,9 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 		Lineage:   r.Lineage,
 		LogBytes:  raftgroup.LogBytes(s.storeCount(), s.diskSize),
 
+		LogEntries:   s.SnapshotCount,
+		DroppableLog: func() uint64 { return s.droppableLog(s.ByShard(r.Shard)) },
+		Installing:   func() (io.Writer, func(bool)) { return s.beginInstall(r.Entry) },
 		HistoryBytes: raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize),
 
 		Halt:    func(err error) error { return s.haltGroup(r.Name(), err) },
@@ -94,8 +98,8 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 	}
 }
 
-func (s *Set) storePeers() groupstore.Peers {
-	return groupstore.Peers{Transport: s.Members.Transport, URLs: s.RebuildFrom}
+func (s *Set) storePeers(r datadir.Replica) groupstore.Peers {
+	return groupstore.Peers{Transport: storeFetcher{s, r.Entry}, URLs: s.RebuildFrom}
 }
 
 func (s *Set) storeConfig() *groupstore.Config {

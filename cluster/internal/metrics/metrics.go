@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
@@ -67,6 +68,9 @@ type Source struct {
 	Members  *membership.State
 	Position func(shard uint64) (peer.Position, bool) // in the raft log
 	Disk     func() Disk
+
+	Transfers *catchup.Transfers
+	Behind    func(member uint64) (entries uint64) // after a snapshot
 }
 
 // Disk describes the data directory. Sizes are in bytes.
@@ -83,6 +87,7 @@ type Disk struct {
 func (m *Source) Collect(out chan<- prometheus.Metric) {
 	s, disk := samples{out: out}, m.Disk()
 	m.collectMembers(s)
+	m.collectTransfers(s)
 	m.collectLeaders(s)
 	m.collectWatchers(s)
 	collectDisk(s, disk)
@@ -132,7 +137,16 @@ func (m *Source) collectMembers(s samples) {
 		s.counter("witan_peer_sent_bytes_total", "Bytes of raft messages and snapshots sent to the peer.", traffic.SentBytes)
 		s.counter("witan_peer_received_bytes_total", "Bytes of raft messages and snapshots received from the peer.", traffic.ReceivedBytes)
 		s.counter("witan_peer_send_failures_total", "Raft messages of any kind that could not be sent to the peer.", traffic.Failed)
+		s.gauge("witan_peer_catch_up_entries", "Log entries that the peer still lacks after a snapshot from this member.", float64(m.Behind(other.ID)))
 		s.out <- m.Latencies.roundTripsTo(other.ID)
+	}
+}
+
+func (m *Source) collectTransfers(s samples) {
+	for _, p := range m.Transfers.Active() {
+		s := s.with("group", p.Group.Name()).with("step", string(p.Step)).with("peer_id", peer.Target(p.Peer))
+		s.gauge("witan_snapshot_transfer_bytes", "Progress of a snapshot that this member sends, receives or installs.", float64(p.Bytes))
+		s.gauge("witan_snapshot_transfer_size_bytes", "Estimated size of that snapshot, or 0.", float64(p.Total))
 	}
 }
 

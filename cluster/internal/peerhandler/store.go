@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -18,10 +19,11 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 	}
 	groups, _ := h.Groups.Running()
 	i := slices.IndexFunc(groups, func(g *groupset.Group) bool { return g.Number() == q.Group })
-	if i < 0 && !h.Life.Reached(lifecycle.Serving) {
+	unknown := i < 0 && q.Group != groupset.NoStore
+	if unknown && !h.Life.Reached(lifecycle.Serving) {
 		return errors.New("cluster: this member does not run that group yet; try another one or again")
 	}
-	if i < 0 {
+	if unknown {
 		return &peer.RefusedError{Reason: "cluster: there is no such group"}
 	}
 	// A member that had a store has started before, so an up-to-date table has its instance.
@@ -33,6 +35,12 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 	}
 	if err := h.Members.Directory.Admit(q.Member, q.Claim); err != nil {
 		return &peer.RefusedError{Reason: err.Error()}
+	}
+	for _, g := range groups { // the member falls behind in all groups while it fetches any store
+		g.Followers.Receives(q.Member, 0)
+	}
+	if q.Group == groupset.NoStore {
+		return nil
 	}
 	g := groups[i]
 	// After a ReadIndex the store is new enough for any member's log. Without a quorum it may still
@@ -48,5 +56,8 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 	}
 	defer snap.Close()
 	h.Members.Log.Info().Str("member", peer.Target(q.Member)).Any("group", g.Label()).Msg("a member that lost a store gets this one's")
-	return snap.WriteTo(w, ctx.Done())
+	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: q.Member, Total: h.Groups.SnapshotBytes(g)})
+	err = snap.WriteTo(io.MultiWriter(w, t), ctx.Done())
+	t.End(err == nil)
+	return err
 }

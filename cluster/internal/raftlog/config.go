@@ -21,7 +21,7 @@ type Config struct {
 	Listener  raftio.IRaftEventListener // may be nil
 
 	Timing        Timing
-	SnapshotCount uint64 // log entries between snapshots; 0 means no automatic snapshots
+	SnapshotCount uint64 // log entries between snapshots of the meta group; 0 means no automatic snapshots
 	MemtableBytes uint64 // of all of Pebble's memtables together; from MinMemtableBytes to MaxMemtableBytes
 	QueueBytes    uint64 // limit of each message queue and each log in memory; 0 means none
 

@@ -38,7 +38,9 @@ func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.
 		if err != nil {
 			return err
 		}
-		if err := h.StartOnDiskReplica(members, join, machine, h.cfg.replicaConfig(r)); err != nil {
+		cfg := h.cfg.replicaConfig(r)
+		cfg.SnapshotEntries = 0 // package raftgroup cuts this log
+		if err := h.StartOnDiskReplica(members, join, machine, cfg); err != nil {
 			return fmt.Errorf("cluster: start group %s: %w", r.Name(), err)
 		}
 		return nil

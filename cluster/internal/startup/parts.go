@@ -47,7 +47,7 @@ func (s *starter) createParts() {
 	})
 	s.Groups = groupset.New(c.GroupSet, groupset.Deps{
 		Dir: &s.dir, Life: s.Life, Meta: meta, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader, Latency: latency, Log: c.Log,
-		RebuildFrom: rebuildSources(c, id), ReplaceOutdated: s.replaceOutdated,
+		RebuildFrom: rebuildSources(c, id), ReplaceOutdated: s.replaceOutdated, Waiting: c.Waiting,
 	})
 	s.Mover = &leadership.Mover{Main: s.Groups.MainReplica, Replicas: s.Groups.Replicas, Members: s.Members}
 	*s.Peers = peerhandler.Handler{Life: s.Life, Groups: s.Groups, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader}

@@ -1,0 +1,28 @@
+package peerhandler
+
+import "github.com/witan-kv/witan/cluster/internal/catchup"
+
+// Connected implements the transport's observer.
+func (h *Handler) Connected(member uint64, change int64) { h.Groups.Connections(member).Add(change) }
+
+// BeginSnapshot implements the transport's observer. Snapshots of the meta group are too small to follow.
+func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64) (chunk func([]byte), end func(complete bool)) {
+	g := h.Groups.ByShard(shard)
+	if g == nil {
+		return nil, nil
+	}
+	if !sending {
+		t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Receive, Group: g.Entry, Peer: member})
+		return func(data []byte) { _, _ = t.Write(data) }, t.End
+	}
+	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: member, Total: h.Groups.SnapshotBytes(g)})
+	chunk = func(data []byte) {
+		g.Followers.Receives(member, index)
+		_, _ = t.Write(data)
+	}
+	return chunk, func(complete bool) {
+		if t.End(complete); !complete {
+			g.Followers.Failed(member)
+		}
+	}
+}
