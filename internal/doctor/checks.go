@@ -105,6 +105,9 @@ func (f *Findings) checkReplicas(members []*Member) {
 }
 
 func (f *Findings) checkState(m *Member, members []*Member) {
+	if f.checkCatchUp(m) {
+		return
+	}
 	switch m.State {
 	case StateUnstarted:
 		f.add(Warning, m.label()+" was added but has never started", "Start it, or: witanctl member remove "+shell.Quote(m.ID))

@@ -42,7 +42,8 @@ type Member struct {
 	Groups      []Replica `json:"groups,omitempty"`
 	Added       []Replica `json:"added,omitempty"`
 	Upgrade     *Upgrade  `json:"upgrade,omitempty"`
-	V3          *V3Space  `json:"v3,omitempty"` // only after AddV3Status
+	V3          *V3Space  `json:"v3,omitempty"`      // only after AddV3Status
+	CatchUp     []string  `json:"catchUp,omitempty"` // the progress of its snapshots, in words
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum

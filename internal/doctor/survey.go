@@ -30,6 +30,9 @@ func Survey(ctx context.Context, asker Asker, list []Identity) []*Member {
 	asking.Wait()
 	slices.SortStableFunc(members, func(a, b *Member) int { return strings.Compare(a.Name, b.Name) })
 	measureLag(members)
+	for _, m := range members {
+		m.CatchUp = catchUpOf(m, members)
+	}
 	return members
 }
 

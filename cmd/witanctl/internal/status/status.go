@@ -130,6 +130,13 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
+	for _, m := range members {
+		if summary := m.CatchUpSummary(); summary != "" && app.Pretty() {
+			fmt.Fprintln(app.Stdout, summary+".")
+		} else if summary != "" {
+			app.Warnf("%s.", summary)
+		}
+	}
 	printBothAPIs(app, members)
 	switch u := doctor.BestView(members); {
 	case u != nil && app.Pretty():
