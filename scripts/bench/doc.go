@@ -15,10 +15,11 @@
 //	make bench-v3 ARGS=--auth                   what its auth costs
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP
+//	make bench ARGS=--replace                   replace a member with 10 GB amid writes
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
-// uses.go those of --uses, and pages.go writes tables and pictures into the manual.
+// uses.go those of --uses, replace.go that of --replace, and pages.go writes tables and pictures into the manual.
 package main

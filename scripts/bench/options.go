@@ -26,6 +26,7 @@ type options struct {
 	warmUp, duration time.Duration
 	sizing, v3, auth bool
 	dns, uses        bool
+	replacing        bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -55,7 +56,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.replace.valueSize, "value-size", 0, "`bytes` of a value"+own)
 	fs.IntVar(&o.replace.jobs, "jobs", 0, "jobs that go through a queue before it is listed, or that it has before a claim"+own)
 	fs.DurationVar(&o.replace.updates, "updates", 0, "how long keys are updated before they are listed"+own)
-	fs.IntVar(&o.replace.volume, "volume", 0, "`bytes` to store while disk writes are counted"+own)
+	fs.IntVar(&o.replace.volume, "volume", 0, "`bytes` to store while disk writes are counted, or before a member is replaced"+own)
 	fs.IntVar(&o.scale, "scale", 1, "multiply the keys, watchers and jobs of each workload")
 	fs.StringVar(&o.memoryLimit, "memory-limit", "", "witan's memory limit, a `size` such as 256MiB, unless a workload names its own")
 	fs.BoolVar(&o.restart, "restart", false, "kill and start the servers between the preparation of a workload and its rounds")
@@ -67,6 +68,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes and etcd 3.7's Lock")
+	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -83,7 +85,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
-	if o.v3 = o.v3 || o.auth; o.v3 || o.uses {
+	if o.v3 = o.v3 || o.auth || o.replacing; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
@@ -91,7 +93,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	case o.servers != nil:
 	case o.uses:
 		o.servers = o.usesServers()
-	case o.sizing || o.dns:
+	case o.sizing || o.dns || o.replacing:
 		o.servers = []string{witanName}
 	case o.against != "":
 		o.servers = []string{etcdName, otherName, witanName}
@@ -134,6 +136,8 @@ func (o options) validate() error {
 	check(!o.dns || !o.v3 && !o.sizing && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--dns measures one member of witan")
 	check(!o.uses || !o.v3 && !o.sizing && !o.dns && o.against == "" && slices.Equal(o.servers, o.usesServers()) && o.replace.members == 0,
 		"--uses has its own servers and members")
+	check(!o.replacing || !o.sizing && !o.auth && slices.Equal(o.servers, []string{witanName}) && cmp.Or(o.replace.members, 3) >= 3,
+		"--replace measures witan alone, with three members or more")
 	between("--scale", o.scale, 1, 100)
 	check(!o.write || o.memoryLimit == "" && !o.restart, "--write: the tables cannot show --memory-limit or --restart")
 	between("--groups", o.groups, 1, 64)
@@ -147,6 +151,8 @@ func (o options) validate() error {
 // all returns the workloads of the API that is measured.
 func (o options) all() []workload {
 	switch {
+	case o.replacing:
+		return replaceWorkloads()
 	case o.dns:
 		return dnsWorkloads()
 	case o.uses:
@@ -179,6 +185,8 @@ func (o options) section() string {
 	switch {
 	case o.sizing:
 		return "sizing"
+	case o.replacing:
+		return "replace"
 	case o.dns:
 		return "dns"
 	case o.uses:

@@ -32,6 +32,8 @@ func (r report) tables() []*table {
 	switch {
 	case r.options.sizing:
 		return r.sizingTables()
+	case r.options.replacing:
+		return []*table{r.replaceTable()}
 	case r.options.dns:
 		return r.dnsTables()
 	case r.options.uses:
@@ -66,7 +68,7 @@ func (r report) facts() [][2]string {
 		h.Commit, counted(o.rounds, "round"), o.duration, counted(o.groups, "key group"))})
 	var others, stolen []float64
 	for _, s := range r.samples {
-		if s.Rate > 0 {
+		if s.Rate > 0 && s.Replacement == nil {
 			others, stolen = append(others, s.Others), append(stolen, s.Stolen)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -53,13 +54,20 @@ func (t *target) restore(ctx context.Context, c contents) (time.Duration, error)
 		return 0, err
 	}
 	started := time.Now()
-	out, err := exec.CommandContext(ctx, t.product.binary, "restore", "--from", file, "--data-dir", m.DataDir, "--name", m.Name,
-		"--initial-cluster", m.Initial, "--initial-advertise-peer-urls", m.Peer, "--groups", fmt.Sprint(t.groups)).CombinedOutput()
-	if err != nil {
-		return 0, fmt.Errorf("restore: %w: %s", err, out)
+	if err := t.restoreMember(ctx, m, file); err != nil {
+		return 0, err
 	}
 	took := time.Since(started)
 	return took, errors.Join(os.Remove(file), t.start(ctx))
+}
+
+func (t *target) restoreMember(ctx context.Context, m *procs.Member, file string) error {
+	out, err := exec.CommandContext(ctx, t.product.binary, "restore", "--from", file, "--data-dir", m.DataDir, "--name", m.Name,
+		"--initial-cluster", m.Initial, "--initial-advertise-peer-urls", m.Peer, "--groups", fmt.Sprint(t.groups)).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("restore: %w: %s", err, out)
+	}
+	return nil
 }
 
 func writeBackup(path string, c contents) (err error) {

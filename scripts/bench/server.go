@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,9 @@ func productsOf(o options) ([]product, error) {
 		p := product{name: name, v3: o.v3 || o.uses && name == etcdName, dns: o.dns}
 		if o.memoryLimit != "" && name != etcdName {
 			p.flags = []string{"--memory-limit", o.memoryLimit}
+		}
+		if o.replacing {
+			p.flags = []string{"--memory-limit", cmp.Or(o.memoryLimit, replaceMemory), "--quota-backend-bytes", "0"}
 		}
 		var err error
 		switch name {

@@ -27,6 +27,8 @@ type sample struct {
 	Stolen  float64 `json:"stolen,omitempty"` // share of steal time, 0 to 1
 
 	WithoutAuth float64 `json:"without_auth,omitempty"` // with --auth: the Cost of the same load while auth is disabled
+
+	Replacement *replacement `json:"replacement,omitempty"` // with --replace
 }
 
 // turn is what a measurement needs to know.
