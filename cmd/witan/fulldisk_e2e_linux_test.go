@@ -190,3 +190,39 @@ func TestE2EV3OnASmallDisk(t *testing.T) {
 		t.Errorf("the last value is lost after a kill: %.200s", body)
 	}
 }
+
+// TestE2ELargeDeleteKeepsItsUndo deletes more than the history's share of a disk that is nearly empty.
+func TestE2ELargeDeleteKeepsItsUndo(t *testing.T) {
+	for api, c := range map[string]struct{ write, remove, past string }{
+		"v2": {"/v2/keys/app/", "/v2/keys/app?recursive=true", "/v2/keys/app/99?wait=true&waitIndex=50"},
+		"v3": {"/v3/keys/app/", "/v3/keys/app/?prefix=true", "/v3/keys/app/99?revision=120"},
+	} {
+		t.Run(api, func(t *testing.T) {
+			m, value := startProcess(t, smallDisk(t)), incompressible()
+			call := func(method, path, body string) {
+				req, _ := http.NewRequestWithContext(t.Context(), method, m.url+path, strings.NewReader(body))
+				req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+				resp, err := http.DefaultClient.Do(req)
+				if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
+					t.Fatalf("%s %s: %v, %v", method, path, resp, err)
+				}
+				resp.Body.Close()
+			}
+			for i := range 140 {
+				call(http.MethodPut, fmt.Sprint(c.write, i), "value="+value)
+			}
+			call(http.MethodDelete, c.remove, "")
+			for range 3 { // the latest revisions are always kept
+				call(http.MethodPut, c.write+"later", "")
+			}
+			call(http.MethodPut, "/v2/keys/timer?ttl=2", "")
+			poll.Until(t, "the member has had time to cut its history", func() bool {
+				status, _ := get(t, m.url+"/v2/keys/timer")
+				return status == http.StatusNotFound
+			})
+			if _, body := get(t, m.url+c.past); !strings.Contains(body, value) {
+				t.Errorf("the deleted value is gone: %.200s", body)
+			}
+		})
+	}
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 )
 
 // MonitorDisk checks the data directory until ctx ends, and halts the member if it is full or lost.
@@ -24,6 +25,15 @@ func (s *Set) FreeGarbage() {
 // StoreBytes returns the disk space of a group's store, up to a second old.
 func (s *Set) StoreBytes(g *Group) int64 {
 	return g.usage.Bytes(datadir.StoreDir(s.Dir.Path, g.begin.Entry))
+}
+
+// excessBytes is raftgroup.Config.ExcessBytes.
+func (s *Set) excessBytes() int64 {
+	excess := -raftgroup.StoresBytes(s.diskSize, datadir.LowWater(s.storeCount(), s.diskSize))
+	for _, g := range s.All() {
+		excess += s.SnapshotBytes(g)
+	}
+	return excess
 }
 
 // DiskMetrics describes the data directory.

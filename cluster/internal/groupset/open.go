@@ -76,6 +76,7 @@ func (s *Set) v3Config(g *Group) v3group.Config {
 	c.Alone = func() (bool, <-chan struct{}) { return s.Members.State.OnlyMember(id.MemberID) }
 	c.Admit, c.ClusterVersion = s.Members.CheckStaying, s.Members.State.ClusterVersion
 	c.StoreBytes = func() int64 { return s.StoreBytes(g) }
+	c.ExcessBytes = s.excessBytes
 	return c
 }
 
@@ -91,6 +92,7 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 		DroppableLog: func() uint64 { return s.droppableLog(s.ByShard(r.Shard)) },
 		Installing:   func() (io.Writer, func(bool)) { return s.beginInstall(r.Entry) },
 		HistoryBytes: raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize),
+		ExcessBytes:  s.excessBytes,
 
 		Halt:    func(err error) error { return s.haltGroup(r.Name(), err) },
 		Latency: raftgroup.Latency{Proposal: s.Latency.Proposal, Apply: s.Latency.Apply, Snapshot: s.Latency.Snapshot},

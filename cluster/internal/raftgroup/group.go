@@ -37,6 +37,8 @@ type Config struct {
 	Installing func() (progress io.Writer, end func(complete bool))
 	// HistoryBytes is the limit for Machine.LimitHistory; see HistoryBytes. 0 means none.
 	HistoryBytes int64
+	// ExcessBytes returns by how much the stores of the member exceed StoresBytes. It is needed with HistoryBytes.
+	ExcessBytes func() int64
 
 	// Halt is called when the store fails. On a running member it does not return. Otherwise it
 	// returns the error to pass on to Dragonboat.
@@ -93,7 +95,7 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 		droppable: m.Droppable,
 		lineage:   c.Lineage,
 		logSize:   newLogSize(c.LogBytes, c.LogEntries, m.Store.Applied()),
-		history:   newHistory(c.HistoryBytes, m.LimitHistory),
+		history:   newHistory(c.HistoryBytes, c.ExcessBytes, m.LimitHistory),
 		halt:      c.Halt,
 		latency:   c.Latency,
 		log:       c.Log,

@@ -11,11 +11,13 @@ import (
 )
 
 // A snapshot carries the history. A member that gets one needs room for its old store, the received file
-// and the new store, beside its raft log and its reserve. So the history is bounded in bytes.
+// and the new store, beside its raft log and its reserve. So the history is bounded in bytes, but only when
+// the stores need that room: a delete moves keys into the history, which undoes it, and makes no snapshot larger.
 
 const (
-	diskShare = 16 // how many times the histories of all key groups fit on the disk
-	roomShare = 8  // and a history into the largest snapshot that a member with too little room can take
+	diskShare  = 16 // how many times the histories of all key groups fit on the disk
+	storeShare = 4  // and all stores, before their histories are bounded
+	roomShare  = 8  // and a history into the largest snapshot that a member with too little room can take
 
 	// leastRoom is the room below which a member's disk is simply full. Nobody gives up history for it.
 	leastRoom = 16 << 20
@@ -26,16 +28,22 @@ func HistoryBytes(keyGroups int, size uint64) int64 {
 	return int64(size / diskShare / uint64(keyGroups))
 }
 
+// StoresBytes returns the size up to which all stores together keep their histories, on a disk of size bytes.
+func StoresBytes(size, lowWater uint64) int64 { return int64((size - 2*lowWater) / storeShare) }
+
 // history holds the bounds of a group's history.
 type history struct {
 	limit   int64
 	enforce func(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error) // may be nil
 	shrink  chan int64                                                                               // bytes that one Reclaim is to keep
 	sampler zerolog.Sampler
+
+	excess func() int64
+	spared bool // it is above its limit, and the stores have room
 }
 
-func newHistory(limit int64, enforce func(int64, func() uint64, <-chan struct{}) (int, error)) history {
-	return history{limit, enforce, make(chan int64, 1), &zerolog.BurstSampler{Burst: 1, Period: time.Minute}}
+func newHistory(limit int64, excess func() int64, enforce func(int64, func() uint64, <-chan struct{}) (int, error)) history {
+	return history{limit, enforce, make(chan int64, 1), &zerolog.BurstSampler{Burst: 1, Period: time.Minute}, excess, false}
 }
 
 // FitSnapshot soon cuts the history, for a member that can take a snapshot of only room bytes.
@@ -55,6 +63,21 @@ func (g *Group) requestReclaim(keep int64) {
 	}
 }
 
+// limitHistory cuts the history to its limit if the stores are too large. Both sizes are costly to measure, so only
+// the size that last spared the history is watched.
+func (g *Group) limitHistory(ctx context.Context) (dropped int, err error) {
+	h := &g.history
+	if h.spared = h.spared && h.excess() <= 0; h.spared || h.enforce == nil || h.limit == 0 {
+		return 0, nil
+	}
+	return h.enforce(h.limit, func() uint64 {
+		if h.spared = h.excess() <= 0; h.spared {
+			return 0
+		}
+		return maxDropped(ctx, g)
+	}, ctx.Done())
+}
+
 // boundHistory serves FitSnapshot and FreeGarbage, and keeps the history within its limit.
 func (g *Group) boundHistory(ctx context.Context) {
 	var dropped int
@@ -64,9 +87,7 @@ func (g *Group) boundHistory(ctx context.Context) {
 	case keep = <-g.history.shrink:
 		dropped, err = g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: keep, MaxIndex: maxDropped(ctx, g), Stop: ctx.Done()})
 	default:
-		if g.history.enforce != nil && keep > 0 {
-			dropped, err = g.history.enforce(keep, func() uint64 { return maxDropped(ctx, g) }, ctx.Done())
-		}
+		dropped, err = g.limitHistory(ctx)
 	}
 	if err != nil { // a store that has failed halts the member
 		g.log.Debug().Err(err).Msg("the history is not cut yet")

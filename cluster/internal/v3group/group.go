@@ -44,8 +44,10 @@ type Config struct {
 	ClusterVersion func() int
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
-	Disk       Disk
-	DiskBytes  int64 // the size of Disk
+	// ExcessBytes is that of raftgroup.Config.
+	ExcessBytes func() int64
+	Disk        Disk
+	DiskBytes   int64 // the size of Disk
 }
 
 // Disk is the file system of the data directory. See datadir.Group.

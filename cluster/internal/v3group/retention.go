@@ -157,14 +157,17 @@ func (s *Group) logCut(revision int64, reason string, member uint64) {
 	}
 }
 
-// cutForRoom shortens the history to its share of the disk, and to what the quota leaves for it. It spares
-// the newest revision, so that the compaction which etcd's users make after NOSPACE still succeeds.
+// cutForRoom shortens the history to what the quota leaves for it, and towards its share of the disk while the stores are too large.
+// It spares the newest revision, so that the compaction which etcd's users make after NOSPACE still succeeds.
 func (s *Group) cutForRoom(ctx context.Context) error {
 	if s.cfg.Retention.All || !s.Group.IsLeader() {
 		return nil
 	}
 	stats := s.Store.Stats()
 	keep, reason := s.cfg.DiskBytes/diskShare, forHistory
+	if stats.HistoryBytes > keep {
+		keep = max(keep, stats.HistoryBytes-s.cfg.ExcessBytes())
+	}
 	if left := max(s.cfg.QuotaBytes-stats.LiveBytes, 0); s.cfg.QuotaBytes > 0 && left < keep {
 		keep, reason = left, forQuota
 	}
