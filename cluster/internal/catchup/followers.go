@@ -1,7 +1,6 @@
 package catchup
 
 import (
-	"math"
 	"strconv"
 	"sync"
 	"time"
@@ -26,12 +25,14 @@ const (
 type Peer struct {
 	ID           uint64
 	Acknowledged uint64 // raft index
-	Alive        bool
+	Heard        bool   // in the last seconds
+	Connected    bool
 }
 
 // Log describes a leader's raft log. Sizes are in bytes.
 type Log struct {
 	First, Commit uint64
+	Due           uint64 // index up to which its limits would cut it
 	BytesAfter    func(index uint64) int64
 	Room          int64 // how large the log may be
 	SnapshotBytes int64 // what a snapshot would cost
@@ -55,6 +56,7 @@ type follower struct {
 	heard    time.Time
 	received time.Time // when it last got a part of a snapshot
 	behind   bool      // it has not caught up since then
+	holding  bool      // the last cut has spared entries for it
 }
 
 func (fs *Followers) followerLocked(member uint64) *follower {
@@ -83,23 +85,28 @@ func (fs *Followers) Failed(member uint64) {
 	delete(fs.of, member)
 }
 
-// Droppable returns the highest index that none of the peers needs.
+// Droppable returns the highest index up to log.Due that none of the peers needs.
 func (fs *Followers) Droppable(log Log, peers []Peer) uint64 {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	droppable := uint64(math.MaxUint64)
+	droppable := log.Due
 	for _, p := range peers {
 		f := fs.followerLocked(p.ID)
 		f.update(p, log.Commit)
-		if f.has+1 < log.First { // it needs a snapshot anyway
-			f.behind = false
-		} else if reason := f.whyNotKept(p, log); reason == "" {
-			droppable = min(droppable, f.has)
-		} else if f.behind {
-			f.behind = false
+		if f.has >= log.Due || f.has+1 < log.First { // it needs none of these entries, or a snapshot anyway
+			f.holding = false
+			continue
+		}
+		reason := f.whyNotKept(p, log)
+		if reason == "" {
+			droppable, f.holding = min(droppable, f.has), true
+			continue
+		}
+		if f.behind && (f.holding || p.Heard) {
 			fs.Logger.Warn().Str("member", strconv.FormatUint(p.ID, 16)).Str("reason", reason).Int64("bytes", log.BytesAfter(f.has)).
 				Msg("the raft log is no longer kept for a member that got a snapshot")
 		}
+		f.behind, f.holding = false, false
 	}
 	return droppable
 }
@@ -109,20 +116,23 @@ func (fs *Followers) Behind(p Peer, commit uint64) uint64 {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	f := fs.followerLocked(p.ID)
-	if f.update(p, commit); !f.behind || !p.Alive {
+	if f.update(p, commit); !f.behind || !f.alive(p) {
 		return 0
 	}
 	return commit - min(f.has, commit)
 }
 
 // inFlight is the number of entries that a member which keeps up may lack.
-const inFlight = 16
+const inFlight = 500
+
+// alive reports false as soon as a member stops. A member that holds the log back may reconnect first.
+func (f *follower) alive(p Peer) bool { return p.Heard && (p.Connected || f.holding) }
 
 func (f *follower) update(p Peer, commit uint64) {
 	if p.Acknowledged > f.has || f.has >= commit {
 		f.has, f.advanced = max(f.has, p.Acknowledged), time.Now()
 	}
-	if p.Alive {
+	if p.Heard && p.Connected {
 		f.heard = time.Now()
 		f.behind = f.behind && p.Acknowledged+inFlight < commit
 	}
@@ -133,7 +143,7 @@ func (f *follower) whyNotKept(p Peer, log Log) string {
 	patience := leastPatience + time.Duration(log.SnapshotBytes/slowestInstall)*time.Second
 	receiver := f.behind || time.Since(f.received) < patience // its log can catch up before its install ends
 	switch backlog := log.BytesAfter(f.has); {
-	case !p.Alive && (!f.behind || time.Since(f.heard) > Absence):
+	case !f.alive(p) && (!f.behind || time.Since(f.heard) > Absence):
 		return "silent"
 	case time.Since(f.advanced) > patience:
 		return "stalled"

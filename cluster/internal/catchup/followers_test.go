@@ -29,8 +29,8 @@ func TestWhoKeepsTheLog(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var fs Followers
-			log := Log{First: c.first, Commit: 1000, Room: 4 * gib, SnapshotBytes: gib, BytesAfter: func(uint64) int64 { return c.backlog }}
-			p, has := Peer{ID: 1, Acknowledged: 100, Alive: !c.silent}, uint64(100)
+			log := Log{First: c.first, Commit: 1000, Due: 900, Room: 4 * gib, SnapshotBytes: gib, BytesAfter: func(uint64) int64 { return c.backlog }}
+			p, has := Peer{ID: 1, Acknowledged: 100, Heard: !c.silent, Connected: !c.silent}, uint64(100)
 			if c.receiver {
 				fs.Receives(p.ID, has)
 				p.Acknowledged = 0
@@ -39,7 +39,7 @@ func TestWhoKeepsTheLog(t *testing.T) {
 			if time.Sleep(c.after); c.advances {
 				p.Acknowledged, has = 200, 200
 			}
-			if got := fs.Droppable(log, []Peer{p}); c.kept && got != has || !c.kept && got < log.Commit {
+			if got := fs.Droppable(log, []Peer{p}); c.kept && got != has || !c.kept && got != log.Due {
 				t.Errorf("%s: the log may be cut up to %d", name, got)
 			}
 		})

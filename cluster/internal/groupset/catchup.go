@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +23,7 @@ func (s *Set) Connections(member uint64) *atomic.Int64 {
 func (s *Set) peerIn(g *Group, member uint64) catchup.Peer {
 	_, heard := s.Members.Transport.Alive(member)
 	return catchup.Peer{
-		ID: member, Acknowledged: s.Members.Transport.Acknowledged(member, g.Shard), Alive: heard && s.Connections(member).Load() > 0,
+		ID: member, Acknowledged: s.Members.Transport.Acknowledged(member, g.Shard), Heard: heard, Connected: s.Connections(member).Load() > 0,
 	}
 }
 
@@ -38,10 +37,10 @@ func (s *Set) SnapshotBytes(g *Group) int64 {
 }
 
 // droppableLog is raftgroup.Config.DroppableLog.
-func (s *Set) droppableLog(g *Group) uint64 {
+func (s *Set) droppableLog(g *Group, limit uint64) uint64 {
 	first, err := s.Host.FirstIndex(g.Shard)
 	if err != nil || !g.IsLeader() {
-		return math.MaxUint64
+		return limit
 	}
 	var peers []catchup.Peer
 	for _, m := range s.Members.State.Members() {
@@ -53,7 +52,7 @@ func (s *Set) droppableLog(g *Group) uint64 {
 	room := max(int64(raftgroup.LogBytes(s.storeCount(), s.diskSize)), raftgroup.SpareBytes(s.Disk, s.raftGroups()))
 	at, _ := s.Host.Position(g.Shard)
 	return g.Followers.Droppable(catchup.Log{
-		First: first, Commit: at.Commit, BytesAfter: g.LogBytesAfter, Room: room, SnapshotBytes: s.SnapshotBytes(g),
+		First: first, Commit: at.Commit, Due: limit, BytesAfter: g.LogBytesAfter, Room: room, SnapshotBytes: s.SnapshotBytes(g),
 	}, peers)
 }
 

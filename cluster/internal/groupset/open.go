@@ -89,7 +89,7 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 		LogBytes:  raftgroup.LogBytes(s.storeCount(), s.diskSize),
 
 		LogEntries:   s.SnapshotCount,
-		DroppableLog: func() uint64 { return s.droppableLog(s.ByShard(r.Shard)) },
+		DroppableLog: func(limit uint64) uint64 { return s.droppableLog(s.ByShard(r.Shard), limit) },
 		Installing:   func() (io.Writer, func(bool)) { return s.beginInstall(r.Entry) },
 		HistoryBytes: raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize),
 		ExcessBytes:  s.excessBytes,

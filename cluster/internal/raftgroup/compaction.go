@@ -136,7 +136,7 @@ func (g *Group) droppableUpTo(limit uint64) uint64 {
 	case g.droppableLog == nil:
 		return limit
 	}
-	return min(limit, g.droppableLog())
+	return g.droppableLog(limit)
 }
 
 // compactLog takes a snapshot and deletes the log before index. The snapshot is cheap: it only

@@ -31,8 +31,8 @@ type Config struct {
 	LogBytes  uint64 // limit for the raft log; see LogBytes
 	// LogEntries is the number of entries between two cuts of the raft log. 0 means no limit.
 	LogEntries uint64
-	// DroppableLog returns the highest raft index that no follower needs. It may be nil.
-	DroppableLog func() uint64
+	// DroppableLog returns the highest raft index up to limit that no follower needs. It may be nil.
+	DroppableLog func(limit uint64) uint64
 	// Installing is called when the store begins to read a snapshot. progress gets a copy of the bytes. It may be nil.
 	Installing func() (progress io.Writer, end func(complete bool))
 	// HistoryBytes is the limit for Machine.LimitHistory; see HistoryBytes. 0 means none.
@@ -71,7 +71,7 @@ type Group struct {
 	latency   Latency
 	log       zerolog.Logger
 
-	droppableLog func() uint64
+	droppableLog func(uint64) uint64
 	installing   func() (io.Writer, func(bool))
 	streaming    atomic.Bool // a snapshot is being written for a follower; Dragonboat does that for one at a time
 }
