@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
@@ -20,6 +21,8 @@ const (
 	// The member misses more entries than witan keeps with --snapshot-count 50, or than etcd ever
 	// keeps.
 	missedEntries, missedEntriesEtcd = 200, 6000
+	// A leader of witan keeps its log for a member that it has heard from in the last five seconds.
+	untilGivenUp = 5 * time.Second
 )
 
 // snapshotRound isolates a follower until it needs a snapshot, with watches open on it at indexes
@@ -53,6 +56,9 @@ func (r *partitionRun) snapshotRound(ctx context.Context) ([]*workload.Watcher, 
 		watch(offset)
 	}
 	r.Report.CountFault(snapshotShape)
+	if err := harness.Sleep(ctx, untilGivenUp); err != nil {
+		return nil, err
+	}
 	if err := r.leaveBehind(ctx, m); err != nil {
 		return nil, err
 	}
