@@ -60,13 +60,14 @@ func (f *Findings) checkQuorum(members []*Member) {
 		count[m.State]++
 	}
 	leaderless := slices.ContainsFunc(members, func(m *Member) bool { return m.leaderless })
+	joining := slices.ContainsFunc(members, func(m *Member) bool { return m.State == StateUnstarted && m.CatchUp != nil })
 	switch started := len(members) - count[StateUnstarted]; {
 	case count[StateReady] == 0 && leaderless && count[StateUnready]+count[StateReachable] <= started/2:
 		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
 			"Start the others. If they are lost for good, see docs/backup.md.")
 	case started == 1:
 		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one: witanctl member add.")
-	case started%2 == 0:
+	case started%2 == 0 && !joining:
 		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
 	}
 }
