@@ -109,6 +109,7 @@ const (
 	first      = "8e1d572"
 	second     = "e413b1c"
 	third      = "48faa22"
+	fourth     = "79228f90"
 	Unreleased = "next"
 )
 
@@ -141,10 +142,10 @@ var All = []Format{
 	{"dump", DumpV3, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
 	{"mirror state", MirrorStateV3, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 
-	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
-	{"meta group", MetaRenumbered, Unreleased, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it; the setting unified"},
-	{"checkpoint", CheckpointTrimmed, Unreleased, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
-	{"raft entry", EntryBlob, Unreleased, ClusterContinuity, "a reference to a blob file, in the place of large data"},
+	{"cluster version", ClusterContinuity, fourth, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
+	{"meta group", MetaRenumbered, fourth, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it; the setting unified"},
+	{"checkpoint", CheckpointTrimmed, fourth, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
+	{"raft entry", EntryBlob, fourth, ClusterContinuity, "a reference to a blob file, in the place of large data"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
+
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -41,6 +43,9 @@ func TestRecord(t *testing.T) {
 		}
 		if d.name == clean.name {
 			recordFiles(t, r, m, filepath.Join(bin, "witanctl"))
+			if r.has("exports") {
+				recordExports(t, r, m, bin)
+			}
 		}
 		if d.name != restored.name { // goes into Badger's value log, and is too large for a sample dump
 			succeed(t, m, "PUT", "/v2/keys/_huge", "value="+strings.Repeat("7", 1<<20))
@@ -59,6 +64,10 @@ func TestRecord(t *testing.T) {
 			must(t, m.Stop())
 		}
 		pack(t, m.DataDir, r.file(d.name+".tar.zst"))
+	}
+	if r.has("version3") {
+		recordRenumbered(t, r, witan)
+		recordTrimmed(t, r, witan)
 	}
 }
 
@@ -101,4 +110,19 @@ func recordFiles(t *testing.T, r release, m *procs.Member, witanctl string) {
 	for _, mirror := range v3Mirrors {
 		run(t, witanctl, mirror.args(m, r.file(mirror.file))...)
 	}
+}
+
+// recordExports saves an encrypted backup with its identity, and etcd's format from both of its writers.
+func recordExports(t *testing.T, r release, m *procs.Member, bin string) {
+	t.Helper()
+	witanctl := filepath.Join(bin, "witanctl")
+	identity, err := age.GenerateX25519Identity()
+	must(t, err)
+	save(t, r.file("identity.txt"), "# This key protects only the sample backup.age.\n"+identity.String()+"\n")
+	run(t, witanctl, "backup", "--no-sync", "-C", m.Client, "-u", "root:pw", "--recipient", identity.Recipient().String(), r.file("backup.age"))
+	run(t, filepath.Join(bin, "witan"), "export", "--from", r.file("backup"), "--to", r.file("export.db"))
+	must(t, m.Stop())
+	m.Flags = []string{"--snapshot-format", "etcd"}
+	start(t, m)
+	run(t, witanctl, "snapshot", "save", r.file("snapshot.db"), "--endpoints", m.Client, "--user", "root:pw")
 }

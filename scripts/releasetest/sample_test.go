@@ -70,11 +70,14 @@ func fill(t *testing.T, r release, m *procs.Member) {
 	if r.has("v3") {
 		fillV3(t, m)
 	}
+	if r.has("uses") {
+		fillUses(t, m)
+	}
 	succeed(t, m, "PUT", "/v2/keys/last", "value=before+the+end")
 }
 
 var (
-	remainingTTL = regexp.MustCompile(`"ttl":(899\d{6}|9000\d{5})`)
+	remainingTTL = regexp.MustCompile(`"ttl":([28]99\d{6}|[39]000\d{5})`)
 	currentIndex = regexp.MustCompile(`,"index":\d+`)
 	stamps       = regexp.MustCompile(`,"(modifiedIndex|createdIndex|expiration)":[^,}]+`)
 )
@@ -136,6 +139,9 @@ func answers(t *testing.T, r release, d directory, m *procs.Member) string {
 		if d.name != restored.name {
 			lines += v3Past(t, m)
 		}
+	}
+	if r.has("uses") {
+		lines += usesKeys(t, m)
 	}
 	return shorten(lines)
 }

@@ -46,7 +46,7 @@ func TestDataDirectories(t *testing.T) {
 				unpack(t, r.file(d.name+".tar.zst"), m.DataDir)
 				start(t, m)
 				expect(t, r.file(d.name+".txt"), answers(t, r, d, m))
-				expectNotUnified(t, m)
+				expectUnified(t, r, m)
 				if d.name == killed.name {
 					succeed(t, m, "GET", "/v2/keys/_unflushed", "")
 				}
@@ -72,6 +72,7 @@ func TestDataDirectories(t *testing.T) {
 				if !r.has("witanctl") {
 					succeed(t, m, "DELETE", "/v2/keys"+deepKey, "")
 				}
+				expectUses(t, r, m)
 				must(t, m.Stop())
 				run(t, witan, "verify", m.DataDir)
 			})
@@ -92,21 +93,22 @@ func expectV3Locked(t *testing.T, m *procs.Member) {
 	}
 }
 
-// expectNotUnified checks that a cluster which comes from a release has the setting off at version 3.
-func expectNotUnified(t *testing.T, m *procs.Member) {
+// expectUnified checks that a cluster which comes from a release reaches version 3, and has the setting on only if it
+// was founded with that version.
+func expectUnified(t *testing.T, r release, m *procs.Member) {
 	t.Helper()
 	poll.Until(t, "the cluster has version 3", func() bool {
 		return strings.Contains(succeed(t, m, "GET", "/v2/stats/groups", ""), `"clusterVersion":3`)
 	})
-	if answer := succeed(t, m, "GET", "/v2/auth/unified", ""); !strings.Contains(answer, `"unified":false`) {
+	if answer := succeed(t, m, "GET", "/v2/auth/unified", ""); !strings.Contains(answer, `"unified":`+strconv.FormatBool(r.has("version3"))) {
 		t.Errorf("the setting: %.300s", answer)
 	}
 }
 
 // restore makes the data directory of m from a backup or a snapshot.
-func restore(t *testing.T, witan, file string, m *procs.Member) {
+func restore(t *testing.T, witan, file string, m *procs.Member, flags ...string) {
 	t.Helper()
-	run(t, witan, slices.Concat([]string{"restore", "--from", file, "--data-dir", m.DataDir, "--groups", strconv.Itoa(restored.groups)}, founder)...)
+	run(t, witan, slices.Concat([]string{"restore", "--from", file, "--data-dir", m.DataDir, "--groups", strconv.Itoa(restored.groups)}, founder, flags)...)
 }
 
 func TestBackups(t *testing.T) {
@@ -116,13 +118,21 @@ func TestBackups(t *testing.T) {
 		if r.has("v3") {
 			files = append(files, "snapshot")
 		}
+		if r.has("exports") {
+			files = append(files, "backup.age", "export.db", "snapshot.db")
+		}
 		for _, file := range files {
-			run(t, witan, "verify", r.file(file))
+			var flags []string
+			if filepath.Ext(file) == ".age" {
+				flags = []string{"--identity", r.file("identity.txt")}
+			}
+			run(t, witan, slices.Concat([]string{"verify"}, flags, []string{r.file(file)})...)
 			m := newMember(t, witan, restored.groups)
-			restore(t, witan, r.file(file), m)
+			restore(t, witan, r.file(file), m, flags...)
 			start(t, m)
 			expect(t, r.file(restored.name+".txt"), answers(t, r, restored, m))
-			expectNotUnified(t, m)
+			expectUnified(t, r, m)
+			expectUses(t, r, m)
 		}
 	})
 }

@@ -20,7 +20,8 @@ import (
 
 // TestE2ERollingUpgrade replaces the members of a release one at a time, under load. At every stage
 // one more member is killed, so that a member of each release makes the quorum. A member goes back
-// before the cluster's version rises, and cannot afterwards.
+// before the cluster's version rises, and cannot afterwards. If the release has this build's version,
+// the way back stays open.
 func TestE2ERollingUpgrade(t *testing.T) {
 	eachRelease(t, "rolling", func(t *testing.T, r release) {
 		older, newer := filepath.Join(r.build(t), "witan"), witantest.Binary(t, "witan")
@@ -50,6 +51,8 @@ func TestE2ERollingUpgrade(t *testing.T) {
 			must(t, m0.Stop())
 			u.expectRejection(m0, older, "the version that wrote it")
 			u.start(m0, newer)
+		} else {
+			u.replace(m0, older)
 		}
 		joiner, err := u.Add()
 		must(t, err)
@@ -60,7 +63,8 @@ func TestE2ERollingUpgrade(t *testing.T) {
 		}
 		u.start(joiner, newer)
 		u.compare()
-		expectNotUnified(t, joiner)
+		expectUnified(t, r, joiner)
+		expectUses(t, r, joiner)
 
 		u.load.finish(t)
 		if !r.has("v3") {

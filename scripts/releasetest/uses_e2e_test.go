@@ -26,7 +26,7 @@ func TestE2EUsesBesideOlderWitanctl(t *testing.T) {
 		start(t, s.member)
 		s.lock()
 		s.queue()
-		s.delay()
+		s.delay(r)
 		s.topic()
 	})
 }
@@ -118,14 +118,18 @@ func (s sharing) queue() {
 	s.older("queue pop q --wait 0", exitBusy, "")
 }
 
-// An older worker sees a delayed job only when a current one has found it due.
-func (s sharing) delay() {
+// A worker from before the routes sees a delayed job only when a current one has found it due.
+func (s sharing) delay(r release) {
 	s.route("POST", "/v2/queues/d/jobs?delay=1h", "never", 201, "")
 	s.route("POST", "/v2/queues/d/jobs?delay=1ms", "first", 201, "")
 	s.route("POST", "/v2/queues/d/jobs?delay=1ms", "second", 201, "")
 	s.await("/v2/queues/d", `"ready":2`)
-	s.older("queue pop d --wait 0", exitBusy, "")
-	s.route("POST", "/v2/queues/d/claims?ttl=1h", "", 201, `"value":"first"`)
+	if r.has("uses") {
+		s.older("queue pop d --wait 0 -- cat", 0, "first")
+	} else {
+		s.older("queue pop d --wait 0", exitBusy, "")
+		s.route("POST", "/v2/queues/d/claims?ttl=1h", "", 201, `"value":"first"`)
+	}
 	s.older("queue pop d --wait 0 -- cat", 0, "second")
 	s.older("queue pop d --wait 0", exitBusy, "")
 }
