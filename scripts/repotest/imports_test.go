@@ -152,6 +152,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/freeport", "", "it knows only sockets"},
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},
+	{"scripts/torture/scenario/drill", "scripts/torture/... scripts/internal/... freeport launch", "it also runs programs that are no members"},
 	{"scripts/torture/scenario/...", "scripts/torture/... scripts/internal/...", "it combines workloads and faults"},
 	{"scripts/torture/fault", "workload harness report scripts/torture/internal/... scripts/internal/...", "it knows no scenario"},
 	{"scripts/torture/workload", "harness scripts/torture/internal/... scripts/internal/... openapi/client recipe", "clients do not know the faults"},
