@@ -176,7 +176,7 @@ check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes: e2e test-large conformance v3test torture
 
 .PHONY: long
-long: kubernetes deploytest firefox simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
+long: kubernetes deploytest firefox drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -262,6 +262,10 @@ lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scr
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
 	bin/torture quick $(ARGS)
+
+.PHONY: drills
+drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through five disasters (ARGS="--only restore --kind etcd")
+	bin/torture drills $(ARGS)
 
 .PHONY: soak
 soak: bin/torture bin/witan-torture ## an hour of faults on one cluster, with TLS and the users of both APIs

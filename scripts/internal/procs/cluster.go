@@ -61,6 +61,12 @@ func (c *Cluster) Move(m *Member) error {
 	return c.assignPeerURL(m)
 }
 
+// Kind returns the server that the next start of a member runs.
+func (c *Cluster) Kind() Kind { return c.config.Kind }
+
+// SetServer makes later starts run another server, at the same URLs.
+func (c *Cluster) SetServer(kind Kind, binary string) { c.config.Kind, c.config.Binary = kind, binary }
+
 // Drop removes a member from Members. Its log is still checked, and Close still kills its process.
 func (c *Cluster) Drop(m *Member) {
 	if i := slices.Index(c.Members, m); i >= 0 {

@@ -19,6 +19,7 @@ type common struct {
 	harness.Config
 	wantsSeam  bool   // prefer bin/witan-torture to bin/witan
 	binaryFlag string // value of --binary; Config.Binary is the resolved path
+	etcd       string // the default server of --kind etcd, if not the one on PATH
 	v3Flag     *bool  // value of --v3, or nil if it was not given
 }
 
@@ -96,7 +97,7 @@ func (c *common) resolve() error {
 func (c *common) defaultBinary() string {
 	switch {
 	case c.Kind == procs.Etcd:
-		return "etcd"
+		return cmp.Or(c.etcd, "etcd")
 	case c.wantsSeam && procs.HasSeam("bin/witan-torture"):
 		return "bin/witan-torture"
 	}

@@ -33,7 +33,7 @@ func All() []Scenario {
 		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newSmallDisk(), newBitRot(),
-		newPartition(), newNemesis(), newSoak(),
+		newPartition(), newNemesis(), newSoak(), newDrills(),
 		newQuick(), newLong(), newMustFind(),
 	}
 }
