@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -84,5 +85,26 @@ func TestDigestTellsDifferences(t *testing.T) {
 			t.Errorf("%s and %s have the same hash", name, twin)
 		}
 		other[h] = name
+	}
+}
+
+// A hash from the middle of an entry would differ from that of a replica which has finished the entry.
+func TestDigestShowsWholeEntries(t *testing.T) {
+	r := newReplica(t, t.TempDir(), store.Options{Groups: 1, FlushInterval: never})
+	defer r.close()
+	_, first, _ := r.Digest()
+	entry := slices.Repeat([]store.Command{{Op: store.OpSet, Key: store.ParseKey("/a")}}, 5000)
+	done := make(chan error, 1)
+	go func() {
+		_, err := r.ApplyEntry(1, entry, nil)
+		done <- err
+	}()
+	for len(done) == 0 && !t.Failed() {
+		if raftIndex, index, _ := r.Digest(); index != first+raftIndex*uint64(len(entry)) {
+			t.Errorf("entry %d has the index %d", raftIndex, index)
+		}
+	}
+	if err := <-done; err != nil {
+		t.Fatal(err)
 	}
 }

@@ -100,6 +100,8 @@ func (s *Store) Clock() (now int64, keys int) {
 // Digest returns the running hash of everything applied up to the log
 // position. Replicas with equal positions have equal hashes.
 func (s *Store) Digest() (raftIndex, index, hash uint64) {
+	s.applyMu.Lock() // each command of an entry publishes a head
+	defer s.applyMu.Unlock()
 	h := s.engine.Head()
 	return h.RaftIndex, h.Frontier, h.Hash
 }
