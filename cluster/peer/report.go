@@ -29,6 +29,11 @@ var (
 // FetchReport returns what Info.Report of another member returns. It asks at all the member's peer
 // URLs at once, so that one which swallows packets does not use up ctx.
 func (t *Transport) FetchReport(ctx context.Context, member uint64) ([]byte, error) {
+	return t.fetch(ctx, member, reportPath, t.admit)
+}
+
+// fetch is the client of serveMembers.
+func (t *Transport) fetch(ctx context.Context, member uint64, request string, admit func(uint64, *Claim) error) ([]byte, error) {
 	urls := t.cfg.Addresses(member)
 	if len(urls) == 0 {
 		return nil, fmt.Errorf("%w: %x", errNoAddress, member)
@@ -39,7 +44,7 @@ func (t *Transport) FetchReport(ctx context.Context, member uint64) ([]byte, err
 	done := make(chan int, len(urls))
 	for i, u := range urls {
 		go func() {
-			reports[i], failures[i] = t.fetchReportAt(ctx, member, u)
+			reports[i], failures[i] = t.fetchAt(ctx, member, u, request, admit)
 			done <- i
 		}()
 	}
@@ -51,9 +56,9 @@ func (t *Transport) FetchReport(ctx context.Context, member uint64) ([]byte, err
 	return nil, failures[0]
 }
 
-// fetchReportAt never quotes a body in an error: clients see the error, and any server may respond at a URL.
-func (t *Transport) fetchReportAt(ctx context.Context, member uint64, peerURL string) ([]byte, error) {
-	c, err := t.call(ctx, peerURL, member, http.MethodPost, reportPath, http.Header{})
+// fetchAt never quotes a body in an error: clients see the error, and any server may respond at a URL.
+func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request string, admit func(uint64, *Claim) error) ([]byte, error) {
+	c, err := t.call(ctx, peerURL, member, http.MethodPost, request, http.Header{})
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +73,7 @@ func (t *Transport) fetchReportAt(ctx context.Context, member uint64, peerURL st
 		return nil, fmt.Errorf("peer: %s refuses this member with status %d", peerURL, status)
 	}
 	claim, err := c.transcript.claim(c.resp.Header)
-	if err != nil || t.admit(member, claim) != nil {
+	if err != nil || admit(member, claim) != nil {
 		return nil, fmt.Errorf("peer: another server answers at %s", peerURL)
 	}
 	if c.resp.StatusCode == http.StatusNoContent {
@@ -94,23 +99,30 @@ func (t *Transport) confirmOlderRelease(ctx context.Context, member uint64, peer
 	return ErrNoReports
 }
 
-// serveReport responds to POST /report, to members that have proved their data directory.
+// serveReport responds to POST /report.
 func serveReport(t *Transport, report func(context.Context) []byte) http.HandlerFunc {
+	return serveMembers(t, t.admit, func(r *http.Request, _ uint64) []byte {
+		if report == nil {
+			return nil
+		}
+		return report(r.Context())
+	})
+}
+
+// serveMembers responds to members that have proved their data directory.
+func serveMembers(t *Transport, admit func(uint64, *Claim) error, respond func(r *http.Request, member uint64) []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		sender, err := t.challenge(w, r)
 		if sender == nil && err == nil {
 			return
 		}
-		if err != nil || sender.to != t.cfg.Self || !sender.claim.RunsFrom(t.instance(sender.from)) || t.admit(sender.from, sender.claim) != nil {
+		if err != nil || sender.to != t.cfg.Self || !sender.claim.RunsFrom(t.instance(sender.from)) || admit(sender.from, sender.claim) != nil {
 			http.Error(w, "only the members of this cluster get a report", http.StatusForbidden)
 			return
 		}
 		setBusy(r, true)
 		defer setBusy(r, false)
-		var body []byte
-		if report != nil {
-			body = report(r.Context())
-		}
+		body := respond(r, sender.from)
 		t.signResponse(sender, w.Header())
 		if body == nil {
 			w.WriteHeader(http.StatusNoContent)

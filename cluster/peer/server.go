@@ -33,9 +33,11 @@ type Info struct {
 	// Report says to another member how this one is, or returns nil if it does not serve clients yet.
 	// It may be nil.
 	Report func(context.Context) []byte
+	// Hashes responds to a member that compares its data, or returns nil if it cannot yet. It may be nil.
+	Hashes func(ctx context.Context, member uint64, question []byte) []byte
 }
 
-// Server serves the peer port: /members, /version, /join, /store and /report beside raft.
+// Server serves the peer port: /members, /version, /join, /store, /report and /hashes beside raft.
 type Server struct {
 	srv *http.Server
 	log zerolog.Logger
@@ -66,6 +68,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("POST /join", serveJoin(info.Join))
 	mux.HandleFunc("POST "+storePath, serveStore(t, info.Store))
 	mux.HandleFunc("POST "+reportPath, serveReport(t, info.Report))
+	mux.HandleFunc("POST "+hashesPath, serveHashes(t, info.Hashes))
 	return &Server{log: log, srv: newHTTPServer(mux)}
 }
 

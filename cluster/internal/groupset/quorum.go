@@ -59,7 +59,7 @@ func (s *Set) probeVoters(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if cutOff := s.replayed() && !s.reachesMajority(ctx); ctx.Err() == nil {
+		if cutOff := s.Replayed() && !s.reachesMajority(ctx); ctx.Err() == nil {
 			s.setCutOff(cutOff)
 		}
 	}

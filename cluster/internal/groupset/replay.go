@@ -53,8 +53,8 @@ func (m countingMachine) Update(e sm.Entry) (sm.Result, error) {
 	return result, err
 }
 
-// replayed reports whether the member's keys and users have all that it knew to be committed when it started.
-func (s *Set) replayed() bool {
+// Replayed reports whether the member's keys and users have all that it knew to be committed when it started.
+func (s *Set) Replayed() bool {
 	if s.Life.Reached(lifecycle.Serving) {
 		return true
 	}

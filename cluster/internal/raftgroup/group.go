@@ -61,6 +61,8 @@ type Group struct {
 	Store Store
 	// NewStateMachine starts the replica.
 	NewStateMachine sm.CreateOnDiskStateMachineFunc
+	// Hashes is empty until then.
+	Hashes Hashes
 
 	proposer  proposer
 	droppable func(context.Context) uint64

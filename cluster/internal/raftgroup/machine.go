@@ -41,6 +41,7 @@ type Store interface {
 
 	Applied() uint64
 	Position() (index, raftIndex uint64)
+	Digest() (raftIndex, index, hash uint64)
 	Flush() error
 	Failed() <-chan struct{}
 	Err() error

@@ -30,6 +30,7 @@ type stateMachine[C, R any] struct {
 // Open implements sm.IOnDiskStateMachine. The member opens and closes the store itself, because
 // Dragonboat may never call Close (docs/internals/libraries.md §0.12).
 func (m *stateMachine[C, R]) Open(<-chan struct{}) (uint64, error) {
+	m.g.Hashes.record(m.g.Store, true)
 	return m.g.Store.Applied(), nil
 }
 
@@ -59,6 +60,7 @@ func (m *stateMachine[C, R]) update(entries []sm.Entry) error {
 		if m.results, err = m.machine.Apply(e.Index, m.commands[first:], m.results); err != nil {
 			return err
 		}
+		m.g.Hashes.record(m.g.Store, false)
 		e.Result = sm.Result{Value: 1}
 		m.g.logSize.add(e.Index, len(e.Cmd))
 	}
@@ -116,6 +118,7 @@ func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct
 	if err := m.g.Store.Restore(r, stop); err != nil {
 		return snapshotError(err)
 	}
+	m.g.Hashes.record(m.g.Store, true)
 	if m.machine.Restored != nil {
 		m.machine.Restored()
 	}
