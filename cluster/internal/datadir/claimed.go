@@ -1,6 +1,9 @@
 package datadir
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // Claimed is the data directory of a running member.
 type Claimed struct {
@@ -9,6 +12,8 @@ type Claimed struct {
 	Identity *Identity
 
 	mu sync.Mutex // held to change and save Identity, once the background work has begun
+
+	rejection atomic.Pointer[error] // see Reject
 }
 
 // UpdateIdentity changes the identity and saves it.

@@ -1,0 +1,65 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+// rejectedFile records that a directory is an old copy, or differs from the majority. The evidence does not
+// last: each start raises the boot count, and a new leader does not know how long the log was.
+//
+// The first line is rejectedSubject, and the rest is the reason. Earlier releases ignore the file.
+const rejectedFile = "rejected"
+
+// rejectedSubject names what a rejection holds for. A recovery changes the lineage, and so ends it.
+func (id *Identity) rejectedSubject() string {
+	return fmt.Sprintf("member %x, lineage %q\n", id.MemberID, id.Lineage)
+}
+
+// Reject makes CheckNotRejected fail at later starts. It returns the reason of its first call, with any error
+// from storing it.
+func (d *Claimed) Reject(reason error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.rejection.CompareAndSwap(nil, &reason) {
+		return d.Rejection()
+	}
+	err := d.Lock.Check()
+	if err == nil {
+		err = durable.WriteFile(filepath.Join(d.Path, rejectedFile), []byte(d.Identity.rejectedSubject()+reason.Error()+"\n"))
+	}
+	if err != nil {
+		return fmt.Errorf("%w; do not start it again, because this could not be recorded: %w", reason, err)
+	}
+	return reason
+}
+
+// Rejection returns the reason that this process has given to Reject, or nil. It takes no lock.
+func (d *Claimed) Rejection() error {
+	if reason := d.rejection.Load(); reason != nil {
+		return *reason
+	}
+	return nil
+}
+
+// CheckNotRejected returns an error if an earlier start has called Reject. It removes a record that has ended.
+func (d *Claimed) CheckNotRejected() error {
+	path := filepath.Join(d.Path, rejectedFile)
+	record, err := os.ReadFile(path)
+	if reason, holds := strings.CutPrefix(string(record), d.Identity.rejectedSubject()); holds {
+		return fmt.Errorf("%s (found earlier, and recorded in %s; witan export and witan recover still read the directory)", strings.TrimSpace(reason), path)
+	}
+	if err == nil {
+		err = os.Remove(path)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	return nil
+}
