@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/hashcheck"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/startup"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
@@ -76,6 +77,11 @@ type Config struct {
 	// MaxClusterVersion keeps the cluster's version from rising above it, so that all members can still
 	// go back to an earlier release. 0 means no limit.
 	MaxClusterVersion int
+
+	// CorruptCheckInterval is the time between comparisons of this member's data with the others'. 0 means a
+	// minute, and a negative value never. SkipInitialCorruptCheck omits the comparison during Open.
+	CorruptCheckInterval    time.Duration
+	SkipInitialCorruptCheck bool
 
 	ListenPeerURLs      []string
 	AdvertisePeerURLs   []string
@@ -207,6 +213,7 @@ func (c *Config) startup() *startup.Config {
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
 
+		HashCheck:      hashcheck.Config{Interval: c.CorruptCheckInterval, SkipStart: c.SkipInitialCorruptCheck},
 		OfferedVersion: min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.Cluster),
 		RequestTimeout: cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout), // as in etcd (docs/internals/v2-contract.md §1.13)
 	}

@@ -141,8 +141,9 @@ func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.members.Identity.ClusterID, Name: n.cfg.Name,
 		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, V3: n.groups.V3, Transport: n.members.Transport,
-		Latencies: n.groups.Latency, Members: n.members.State, Position: n.parts.Peers.Position, Disk: n.groups.DiskMetrics,
 		Transfers: &n.groups.Transfers, Behind: n.groups.Behind,
+		Latencies: n.groups.Latency, Members: n.members.State, Position: n.groups.Host.Position, Disk: n.groups.DiskMetrics,
+		Differs: n.parts.Peers.Hashes.Differs,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/hashcheck"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
@@ -26,6 +27,8 @@ type Handler struct {
 	Members  *membership.Manager
 	Auth     *authlease.Lease
 	Upgrader *upgrade.Upgrader
+	Hashes   *hashcheck.Checker
+	Reject   func(reason error) // stops the member for good
 
 	reporter atomic.Pointer[func(context.Context) []byte]
 }

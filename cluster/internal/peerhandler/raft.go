@@ -14,10 +14,11 @@ import (
 
 var _ peer.Replicas = (*Handler)(nil)
 
-// Position implements peer.Replicas.
+// Position implements peer.Replicas. Every raft message and snapshot passes here, so this is where they wait
+// for the first comparison of hashes.
 func (h *Handler) Position(shard uint64) (peer.Position, bool) {
-	if !h.Life.Reached(lifecycle.StartingReplicas) {
-		return peer.Position{}, false // raft does not run yet
+	if !h.Life.Reached(lifecycle.StartingReplicas) || !h.Hashes.AwaitRelease() {
+		return peer.Position{}, false
 	}
 	return h.Groups.Host.Position(shard)
 }
@@ -58,7 +59,7 @@ func (h *Handler) Behind(shard, last, expected uint64) {
 	if g := h.Groups.ByShard(shard); g != nil {
 		group = g.Entry
 	}
-	h.Life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
+	h.Reject(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
 		group.Name(), last, expected, datadir.RejoinAdvice))
 }
 

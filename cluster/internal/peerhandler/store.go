@@ -17,6 +17,9 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 	if !h.Life.Reached(lifecycle.StartingReplicas) {
 		return errors.New("cluster: this member has not opened its stores yet; try another one or again")
 	}
+	if !h.Hashes.AwaitRelease() {
+		return errors.New("cluster: this member stops; try another one")
+	}
 	groups, _ := h.Groups.Running()
 	i := slices.IndexFunc(groups, func(g *groupset.Group) bool { return g.Number() == q.Group })
 	unknown := i < 0 && q.Group != groupset.NoStore

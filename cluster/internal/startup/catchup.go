@@ -32,11 +32,13 @@ func (s *starter) catchUp(ctx context.Context) error {
 		switch {
 		case err == nil:
 			return nil
+		case errors.Is(err, membership.ErrRolledBack):
+			return s.dir.Reject(err)
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, replica.ErrStopped): // a group has removed this member
 			return s.Members.AwaitRemoval(ctx)
-		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, membership.ErrRolledBack):
+		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance):
 			return err
 		}
 		// Package healthlog reports the missing members.
@@ -65,6 +67,7 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 		return fmt.Errorf("cluster: renumber the restored cluster: %w", err)
 	}
 	s.continueTerms()
+	s.Peers.Hashes.CompareCaughtUp(ctx)
 	s.warnIfRenamed()
 	if err := s.Members.Publish(ctx, s.cfg.Name, s.cfg.ClientURLs, s.processNonce); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/hashcheck"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -50,7 +51,10 @@ func (s *starter) createParts() {
 		RebuildFrom: rebuildSources(c, id), ReplaceOutdated: s.replaceOutdated, Waiting: c.Waiting,
 	})
 	s.Mover = &leadership.Mover{Main: s.Groups.MainReplica, Replicas: s.Groups.Replicas, Members: s.Members}
-	*s.Peers = peerhandler.Handler{Life: s.Life, Groups: s.Groups, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader}
+	*s.Peers = peerhandler.Handler{
+		Life: s.Life, Groups: s.Groups, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader,
+		Hashes: hashcheck.New(c.HashCheck, s.Groups, s.reject), Reject: s.reject,
+	}
 }
 
 // rebuildSources returns the peer URLs at which to ask for a copy of a damaged store. The stores
@@ -86,6 +90,8 @@ func (s *starter) startBackground() {
 	s.Groups.Start(ctx)
 	s.wg.Go(func() { s.Members.WatchRemovals(ctx) })
 	s.wg.Go(func() { s.rejections.Run(ctx) })
+	s.wg.Go(func() { s.appealToQuorum(ctx) })
+	s.wg.Go(func() { s.Peers.Hashes.Run(ctx) })
 	s.wg.Go(func() { s.runUpgrader(ctx) })
 	monitor := healthlog.Monitor{
 		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport, FailedDials: s.failedDials,

@@ -20,7 +20,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
 		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
 		Origin:   peer.Origin{Instance: id.Instance, Boots: id.Boots},
-		Instance: directory.Instance, Admit: directory.Admit, Refused: s.rejections.Refused, Replicas: h,
+		Instance: directory.Instance, Admit: directory.Admit, Refused: s.refused, Replicas: h,
 		Logger: s.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
 }
@@ -41,6 +41,7 @@ func (s *starter) openPeerPort() error {
 		Join:    s.Members.Join,
 		Store:   s.Peers.SendStore,
 		Report:  s.Peers.Report,
+		Hashes:  s.Peers.Hashes.Respond,
 	}, s.cfg.Log)
 	listeners, err := s.cfg.Listen()
 	for _, l := range listeners {

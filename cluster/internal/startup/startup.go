@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
+	"github.com/witan-kv/witan/cluster/internal/hashcheck"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -50,6 +51,7 @@ type Config struct {
 	RequestTimeout  time.Duration
 	ListenPeerURLs  []string
 	ClientURLs      []string
+	HashCheck       hashcheck.Config
 
 	// Opened, if not nil, gets the parts when they run and have yet to catch up.
 	Opened func(*Parts)
@@ -83,6 +85,7 @@ type starter struct {
 	processNonce uint64            // random; tells this process from others with the same boot count
 	failedDials  healthlog.FailedDials
 	rejections   *bootstrap.RejectionHandler
+	calledOld    chan error // see appealToQuorum
 
 	noRoom          chan struct{} // see makeRoom
 	replaceOutdated bool          // the last attempt ended with errNoSnapshotRoom
@@ -109,7 +112,7 @@ func attempt(ctx context.Context, cfg *Config, replaceOutdated bool) (*Parts, er
 	s := &starter{
 		Parts: &Parts{Started: time.Now(), Life: lifecycle.New(), dir: datadir.Claimed{Path: cfg.DataDir}, stop: func() {}},
 		cfg:   cfg, processNonce: rand.Uint64(), failedDials: healthlog.NewFailedDials(),
-		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated,
+		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, calledOld: make(chan error, 1),
 	}
 	err := s.start(ctx)
 	if err == nil {
@@ -144,6 +147,9 @@ func (s *starter) start(ctx context.Context) error {
 		s.cfg.Opened(s.Parts)
 	}
 	if err := s.Life.UnlessHalted(func() error { return s.catchUp(ctx) }); err != nil {
+		return err
+	}
+	if err := s.dir.Rejection(); err != nil { // it came as the member caught up
 		return err
 	}
 	s.Life.Enter(lifecycle.Serving)
