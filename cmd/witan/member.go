@@ -308,5 +308,7 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		Logger:              log,
 		Version:             c.EtcdVersion,
 		ProgramVersion:      version,
+
+		CorruptCheckInterval: c.CorruptCheck.Interval, SkipInitialCorruptCheck: c.CorruptCheck.SkipStart,
 	}
 }

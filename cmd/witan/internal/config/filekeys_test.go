@@ -167,7 +167,7 @@ socket-options: {reuse-address: true, reuse-port: true}`,
 			--listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379 --listen-metrics-urls=http://127.0.0.1:2381
 			--listen-peer-urls=https://127.0.0.1:2380,https://10.0.0.1:2380
 			--peer-cert-file=p.crt --peer-client-cert-auth --peer-key-file=p.key --peer-trusted-ca-file=p-ca.crt`,
-			[]string{"initial-corrupt-check", "socket-reuse-address", "socket-reuse-port"},
+			[]string{"socket-reuse-address", "socket-reuse-port"},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

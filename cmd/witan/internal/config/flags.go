@@ -149,6 +149,8 @@ type Config struct {
 	BackupS3    *s3.Location   // BackupTo; nil if not set
 	MemoryBytes int64          // MemoryLimit; 0 if not set
 
+	CorruptCheck CorruptCheck // set by Parse
+
 	sources map[string]string // see parser.sources
 }
 
@@ -276,12 +278,12 @@ func ignoredFlags() []ignoredGroup {
 		{"enable-v2v3", "the keys of v2 and of v3 are always separate"},
 		{"backend- txn- memory-mlock", "it tunes etcd's storage engine; --memory-limit sizes witan's"},
 		{"compaction- bootstrap-defrag- stop-grpc-", "space comes back in the background, while requests go on"},
-		{"initial-corrupt- corrupt- compact-hash-", "stored data has checksums, and witanctl doctor compares the members' hashes"},
+		{"initial-corrupt- corrupt- compact-hash-", "the comparison of the members' data takes times such as 5m, and true or false"},
 		{"warning-apply-", "the metric witan_apply_duration_seconds has the times"},
 		{"metrics", "all metrics are always served"},
 		{"discovery-", "it is for the discovery service of etcd 3, which witan cannot use"},
 		{"downgrade-", "--max-cluster-version keeps the way back to an earlier release open"},
-		{"feature-gates", "witan has no feature gates"},
+		{"feature-gates", "witan has no feature gates but InitialCorruptCheck and CompactHashCheck, which it obeys"},
 		{"socket-reuse-address", "it is always on"},
 		{"socket-", "a port belongs to one process"},
 		{"raft-", "members detect a dead connection by keepalives"},

@@ -74,7 +74,6 @@ func (p *parser) isTypo(name string) bool {
 func etcdDefaults() map[string]string {
 	return map[string]string{
 		"backend-bbolt-freelist-type":       "array map",
-		"compact-hash-check-time":           "1m0s 1m",
 		"compaction-batch-limit":            "1000",
 		"compaction-sleep-interval":         "10ms",
 		"discovery-dial-timeout":            "2s",

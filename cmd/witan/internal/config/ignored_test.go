@@ -81,7 +81,7 @@ func TestKubeadmFlags(t *testing.T) {
 	if err := c.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if len(warnings) != 2 || !strings.Contains(warnings[0], "has no effect: ") || !strings.Contains(warnings[1], "has no effect: ") {
+	if len(warnings) > 0 {
 		t.Errorf("warnings: %q", warnings)
 	}
 }

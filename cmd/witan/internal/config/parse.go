@@ -40,12 +40,14 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		_, _ = p.applyEnvironment(env) // only for --etcd-version; a mistake must not hide the version
 		return c, nil, c.parseEtcdVersion()
 	}
+	p.acceptCorruptCheck()
 	more, err := p.applyEnvironment(env)
 	warnings = append(warnings, more...)
 	if c.ConfigFile != "" {
 		more, fileErr := p.applyFile(c.ConfigFile)
 		warnings, err = append(warnings, more...), errors.Join(err, fileErr)
 	}
+	c.CorruptCheck = p.corruptCheck()
 	warnings = append(p.ignoredWarnings(), warnings...)
 	if err != nil {
 		return c, warnings, err
