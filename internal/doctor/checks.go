@@ -88,17 +88,23 @@ func (f *Findings) checkSplit(members []*Member) {
 	}
 }
 
-// checkReplicas compares the replicas that have applied the same log entries.
+// checkReplicas compares the replicas that have applied the same log entries, and reports what the members
+// have found themselves.
 func (f *Findings) checkReplicas(members []*Member) {
+	const advice = "Keep the data of both, and see WitanDataDiffers in docs/alerts.md."
 	for i, a := range members {
+		for _, s := range seriesOf(a.metricsText, "witan_peer_data_differs") {
+			if s.value > 0 {
+				f.add(Problem, fmt.Sprintf("%s has found different data on %s", a.label(), shell.Printable(s.labels["peer"])), advice)
+			}
+		}
 		for _, r := range a.Replicas() {
 			if r.Skipped > 0 {
 				f.add(Problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Keep its log and report a bug.")
 			}
 			for _, b := range members[i+1:] {
 				if slices.ContainsFunc(b.Replicas(), r.differs) {
-					f.add(Problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()),
-						"Make a backup of each, replace the member that differs from the rest, and report a bug.")
+					f.add(Problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()), advice)
 				}
 			}
 		}

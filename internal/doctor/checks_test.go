@@ -14,6 +14,7 @@ func TestDiagnose(t *testing.T) {
 	for want, fault := range map[string]func(*Member){
 		"different data":     func(m *Member) { m.Groups[0].Hash = "other" },
 		"data in group flat": func(m *Member) { m.Added[0].Hash = "other" },
+		"data on c":          func(m *Member) { m.readMetrics(`witan_peer_data_differs{peer="c"} 1`) },
 		"unreadable log":     func(m *Member) { m.Groups[0].Skipped = 1 },
 		"8999 log entries":   func(m *Member) { m.Groups[0] = Replica{RaftIndex: 1, Hash: "older"} },
 		"different versions": func(m *Member) { m.readMetrics(`witan_build_info{commit="c",version="2"} 1`) },
