@@ -122,6 +122,14 @@ groups:
           summary: '{{ $labels.instance }} refuses v3 writes with the alarm CORRUPT.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witancorruptalarm
 
+      - alert: WitanDataDiffers
+        expr: witan_peer_data_differs == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} and {{ $labels.peer }} hold different data.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witandatadiffers
+
       - alert: WitanNoRecentBackup
         expr: witan_backup_age_seconds > 1.5 * witan_backup_interval_seconds
         for: 5m

@@ -210,6 +210,18 @@ tests:
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="WitanCorruptAlarm", instance="bad"}', value: 1 }]
 
+  - name: WitanDataDiffers
+    interval: 1m
+    input_series:
+      - { series: 'witan_peer_data_differs{job="witan", instance="bad"}', values: 1x30 }
+      - { series: 'witan_peer_data_differs{job="witan", instance="good"}', values: 0x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanDataDiffers", instance="bad"}', value: 1 }]
+
   - name: WitanNoRecentBackup
     interval: 1m
     input_series:

@@ -51,6 +51,7 @@ func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
 		name := fmt.Sprint("m", i)
 		s.seats = append(s.seats, &seat{Member: harness.Member{ID: i, Name: name, Client: "http://" + name + ":2379"}, node: i})
 		s.nodes.Config(i).Logger = s.logger(name)
+		s.nodes.Config(i).CorruptCheckInterval = 2 * time.Second // so that it meets every fault
 		run.Endpoints.Add(s.seats[i].Client)
 	}
 	t.Cleanup(func() {
@@ -65,8 +66,14 @@ func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
 	return s
 }
 
+// logger fails the test if the members' own comparison of their data raises an alarm.
 func (s *servers) logger(name string) zerolog.Logger {
-	return zerolog.New(s.logs).Level(zerolog.InfoLevel).With().Timestamp().Str("seat", name).Logger()
+	noAlarm := zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, message string) {
+		if message == "another member holds different data" {
+			s.t.Errorf("%s: %s", name, message)
+		}
+	})
+	return zerolog.New(s.logs).Hook(noAlarm).Level(zerolog.InfoLevel).With().Timestamp().Str("seat", name).Logger()
 }
 
 func (s *servers) node(m *seat) *cluster.Node { return s.nodes.Nodes[m.node] }
