@@ -70,6 +70,12 @@ func TestE2ERollingUpgrade(t *testing.T) {
 		if !r.has("v3") {
 			u.useV3()
 		}
+		for _, m := range u.Members {
+			log, err := os.ReadFile(m.Log)
+			if must(t, err); strings.Contains(string(log), "another member holds different data") {
+				t.Errorf("%s has found different data on another member", m.Name)
+			}
+		}
 		if crashes, err := u.Crashes(); err != nil || len(crashes) > 0 {
 			t.Errorf("crashes: %q, %v", crashes, err)
 		}
@@ -100,7 +106,7 @@ type upgrade struct {
 func startUpgrade(t *testing.T, r release, binary string) *upgrade {
 	u := &upgrade{t: t, release: r, installed: filepath.Join(t.TempDir(), "witan"), binaries: map[*procs.Member]string{}}
 	// With so few entries between snapshots, a member that was down catches up from another release's.
-	u.Cluster = newCluster(t, procs.Config{Binary: u.installed, Members: 3, Groups: 2, SnapshotCount: 5, Extra: []string{"--bcrypt-cost", "4"}})
+	u.Cluster = newCluster(t, procs.Config{Binary: u.installed, Members: 3, Groups: 2, SnapshotCount: 5, Extra: []string{"--bcrypt-cost", "4", "--experimental-corrupt-check-time=1s"}})
 	for _, m := range u.Members {
 		u.install(m, binary)
 	}
