@@ -55,8 +55,8 @@ type target interface {
 
 // ends are the part of a copy that depends on the APIs.
 type ends interface {
-	// read takes the source at an index, or with 0 at its present one.
-	read(ctx context.Context, at uint64) (snapshot, error)
+	// read takes the source as it is, or as it began if first is the first index of its origin.
+	read(ctx context.Context, first uint64) (snapshot, error)
 	// checkSource fails if the source has nothing to copy.
 	checkSource(ctx context.Context, s snapshot) error
 	// write saves the state as unknown, and then makes the changes of a merge.

@@ -74,6 +74,13 @@ func (s *standby) exec(program string, args ...string) {
 	}
 }
 
+func (s *standby) restoreInto(dir string, flags ...string) {
+	m := s.primary
+	s.exec(witantest.Binary(s.t, "witanctl"), "backup", dir+".wbk", "--endpoints", m.URL, "--timeout", "1m", "--total-timeout", "1m")
+	s.exec(witantest.Binary(s.t, "witan"), append([]string{"restore", dir + ".wbk", "--data-dir", dir, "--name", m.Name,
+		"--initial-cluster", m.Name + "=" + m.PeerURL, "--initial-advertise-peer-urls", m.PeerURL}, flags...)...)
+}
+
 // stop leaves a data directory in which all writes are known to be committed.
 func (s *standby) stop() {
 	s.restart()
@@ -85,10 +92,7 @@ func TestSourceLosesWrites(t *testing.T) {
 	for name, prepare := range map[string]func(s *standby, dir string) []string{
 		"wiped": func(*standby, string) []string { return nil },
 		"restored": func(s *standby, dir string) []string {
-			m := s.primary
-			s.exec(witantest.Binary(s.t, "witanctl"), "backup", dir+".wbk", "--endpoints", m.URL, "--timeout", "1m", "--total-timeout", "1m")
-			s.exec(witantest.Binary(s.t, "witan"), "restore", dir+".wbk", "--data-dir", dir, "--name", m.Name,
-				"--initial-cluster", m.Name+"="+m.PeerURL, "--initial-advertise-peer-urls", m.PeerURL)
+			s.restoreInto(dir)
 			return nil
 		},
 		"forced": func(s *standby, dir string) []string {
@@ -149,4 +153,13 @@ func TestRecoveryWithoutLoss(t *testing.T) {
 	recoverSource()
 	s.write("/app/new", "1")
 	s.await("/app/new")
+}
+
+func TestPlannedMoveOfTheSource(t *testing.T) {
+	s := newStandby(t)
+	dir := filepath.Join(filepath.Dir(s.primary.DataDir), "moved")
+	s.restoreInto(dir, "--index-bump", "1000")
+	s.restart("--data-dir", dir)
+	s.write("/app/old", "written since")
+	s.runAll("", 0, "lacks nothing")
 }

@@ -89,9 +89,12 @@ func (c *v3ends) at(ctx context.Context, revision uint64) snapshot {
 	return snapshot{index: revision, source: c.list(ctx, c.source, revision), destination: c.list(ctx, c.destination, 0)}
 }
 
-func (c *v3ends) read(ctx context.Context, at uint64) (snapshot, error) {
+func (c *v3ends) read(ctx context.Context, first uint64) (snapshot, error) {
 	revision, err := c.source.index(ctx)
-	return c.at(ctx, cmp.Or(at, revision)), err
+	if err == nil && first > 0 { // after an exact bump, the first revision is not the first index
+		revision, err = c.source.oldest(ctx, revision)
+	}
+	return c.at(ctx, revision), err
 }
 
 func (c *v3ends) checkSource(ctx context.Context, s snapshot) error {

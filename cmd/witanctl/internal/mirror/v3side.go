@@ -100,6 +100,23 @@ func (s *v3side) header(ctx context.Context) (*pb.ResponseHeader, error) {
 	return r.GetHeader(), err
 }
 
+// oldest returns the lowest revision up to newest that can still be read.
+func (s *v3side) oldest(ctx context.Context, newest uint64) (uint64, error) {
+	key := keyrange.KeyOrLowest([]byte(s.prefix))
+	for compacted := uint64(0); compacted+1 < newest; {
+		middle := compacted + (newest-compacted)/2
+		switch _, err := call(ctx, s, s.kv.Range, &pb.RangeRequest{Key: key, CountOnly: true, Revision: int64(middle)}); {
+		case err == nil:
+			newest = middle
+		case isGap(err):
+			compacted = middle
+		default:
+			return 0, err
+		}
+	}
+	return newest, nil
+}
+
 // index also notices an address that has been moved to another cluster, such as the other side.
 func (s *v3side) index(ctx context.Context) (uint64, error) {
 	header, err := s.header(ctx)
