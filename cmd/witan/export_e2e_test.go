@@ -54,7 +54,7 @@ func TestE2EExport(t *testing.T) {
 			t.Run(name+" to "+filepath.Base(etcd), func(t *testing.T) {
 				t.Parallel()
 				url := restoreInEtcd(t, etcd, tool, file)
-				checkRestoredAbove(t, old, url, 1)
+				checkRestoredAbove(t, old, url, 0)
 				if file == saved && etcd == "etcd" { // once is enough
 					checkBackInWitan(t, old, saved, saveSnapshot(t, url))
 				}

@@ -86,7 +86,7 @@ func checkRestoredV3(t *testing.T, oldURL, restoredURL string) {
 	checkRestoredAbove(t, oldURL, restoredURL, offline.DefaultIndexBump)
 }
 
-// checkRestoredAbove is checkRestoredV3 for a server whose revision is at least gap above the old one.
+// checkRestoredAbove is checkRestoredV3 for a server whose revision is at least gap above the old one, or equal if gap is 0.
 func checkRestoredAbove(t *testing.T, oldURL, restoredURL string, gap int64) {
 	t.Helper()
 	old, restored := dialV3(t, oldURL, "root", rootPassword), dialV3(t, restoredURL, "root", rootPassword)
@@ -95,10 +95,10 @@ func checkRestoredAbove(t *testing.T, oldURL, restoredURL string, gap int64) {
 
 	ctx := testContext(t)
 	first := valueOf(restored.Get(ctx, "k"))(t).Header.Revision
-	if first < revision+gap {
+	if first < revision+gap || gap == 0 && first != revision {
 		t.Errorf("revision %d follows %d", first, revision)
 	}
-	if _, err := restored.Get(ctx, "k", clientv3.WithRev(revision)); !errors.Is(err, rpctypes.ErrCompacted) {
+	if _, err := restored.Get(ctx, "k", clientv3.WithRev(min(revision, first-1))); !errors.Is(err, rpctypes.ErrCompacted) {
 		t.Errorf("a read from before: %v", err)
 	}
 	if r := <-restored.Watch(ctx, "k", clientv3.WithRev(revision+gap-1)); r.CompactRevision != first {

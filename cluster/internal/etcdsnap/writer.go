@@ -36,7 +36,7 @@ type Writer struct {
 
 	byRevision *sorter // etcd stores keys in the order of their changes
 	keys       uint64
-	lastKey    string
+	absentKey  string // the lowest key that has not been added
 
 	pending      []record // of the next transaction
 	pendingBytes int
@@ -51,7 +51,7 @@ type record struct {
 // NewWriter returns a Writer to an empty file that is open for reading and writing. Temporary files go to tempDir.
 // checkSpace is called often, and its error ends the work. The caller must close the Writer.
 func NewWriter(f *os.File, tempDir string, checkSpace func() error) *Writer {
-	w := &Writer{db: database{f}, checkSpace: checkSpace, byRevision: newSorter(tempDir)}
+	w := &Writer{db: database{f}, checkSpace: checkSpace, byRevision: newSorter(tempDir), absentKey: "\x00"}
 	w.byRevision.checkSpace = checkSpace
 	return w
 }
@@ -73,7 +73,9 @@ func (w *Writer) AddKey(ctx context.Context, k *backup.FlatKey) error {
 	if err != nil {
 		return err
 	}
-	w.keys, w.lastKey = w.keys+1, k.Key
+	if w.keys++; k.Key == w.absentKey {
+		w.absentKey += "\x00"
+	}
 	return w.byRevision.set(ctx, string(encodeRevision(k.ModRevision, w.keys)), value)
 }
 
@@ -109,22 +111,21 @@ func (w *Writer) writeKeys(ctx context.Context) (last int64, err error) {
 	return last, err
 }
 
-// writeRevision makes etcd go on above revision, and treat all up to it as compacted.
+// writeRevision makes revision etcd's current one, and all below it compacted. The compaction cannot be later: etcd
+// would take that for its current revision, and a tool that replays the changes since the snapshot would skip one.
 //
-// etcd serves a watch from the very revision of its last compaction, and the file lacks the deletions of revision.
-// So the compaction is at revision+1, which etcd then takes for its current one. etcdutl looks only at the last
-// record, for its status and for --bump-revision. If no key has the revision, the deletion of a key that does not
-// exist stands in; no client can see it.
+// etcdutl looks only at the last record, for its status and for --bump-revision. If no key has the revision, the
+// deletion of a key that does not exist stands in. Only a watch of all keys from that very revision sees it.
 func (w *Writer) writeRevision(last, revision int64) error {
 	if revision <= 1 {
 		return nil
 	}
-	compacted := encodeRevision(revision+1, 0)
+	compacted := encodeRevision(revision, 0)
 	err := errors.Join(w.put(metaBucket, []byte(scheduledCompaction), compacted), w.put(metaBucket, []byte(finishedCompaction), compacted))
 	if err != nil || last == revision {
 		return err
 	}
-	deletion, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(w.lastKey + "\x00")})
+	deletion, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(w.absentKey)})
 	if err != nil {
 		return err
 	}

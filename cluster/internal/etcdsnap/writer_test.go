@@ -69,15 +69,14 @@ func TestWriterRoundTrip(t *testing.T) {
 			{Key: []byte("a"), Read: true}, {Key: []byte("b"), RangeEnd: []byte{0}, Write: true}, {Key: []byte("c"), Read: true, Write: true},
 		}}},
 	}
-	for name, tc := range map[string]struct {
-		written
-		goesOnAt int64
-	}{
-		"a new store":              {written{revision: 1}, 1},
-		"all keys were deleted":    {written{revision: 8}, 9},
-		"the last change is a put": {written{revision: 3, leases: leases, keys: []backup.FlatKey{key}, users: users}, 4},
-		"a restored store":         {written{revision: 1 << 50, leases: leases, keys: []backup.FlatKey{key}}, 1<<50 + 1},
-		"large":                    {largeContent(), 51},
+	lowest := backup.FlatKey{Key: "\x00", CreateRevision: 2, ModRevision: 2, Version: 1}
+	for name, tc := range map[string]written{
+		"a new store":                 {revision: 1},
+		"all keys were deleted":       {revision: 8},
+		"the last change is a put":    {revision: 3, leases: leases, keys: []backup.FlatKey{key}, users: users},
+		"the last change is a delete": {revision: 4, keys: []backup.FlatKey{lowest}},
+		"a restored store":            {revision: 1 << 50, leases: leases, keys: []backup.FlatKey{key}},
+		"large":                       largeContent(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -85,7 +84,7 @@ func TestWriterRoundTrip(t *testing.T) {
 			must(t, err)
 			got, err := read(t, f, t.TempDir())
 			must(t, err)
-			if !got.Checksummed || got.Revision != tc.goesOnAt || !reflect.DeepEqual(got.leases, tc.leases) || !reflect.DeepEqual(got.keys, tc.keys) {
+			if !got.Checksummed || got.Revision != tc.revision || !reflect.DeepEqual(got.leases, tc.leases) || !reflect.DeepEqual(got.keys, tc.keys) {
 				t.Errorf("it has the revision %d, the leases %v and %d keys", got.Revision, got.leases, len(got.keys))
 			}
 			if tc.users != nil && got.Users != tc.users.Encode() {
