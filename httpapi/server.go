@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
+	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
@@ -145,6 +146,7 @@ type Server struct {
 	bodies  httpserver.Receiver
 	pauses  *clientconn.Pauses
 	limiter *admission.Limiter
+	backups *backupslot.Slots
 	memory  *budget.Budget // for large request bodies and responses
 
 	router  atomic.Pointer[router] // replaced by Start
@@ -211,6 +213,7 @@ func newServer(c Config) *Server {
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	c.Admission.WatchKeyBytes = cmp.Or(c.Admission.WatchKeyBytes, int(memory.Limit()-memory.Limit()/4)) // what Take can get
 	s.limiter = admission.New(c.Admission, nil)
+	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
 		Count:         s.limiter.CountParked,
 		Takes:         v2api.IsPlainWatch,
@@ -259,7 +262,7 @@ func (s *Server) Start(b Backend) {
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
-		Backups:      s.limiter,
+		Backups:      s.backups,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})

@@ -56,7 +56,7 @@ func (s *Server) newV3(
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
 		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
-		Backups: s.limiter, WriteTimeout: c.Limits.WriteTimeout, Convert: c.ConvertSnapshot,
+		Backups: s.backups, Convert: c.ConvertSnapshot,
 	})
 	methods := grpcserver.NewMethods(services.Unary, services.Stream)
 	services.Register(methods)

@@ -102,7 +102,11 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		}
 	}
-	w = clientWriter{w, g.config.Limits.WriteTimeout}
+	timeout := g.config.Limits.WriteTimeout
+	if route.Of(r).Backup {
+		timeout *= route.BackupTimeouts
+	}
+	w = clientWriter{w, timeout}
 	if streams {
 		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share(), longest: int(g.bodies.Memory.Limit() / 2)}
 		defer lines.close()

@@ -38,15 +38,16 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/relay", "reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
 	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
-	{"httpapi/internal/v3api", "keyrange wakeup pipe reauth admission access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3api", "keyrange wakeup pipe reauth admission backupslot access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver apierror", "it knows no service"},
-	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service admission access console probe reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
 	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
 	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit loneauth unified apierror", "all APIs share it"},
 	{"httpapi/internal/reply", "route apierror", "members and gateways share it"},
+	{"httpapi/internal/backupslot", "admission route apierror", "v2 and v3 share it"},
 	{"httpapi/internal/probe", "", "members and gateways share it"},
 	{"httpapi/internal/token", "v3auth pemfile startindex", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},

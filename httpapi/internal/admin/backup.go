@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
@@ -72,11 +73,14 @@ func (s *Server) openBackup(h http.Header, r *http.Request) (*store.Backup, erro
 // handleBackup streams a backup of the whole cluster. An error after the first byte aborts the
 // connection, so that the client does not take the backup for complete.
 func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
-	if rejected := s.config.Backups.OpenBackup(); rejected != nil {
+	slot, rejected := s.config.Backups.Open(func(t time.Time) {
+		_ = http.NewResponseController(w).SetWriteDeadline(t) // unsupported without a connection
+	})
+	if rejected != nil {
 		reply.RejectWithMessage(w, r, rejected)
 		return
 	}
-	defer s.config.Backups.CloseBackup()
+	defer slot.Close()
 	h := w.Header()
 	h[reply.HeaderClusterID] = s.config.ClusterID
 	b, err := s.openBackup(h, r)
@@ -93,7 +97,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	begun := time.Now()
-	out := &backupWriter{w: w}
+	out := &backupWriter{w: w, slot: slot}
 	if err := b.WriteTo(out, r.Context().Done()); err != nil {
 		if out.written == 0 {
 			h.Del("Content-Disposition")
@@ -109,17 +113,21 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 		Dur("took", time.Since(begun)).Msg("a backup was served")
 }
 
-// backupWriter counts the bytes of a backup and writes them in chunks. The connection's write
-// timeout applies to each chunk.
+// backupWriter counts the bytes of a backup and writes them in chunks. The slot's time
+// limit applies to each chunk.
 type backupWriter struct {
 	w       io.Writer
+	slot    *backupslot.Slot
 	written int64
 }
 
 func (b *backupWriter) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
-		n := min(len(rest), reply.Chunk)
-		n, err := b.w.Write(rest[:n])
+		var n int
+		err := b.slot.Send(func() (err error) {
+			n, err = b.w.Write(rest[:min(len(rest), reply.Chunk)])
+			return err
+		})
 		b.written += int64(n)
 		if err != nil {
 			return len(p) - len(rest) + n, err

@@ -11,8 +11,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/store"
@@ -43,8 +43,8 @@ type Config struct {
 	Failures  *reply.Reporter
 	Guard     *access.Guard
 	Passwords *password.Checker
-	Backups   *admission.Limiter // counts the backups that this member serves
-	ClusterID []string           // the value of X-Etcd-Cluster-Id, shared by all responses
+	Backups   *backupslot.Slots // counts the backups that this member serves
+	ClusterID []string          // the value of X-Etcd-Cluster-Id, shared by all responses
 
 	// These are the fields of httpapi.Config.
 	AuthGuest string

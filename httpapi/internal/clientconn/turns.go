@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 const (
@@ -28,6 +30,18 @@ type Turns struct {
 	// Relayed means that the client is a gateway or the relay. Its stream may wait for a turn on a slower
 	// connection further on, and it ends the stream itself if that is not read.
 	Relayed atomic.Bool
+
+	// Backup means that the connection has carried a backup, whose reader may leave the whole socket unread while
+	// it pauses. It stays set, because the last bytes are written after the call has ended.
+	Backup atomic.Bool
+}
+
+// SocketTimeout returns how long a write to the connection may take.
+func (t *Turns) SocketTimeout(writeTimeout time.Duration) time.Duration {
+	if t.Backup.Load() {
+		return route.BackupTimeouts * writeTimeout
+	}
+	return writeTimeout
 }
 
 // Wait is a write of at most PieceBytes to a stream.

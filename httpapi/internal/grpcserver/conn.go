@@ -94,7 +94,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	if !c.opened.Load() {
 		c.acks += countAcks(p)
 	}
-	if timeout := c.server.config.Limits.WriteTimeout; time.Until(c.writeTimer) < timeout {
+	if timeout := c.turns.SocketTimeout(c.server.config.Limits.WriteTimeout); time.Until(c.writeTimer) < timeout {
 		c.writeTimer = time.Now().Add(timeout + timeout/8)
 		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"io"
 	"net"
+	"time"
 
 	"golang.org/x/net/http2"
 
@@ -70,6 +71,14 @@ func (c *movedConn) Backlog() *clientconn.Backlog { return c.backlog }
 
 // Turns implements relay.Conn.
 func (c *movedConn) Turns() *clientconn.Turns { return &c.turns }
+
+// SetWriteDeadline gets the write timeout from net/http, which knows no backups.
+func (c *movedConn) SetWriteDeadline(t time.Time) error {
+	if left := time.Until(t); left > 0 {
+		t = time.Now().Add(c.turns.SocketTimeout(left))
+	}
+	return c.Conn.SetWriteDeadline(t)
+}
 
 func (c *movedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
 

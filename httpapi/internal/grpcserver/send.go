@@ -41,6 +41,9 @@ func (c *Call) SendMsg(m any) error {
 			return err
 		}
 	}
+	if c.Route.Backup { // not earlier: the caller has been checked now
+		c.conn.turns.Backup.Store(true)
+	}
 	data, err := c.encode(m)
 	if err != nil {
 		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)

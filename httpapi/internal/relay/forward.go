@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
@@ -106,7 +107,7 @@ func (rl *Relay) serveCall(w http.ResponseWriter, r *http.Request) {
 
 // endCall ends a call without a response.
 func (rl *Relay) endCall(w http.ResponseWriter, r *http.Request, trailer http.Header) {
-	_ = rl.send(w, r, nil) // the client may be gone
+	_ = rl.send(w, r, nil, false) // the client may be gone
 	setTrailer(w, trailer)
 }
 
@@ -139,13 +140,14 @@ var errClientGone = errors.New("the client does not read")
 
 // copyBody sends the body of resp as it comes. The header of a stream goes at once.
 func (rl *Relay) copyBody(w http.ResponseWriter, r *http.Request, resp *http.Response) error {
-	if resp.ContentLength < 0 && rl.send(w, r, nil) != nil {
+	backup := resp.StatusCode == http.StatusOK && (route.OfCall(r.URL.Path).Backup || route.Of(asHTTP1(r)).Backup)
+	if resp.ContentLength < 0 && rl.send(w, r, nil, false) != nil {
 		return errClientGone
 	}
 	for buffer := make([]byte, copyBytes); ; {
 		n, err := resp.Body.Read(buffer)
 		switch {
-		case n > 0 && rl.send(w, r, buffer[:n]) != nil:
+		case n > 0 && rl.send(w, r, buffer[:n], backup) != nil:
 			return errClientGone
 		case errors.Is(err, io.EOF):
 			return nil
@@ -156,7 +158,7 @@ func (rl *Relay) copyBody(w http.ResponseWriter, r *http.Request, resp *http.Res
 }
 
 // send writes p, and fails if the client does not read the response to r.
-func (rl *Relay) send(w http.ResponseWriter, r *http.Request, p []byte) error {
+func (rl *Relay) send(w http.ResponseWriter, r *http.Request, p []byte, backup bool) error {
 	client := http.NewResponseController(w)
 	var turns *clientconn.Turns
 	if conn, shared := httpserver.ConnOf(r).(Conn); shared {
@@ -164,7 +166,13 @@ func (rl *Relay) send(w http.ResponseWriter, r *http.Request, p []byte) error {
 	} else {
 		turns = new(clientconn.Turns) // in HTTP/1.1 there is no turn to wait for
 	}
-	defer turns.Begin(rl.config.Limits.WriteTimeout, func() {
+	timeout := rl.config.Limits.WriteTimeout
+	if backup {
+		timeout *= route.BackupTimeouts
+		turns.Backup.Store(true)
+		_ = client.SetWriteDeadline(time.Now().Add(timeout)) // replaces the write timeout of HTTP/1.1
+	}
+	defer turns.Begin(timeout, func() {
 		_ = client.SetWriteDeadline(time.Unix(1, 0)) // if that fails, the write does
 	}).End()
 	_, err := w.Write(p)

@@ -47,6 +47,9 @@ type Route struct {
 	// takes many requests has Streams.
 	StreamsResponses bool
 
+	// Backup marks a response that is a backup or a snapshot. See BackupTimeouts.
+	Backup bool
+
 	// Once says that the handler of POST reads HeaderIdempotencyKey.
 	Once bool
 
@@ -63,6 +66,9 @@ type Route struct {
 	// Index is the row's position in Table.
 	Index int
 }
+
+// BackupTimeouts is for how many write timeouts the reader of a backup may pause: ten minutes by default.
+const BackupTimeouts = 60
 
 // Allows reports whether a request with the method reaches the handler.
 func (rt *Route) Allows(method string) bool {

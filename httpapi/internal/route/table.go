@@ -44,7 +44,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler}, // an unclean path of a list may match too
-	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup"},
+	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller
 	{Pattern: "/v2/auth/unified", Methods: "GET,PUT,DELETE", Read: Root, Write: Root, Label: "/v2/auth"},
@@ -96,7 +96,7 @@ var Table = numbered(slices.Concat([]*Route{
 	method("/etcdserverpb.Maintenance/Defragment", Root, Writes),
 	method("/etcdserverpb.Maintenance/Hash", Root, Reads),
 	method("/etcdserverpb.Maintenance/HashKV", Root, Reads),
-	method("/etcdserverpb.Maintenance/Snapshot", Root, Reads).streamingResponses(),
+	method("/etcdserverpb.Maintenance/Snapshot", Root, Reads).streamingResponses().backup(),
 	method("/etcdserverpb.Maintenance/MoveLeader", Root, Writes),
 	method("/etcdserverpb.Maintenance/Downgrade", Root, Writes),
 	method("/v3lockpb.Lock/Lock", ByKey, Writes).waiting(Always),
@@ -146,6 +146,11 @@ func method(name string, who Access, effect Effect) *Route {
 
 func (rt *Route) streamingResponses() *Route {
 	rt.StreamsResponses = true
+	return rt
+}
+
+func (rt *Route) backup() *Route {
+	rt.Backup = true
 	return rt
 }
 

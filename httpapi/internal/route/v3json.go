@@ -49,7 +49,7 @@ func v3Routes() []*Route {
 		call("maintenance/defragment", maintenance+"Defragment"),
 		call("maintenance/hash", maintenance+"Hash"),
 		call("maintenance/hashkv", maintenance+"HashKV"),
-		call("maintenance/snapshot", maintenance+"Snapshot").streaming(),
+		call("maintenance/snapshot", maintenance+"Snapshot").streaming().backup(),
 		call("maintenance/transfer-leadership", maintenance+"MoveLeader"),
 		call("maintenance/downgrade", maintenance+"Downgrade"),
 

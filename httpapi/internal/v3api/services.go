@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
@@ -53,9 +54,8 @@ type Config struct {
 	Watches               *admission.Limiter // counts the watches of this member
 	WatchProgressInterval time.Duration      // of progress_notify; 0 means ten minutes
 
-	Backups      *admission.Limiter // counts the backups that this member serves
-	WriteTimeout time.Duration      // for a client to take one message of a snapshot
-	Convert      SnapshotConverter  // nil sends the backup itself
+	Backups *backupslot.Slots // counts the backups that this member serves
+	Convert SnapshotConverter // nil sends the backup itself
 }
 
 // Services are the v3 services of one member. They are safe for concurrent use.

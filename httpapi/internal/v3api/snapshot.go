@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"math"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -27,10 +29,13 @@ var errSnapshotStalled = status.Error(codes.Unavailable, "the client has not rea
 // Snapshot streams a backup of the whole cluster in the form that etcd's clients save
 // (docs/internals/v3-contract.md §12). It needs no v3 key space. As in etcd, it needs no quorum either.
 func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
-	if rejected := s.config.Backups.OpenBackup(); rejected != nil {
+	setDeadline, stop := sendDeadline(stream)
+	defer stop()
+	slot, rejected := s.config.Backups.Open(setDeadline)
+	if rejected != nil {
 		return rejected
 	}
-	defer s.config.Backups.CloseBackup()
+	defer slot.Close()
 	ctx, begun := stream.Context(), time.Now()
 	b, err := s.openBackup(stream)
 	if err != nil {
@@ -38,12 +43,12 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	}
 	defer b.Close()
 	info := b.Info()
-	out := &snapshotWriter{stream: stream, patience: s.config.WriteTimeout, header: clusterService{Services: s.Services, node: s.node}.header()}
+	out := &snapshotWriter{stream: stream, slot: slot, header: clusterService{Services: s.Services, node: s.node}.header()}
 	out.header.Revision = info.Revision
 	if err = out.writeBackup(ctx, b, s.config.Convert); err == nil {
 		err = out.finish()
 	}
-	if err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
+	if errors.Is(err, backupslot.ErrTaken) || err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
 		err = errSnapshotStalled
 	}
 	switch {
@@ -78,11 +83,11 @@ func (s maintenanceService) openBackup(stream grpc.ServerStream) (*store.Backup,
 // The file's length is not known in advance, so remaining_bytes counts only what is ready. It is 0 in no
 // message but the last, because some clients stop reading there.
 type snapshotWriter struct {
-	stream   pb.Maintenance_SnapshotServer
-	patience time.Duration      // for the client to take one message
-	header   *pb.ResponseHeader // nil after the first message
-	pending  []byte
-	sent     int64
+	stream  pb.Maintenance_SnapshotServer
+	slot    *backupslot.Slot
+	header  *pb.ResponseHeader // nil after the first message
+	pending []byte
+	sent    int64
 }
 
 func (w *snapshotWriter) Write(p []byte) (int, error) {
@@ -108,29 +113,28 @@ func (w *snapshotWriter) finish() error {
 
 // send sends the first n pending bytes. At least more bytes follow the pending ones.
 func (w *snapshotWriter) send(n, more int) error {
-	defer w.limitSend()()
-	err := w.stream.Send(&pb.SnapshotResponse{
+	message := &pb.SnapshotResponse{
 		Header: w.header, Blob: w.pending[:n], RemainingBytes: uint64(len(w.pending) - n + more),
 		Version: cluster.VersionsOf(etcdversion.V3).Storage,
-	})
+	}
+	err := w.slot.Send(func() error { return w.stream.Send(message) })
 	w.header, w.sent = nil, w.sent+int64(n)
 	w.pending = append(w.pending[:0], w.pending[n:]...) // no encoding keeps a message
 	return err
 }
 
-// sharedStream is a stream that may have to wait its turn on a connection. See grpcserver.Call.
-type sharedStream interface {
-	IfUnread(unread func()) (stop func())
-}
+// connStream is a stream that has a connection to itself. Only a deadline interrupts its sends.
+type connStream interface{ SetWriteDeadline(time.Time) }
 
-// limitSend interrupts a send that the client does not read, until stop. A gRPC client can stall one stream while
-// it keeps reading its connection.
-func (w *snapshotWriter) limitSend() (stop func()) {
-	stream := w.stream.(*grpc.GenericServerStream[pb.SnapshotRequest, pb.SnapshotResponse]).ServerStream.(*guardedStream)
-	giveUp := func() { stream.call.end(errSnapshotStalled) }
-	if shared, ok := stream.ServerStream.(sharedStream); ok {
-		return shared.IfUnread(giveUp)
-	}
-	timer := time.AfterFunc(w.patience, giveUp)
-	return func() { timer.Stop() }
+// sendDeadline returns a function that sets when the call ends, until stop. A deadline of the connection would not do
+// for gRPC, whose client can stall one stream while it keeps reading the others.
+func sendDeadline(of pb.Maintenance_SnapshotServer) (set func(time.Time), stop func() bool) {
+	stream := of.(*grpc.GenericServerStream[pb.SnapshotRequest, pb.SnapshotResponse]).ServerStream.(*guardedStream)
+	timer := time.AfterFunc(math.MaxInt64, func() { stream.call.end(errSnapshotStalled) })
+	return func(t time.Time) {
+		timer.Reset(time.Until(t))
+		if conn, ok := stream.ServerStream.(connStream); ok {
+			conn.SetWriteDeadline(t)
+		}
+	}, timer.Stop
 }

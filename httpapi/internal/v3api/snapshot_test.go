@@ -170,5 +170,6 @@ func testStalledSnapshot(t *testing.T, node *cluster.Node) {
 	}))
 	c := narrowClient(t, apitest.Serve(t, node, httpapi.Config{Logger: log, Limits: httpserver.Limits{WriteTimeout: 200 * time.Millisecond}}))
 	answered(c.Snapshot(t.Context(), &pb.SnapshotRequest{}))(t)
+	time.Sleep(12 * time.Second) // 60 write timeouts
 	poll.Until(t, "the member gives up", aborted.Load)
 }

@@ -136,6 +136,13 @@ func (*stream) SetHeader(metadata.MD) error  { return nil }
 func (*stream) SendHeader(metadata.MD) error { return nil }
 func (*stream) SetTrailer(metadata.MD)       {}
 
+// SetWriteDeadline replaces the write timeout, except on a WebSocket. It may be called during a send.
+func (st *stream) SetWriteDeadline(deadline time.Time) {
+	if t, ok := st.transport.(*exchange); ok {
+		_ = http.NewResponseController(t.w).SetWriteDeadline(deadline) // unsupported without a connection
+	}
+}
+
 var errStreamEnded = status.Error(codes.Canceled, "the stream has ended")
 
 // RecvMsg returns io.EOF at the end of the body.
