@@ -186,7 +186,8 @@ func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer
 	defer stalled.Stop()
 	progress, nodes := app.Progress(), 0
 	defer progress.Clear()
-	out = io.MultiWriter(out, arrivals(func() { stalled.Reset(stallTimeout) }))
+	// The time in which out takes the bytes does not count: the reader of a pipe may pause.
+	out = io.MultiWriter(arrivals(func() { stalled.Stop() }), out, arrivals(func() { stalled.Reset(stallTimeout) }))
 	return treefile.ReadBackup(io.TeeReader(resp.Body, out), func(treefile.Layout, treefile.Node) {
 		nodes++
 		progress.Updatef("%d nodes", nodes)
