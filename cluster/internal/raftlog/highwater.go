@@ -178,6 +178,6 @@ func (h *Host) verifyLog(shard uint64) error {
 
 // damaged returns the error for a raft log that cannot be trusted, with advice for the operator.
 func (h *Host) damaged(what string, err error) error {
-	return fmt.Errorf("cluster: %s in %s is damaged: %w; the member must not take part without what it has promised: %s",
-		what, datadir.RaftDir(h.cfg.DataDir), err, datadir.LossAdvice)
+	return damageError{fmt.Errorf("cluster: %s in %s is damaged: %w; the member must not take part without what it has promised: %s",
+		what, datadir.RaftDir(h.cfg.DataDir), err, datadir.LossAdvice)}
 }

@@ -32,7 +32,7 @@ func (l raftLogger) Errorf(format string, args ...any) {
 // Panicf implements logger.ILogger. Dragonboat relies on it not to return.
 func (l raftLogger) Panicf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	l.log.Error().Msg(text)
+	l.log.Error().Msg(firstLine(text))
 	if halt := panicHandler.Load(); halt != nil {
 		(*halt)(text)
 	}

@@ -48,6 +48,8 @@ func Open(c Config) (*Host, error) {
 	}
 	if err != nil {
 		h.unregister()
+		// After a panic Pebble stays open, and repeats a failing compaction without a pause. This stops it at its next file.
+		openLogs.Store(dir, &Config{BeforeWrite: func() { select {} }})
 		return nil, h.readError(fmt.Errorf("cluster: open the raft log: %w", err))
 	}
 	if !inBubble() {
