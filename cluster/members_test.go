@@ -254,7 +254,7 @@ func TestLostAndOldDataIsRejected(t *testing.T) {
 			c.PutData(2, tc.data)
 			c.Config(2).Join = tc.join
 			err := rejectedStart(t, c.Config(2))
-			if !regexp.MustCompile(tc.want).MatchString(err.Error()) || !strings.Contains(err.Error(), "etcdctl member add") {
+			if !regexp.MustCompile(tc.want).MatchString(err.Error()) || !strings.Contains(err.Error(), "witanctl member add") {
 				t.Errorf("%s: %v, want %q and what to do", tc.join, err, tc.want)
 			}
 			mustPut(t, c.Nodes[0], "/goes", "on")

@@ -33,7 +33,7 @@ func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 	if err := datadir.CheckUnused(dir); err != nil { // before the lock adds a file
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
-	lock, err := datadir.LockDir(dir)
+	lock, err := datadir.Borrow(dir)
 	if errors.Is(err, durable.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop the member first", err)
 	}

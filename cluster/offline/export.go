@@ -21,6 +21,7 @@ type Exported struct {
 
 	// Undecided are the writes in the log of a data directory that are not known to be committed, and so are not exported.
 	Undecided Changes
+	Damage    Damage // of a data directory
 }
 
 // Export writes the backup in r as a snapshot that etcd 3.4 to 3.7 restore. The snapshot also carries what etcd has no

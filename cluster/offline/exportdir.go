@@ -25,8 +25,19 @@ func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Ex
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	from := c.DataDir
-	c.DataDir = filepath.Join(scratch, "copy")
-	id, err := copyStopped(from, c.DataDir)
+	if c.DataDir, err = filepath.Abs(filepath.Join(scratch, "copy")); err != nil {
+		return x, err
+	}
+	defer func() { err = originalError(err, c.DataDir, from) }()
+	var faults []string
+	id, err := copyStopped(from, c.DataDir, func(dir string) (*datadir.Identity, error) {
+		id, err := loadStopped(dir)
+		if lost, ok := errors.AsType[lostIdentityError](err); ok && c.Salvage {
+			faults = append(faults, lost.fault())
+			return standInIdentity(dir), nil
+		}
+		return id, err
+	})
 	if err != nil {
 		return x, err
 	}
@@ -48,7 +59,8 @@ func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Ex
 	r := pipe.From(func(w io.Writer) error { return b.WriteTo(w, ctx.Done()) })
 	defer r.Close()
 	x, err = Export(ctx, r, to)
-	x.Undecided = undecided
+	x.Undecided, x.Damage = undecided, m.damage.of(c.DataDir, from)
+	x.Damage.Faults = append(faults, x.Damage.Faults...)
 	return x, err
 }
 
@@ -64,7 +76,7 @@ func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *d
 	if m, _, err = openForRecovery(ctx, c, id, lock); err != nil {
 		return nil, undecided, err
 	}
-	if len(m.meta.Members()) == 1 { // its next start would commit the whole log
+	if m.alone() {
 		for _, g := range m.groups {
 			err = errors.Join(err, g.applyUpTo(ctx, g.log.Last))
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
@@ -70,19 +68,15 @@ func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *
 	if id == nil || !id.Started {
 		return nil, fmt.Errorf("%s holds no member that has been in a cluster; there is nothing to go on with", c.DataDir)
 	}
-	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("the raft log in %s is gone, and nobody knows what of the data was agreed on; "+
-			"go on with another member's directory, or restore a backup", c.DataDir)
-	}
-	m, err := openMember(c, id, lock)
+	m, err := openApplied(ctx, c, id, lock)
 	if err == nil {
-		err = errors.Join(m.applyCommitted(ctx), m.close())
+		err = errors.Join(m.keepDamagedLog(), m.close())
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("this directory cannot be gone on with: %w; choose another survivor, or restore a backup", err)
+		return nil, fmt.Errorf("this directory cannot be gone on with: %w", err)
 	}
 	return m.soleIdentity(c)
 }

@@ -72,7 +72,8 @@ func verifyStore(r datadir.Replica, o store.Options) (found store.Report, err er
 		}
 		verify = flat.Verify
 	}
-	if found, err = verify(o); err == nil && found.Lineage != r.Lineage && found.RaftIndex > 0 {
+	known := len(r.Founders) > 0 // a standInIdentity does not know the lineage
+	if found, err = verify(o); err == nil && known && found.Lineage != r.Lineage && found.RaftIndex > 0 {
 		err = fmt.Errorf("cluster: group %s: the store began as %q, the cluster as %q", r.Name(), found.Lineage, r.Lineage)
 	}
 	return found, err

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
@@ -26,12 +28,13 @@ type member struct {
 
 	meta      *membership.State // with all committed entries applied
 	metaIndex uint64            // raft index of the last command or snapshot in meta
+
+	damage Damage
 }
 
 // openMember opens the stores and the raft log in a locked directory, and loads the member table.
 // It applies nothing to the stores. The member must have run before.
 func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member, err error) {
-	noHalt := func(error) {} // without replicas, every error is returned to the caller
 	space := datadir.NewDiskSpace(lock, id.Groups, noHalt, c.log())
 	if err := space.Check(); err != nil {
 		return nil, err
@@ -45,19 +48,7 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 			err = errors.Join(err, m.close())
 		}
 	}()
-	m.host, err = raftlog.Open(raftlog.Config{
-		DataDir:       c.DataDir,
-		Identity:      id,
-		MemtableBytes: raftlog.MaxMemtableBytes,
-		Applied:       m.applied,
-		BeforeWrite:   space.BeforeWrite,
-		Halt:          noHalt,
-		Logger:        c.Logger,
-		// Dragonboat requires these two, but only replicas use them.
-		Transport: peer.New(peer.Config{Cluster: id.ClusterID, Self: id.MemberID, Logger: c.log()}),
-		Timing:    raftlog.Timing{Tick: time.Second},
-	})
-	if err != nil {
+	if err := m.openLog(c); err != nil {
 		return nil, err
 	}
 	if err := m.host.Verify(); err != nil {
@@ -68,10 +59,49 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 			return nil, err
 		}
 	}
-	if err := m.loadMeta(); err != nil {
+	if m.metaLog, err = m.host.ReadLog(id.MetaReplica()); err == nil {
+		m.metaIndex, err = m.meta.Replay(m.metaLog)
+	}
+	if err := cmp.Or(err, m.checkBootstrap()); err != nil {
 		return nil, fmt.Errorf("cluster: group meta: %w", err)
 	}
 	return m, nil
+}
+
+// noHalt does nothing: without replicas, every error is returned to the caller.
+func noHalt(error) {}
+
+// cloneDir is the folder of a data directory with the clone of its raft log, while a member is open.
+const cloneDir = "raft.clone"
+
+// openLog opens a clone of the raft log, so the log itself stays as it is.
+func (m *member) openLog(c *Config) (err error) {
+	if !exists(datadir.RaftDir(c.DataDir)) {
+		return errors.New("the folder raft is gone")
+	}
+	if len(m.id.Members) == 0 {
+		return errors.New("it cannot be read without " + datadir.IdentityFile)
+	}
+	clone := filepath.Join(c.DataDir, cloneDir)
+	if err := os.RemoveAll(clone); err != nil { // after a crash
+		return err
+	}
+	if err := raftlog.Clone(c.DataDir, clone); err != nil {
+		return err
+	}
+	m.host, err = raftlog.Open(raftlog.Config{
+		DataDir:       clone,
+		Identity:      m.id,
+		MemtableBytes: raftlog.MaxMemtableBytes,
+		Applied:       m.applied,
+		BeforeWrite:   m.storeCfg.BeforeWrite,
+		Halt:          noHalt,
+		Logger:        c.Logger,
+		// Dragonboat requires these two, but only replicas use them.
+		Transport: peer.New(peer.Config{Cluster: m.id.ClusterID, Self: m.id.MemberID, Logger: c.log()}),
+		Timing:    raftlog.Timing{Tick: time.Second},
+	})
+	return err
 }
 
 // openStores opens the stores in a locked directory, but not the raft log. beforeWrite may be nil.
@@ -83,12 +113,16 @@ func openStores(c *Config, id *datadir.Identity, beforeWrite func()) (*member, e
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("cluster: group %s: %w", r.Name(), err), m.close())
 		}
-		m.groups = append(m.groups, g)
-		if t, ok := g.store.(tree); ok {
-			m.stores = append(m.stores, t.Store)
-		}
+		m.add(g)
 	}
 	return m, nil
+}
+
+func (m *member) add(g *group) {
+	m.groups = append(m.groups, g)
+	if t, ok := g.store.(tree); ok {
+		m.stores = append(m.stores, t.Store)
+	}
 }
 
 // applied returns the raft index of a group's store, or 0 if the member has no such group.
@@ -109,17 +143,11 @@ func (m *member) close() (err error) {
 	for _, g := range m.groups {
 		err = errors.Join(err, g.store.Close())
 	}
-	return err
+	return errors.Join(err, os.RemoveAll(filepath.Join(m.storeCfg.DataDir, cloneDir)))
 }
 
-// loadMeta fills m.meta from the meta group's snapshot and committed entries.
-func (m *member) loadMeta() (err error) {
-	if m.metaLog, err = m.host.ReadLog(m.id.MetaReplica()); err != nil {
-		return err
-	}
-	if m.metaIndex, err = m.meta.Replay(m.metaLog); err != nil {
-		return err
-	}
+// checkBootstrap returns an error unless the meta group's log belongs to the identity.
+func (m *member) checkBootstrap() error {
 	if logged := m.meta.BootstrapID(); logged != 0 && logged != m.bootstrapID() {
 		return fmt.Errorf("the raft log is of founding %x, but %s of %x: the directory is put together from two clusters", logged, datadir.IdentityFile, m.bootstrapID())
 	}
@@ -129,12 +157,15 @@ func (m *member) loadMeta() (err error) {
 // bootstrap returns the bootstrap id of the member's cluster, or 0 if the directory does not tell.
 func (m *member) bootstrapID() uint64 { return cmp.Or(m.id.BootstrapID, m.meta.BootstrapID()) }
 
+// alone reports whether the member is the only one. Its next start would then commit its whole log.
+func (m *member) alone() bool {
+	only, _ := m.meta.OnlyMember(m.id.MemberID)
+	return only
+}
+
 // applyCommitted brings every store up to the commit index of its log, durably.
 func (m *member) applyCommitted(ctx context.Context) error {
 	for _, g := range m.groups {
-		if err := m.storeCfg.CheckLog(g.Replica, g.store, g.log); err != nil {
-			return err
-		}
 		if err := g.applyUpTo(ctx, g.log.Commit); err != nil {
 			return fmt.Errorf("group %s: %w", g.Name(), err)
 		}

@@ -33,6 +33,10 @@ type Config struct {
 	Logger       zerolog.Logger
 	Now          func() time.Time // the clock that numbers a restored or recovered cluster; nil means time.Now
 
+	// Salvage makes Survey, Recover and ExportDir take what can be read of a damaged directory, and report the
+	// Damage. Without it, they reject a directory of which something may be missing.
+	Salvage bool
+
 	// The member and the cluster that Restore creates.
 	Name           string
 	PeerURLs       []string         // as advertised by this member
@@ -69,29 +73,49 @@ func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", 
 // lockStopped locks the directory of a stopped member and loads its identity. It rejects a
 // directory with an unfinished restore or recovery.
 func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
-	if ok, err := datadir.HasIdentity(dir); err != nil {
+	if err := checkHasIdentity(dir); err != nil { // before the lock adds a file
 		return nil, nil, err
-	} else if !ok {
-		return nil, nil, errors.Join(datadir.CheckNotRestoring(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
 	}
-	lock, err := datadir.LockDir(dir)
+	lock, err := datadir.Borrow(dir)
 	if errors.Is(err, durable.ErrLocked) {
 		return nil, nil, fmt.Errorf("%w; stop the member first", err)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, lock.Close())
-		}
-	}()
-	if err := datadir.CheckNotRestoring(dir); err != nil {
-		return nil, nil, err
+	if id, err = loadStopped(dir); err != nil {
+		return nil, nil, errors.Join(err, lock.Close())
+	}
+	return id, lock, nil
+}
+
+// loadStopped is lockStopped for a caller that has a lock.
+func loadStopped(dir string) (*datadir.Identity, error) {
+	if err := cmp.Or(checkHasIdentity(dir), datadir.CheckNotRestoring(dir)); err != nil {
+		return nil, err
 	}
 	if _, err := os.Stat(filepath.Join(dir, datadir.NextIdentityFile)); err == nil {
-		return nil, nil, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", dir)
+		return nil, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", dir)
 	}
-	id, err = datadir.LoadIdentity(dir)
-	return id, lock, err
+	id, err := datadir.LoadIdentity(dir)
+	if cause := errors.Unwrap(err); cause != nil && isDamage(err) {
+		return nil, lostIdentityError{dir, "cannot be read (" + cause.Error() + ")"}
+	}
+	return id, err
+}
+
+func checkHasIdentity(dir string) error {
+	if ok, err := datadir.HasIdentity(dir); ok || err != nil {
+		return err
+	}
+	restoring := datadir.CheckNotRestoring(dir)
+	if restoring == nil && exists(datadir.GroupDir(dir, 0)) {
+		return lostIdentityError{dir, "is missing"}
+	}
+	return errors.Join(restoring, fmt.Errorf("cluster: %s holds no member's data", dir))
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/durable"
@@ -34,7 +35,7 @@ import (
 // cluster, or its next start finishes the recovery.
 //
 // With keepUncommitted, the entries that are not known to be committed are applied too. Otherwise,
-// or after a crash, they are dropped.
+// or after a crash, they are dropped. A member that was the only one always keeps them, as its start would.
 func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uint64, err error) {
 	r, err := RecoverAndReport(ctx, c, keepUncommitted)
 	return r.Removed, err
@@ -49,6 +50,8 @@ type Recovered struct {
 
 	TreeUsers, FlatUsers UserReport
 	Unified              bool // the setting
+
+	Damage Damage // what was damaged stays in the directory, in folders that end in .damaged
 }
 
 // RecoverAndReport is Recover with a fuller result.
@@ -62,9 +65,12 @@ func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Re
 	if err != nil {
 		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
-	if keepUncommitted {
+	r.Damage = m.damage.of(c.DataDir, c.DataDir)
+	switch err = m.keepDamagedLog(); {
+	case err != nil:
+	case keepUncommitted || m.alone():
 		err = m.saveWithUncommitted(ctx, next)
-	} else {
+	default:
 		err = next.SaveNext(c.DataDir)
 	}
 	if err := errors.Join(err, m.close()); err != nil {
@@ -83,19 +89,10 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 	if !id.Started {
 		return nil, nil, errors.New("the member has not run since this directory was made, restored or recovered; start it")
 	}
-	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
-		return nil, nil, errors.New("the raft log is gone; use another member's directory, or restore a backup")
-	}
-	if err := new(DirReport).verifyStores(c, id); err != nil {
+	if m, err = openApplied(ctx, c, id, lock); err != nil {
 		return nil, nil, err
 	}
-	if m, err = openMember(c, id, lock); err != nil {
-		return nil, nil, err
-	}
-	if err = m.applyCommitted(ctx); err == nil {
-		next, err = m.soleIdentity(c)
-	}
-	if err != nil {
+	if next, err = m.soleIdentity(c); err != nil {
 		return nil, nil, errors.Join(err, m.close())
 	}
 	return m, next, nil
@@ -104,11 +101,6 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 // saveWithUncommitted does step 2 and then applies the rest of each log. The order matters: a store
 // with uncommitted entries must never rejoin the old cluster.
 func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity) error {
-	for _, g := range m.groups {
-		if err := checkReadable(g.log, g.store.Applied()+1); err != nil {
-			return fmt.Errorf("group %s: %w", g.Name(), err)
-		}
-	}
 	if err := next.SaveNext(m.storeCfg.DataDir); err != nil {
 		return err
 	}
@@ -123,8 +115,8 @@ func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity
 // soleIdentity returns the identity of m as the only member of its cluster, with a new lineage.
 func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	id, t := m.id, m.meta.Table()
-	self, known := t.Members[id.MemberID]
-	if !known || !self.Started() && !hasInitialState(id) {
+	self, known := m.self()
+	if !known || !self.Started() && !hasInitialState(id) && !m.damage.UsersLost {
 		return nil, errors.New("this member had not caught up with its cluster and does not have its data; choose another survivor")
 	}
 	if self.Leaving {
@@ -193,7 +185,7 @@ func (r *Recovered) finish(c *Config) error {
 		log.Info().Int64("keys", r.FlatKeys).Int64("leases", r.Leases).Int64("revision", r.Revision).
 			Msg("the v3 API goes on at a new revision, and all earlier ones count as compacted")
 	}
-	if err := os.RemoveAll(datadir.RaftDir(dir)); err != nil {
+	if err := removeLog(dir); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	if err := durable.Sync(dir); err != nil {
@@ -203,6 +195,32 @@ func (r *Recovered) finish(c *Config) error {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	return nil
+}
+
+// damagedMark is the file in a raft log that makes step 3 keep the log. It lists the faults.
+const damagedMark = "DAMAGED"
+
+// keepDamagedLog marks a log that could not be read in full, which may hold the only copy of some writes. It comes
+// before step 2.
+func (m *member) keepDamagedLog() error {
+	dir := m.storeCfg.DataDir
+	if !m.damage.inLog || !exists(datadir.RaftDir(dir)) {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(datadir.RaftDir(dir), damagedMark), []byte(strings.Join(m.damage.of(dir, dir).Faults, "\n")+"\n"))
+}
+
+// removeLog deletes the raft log of a data directory, or renames it if it has the damagedMark.
+func removeLog(dir string) error {
+	log := datadir.RaftDir(dir)
+	if !exists(filepath.Join(log, damagedMark)) {
+		return os.RemoveAll(log)
+	}
+	kept := log + ".damaged"
+	for n := 1; exists(kept); n++ {
+		kept = fmt.Sprintf("%s.%d.damaged", log, n)
+	}
+	return os.Rename(log, kept)
 }
 
 // startLineage makes the content of a closed store the initial state of a new log.

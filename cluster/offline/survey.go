@@ -39,6 +39,10 @@ type Survivor struct {
 	MetaBehind bool
 	// AddedBehind names the groups beside the tree of which another directory has more log entries.
 	AddedBehind []string
+	// Damage is what keeps the member from starting as it is.
+	Damage Damage
+	// Advertised are the peer URLs of its last start, if its cluster knows it at others.
+	Advertised []string
 
 	// The temporary copy, while Survey runs.
 	open *member
@@ -83,7 +87,7 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 	for i, dir := range dirs {
 		s := &all[i]
 		s.Dir, c.DataDir = dir, filepath.Join(scratch, strconv.Itoa(i))
-		switch s.Err = s.load(ctx, c); {
+		switch s.Err = originalError(s.load(ctx, c), c.DataDir, dir); {
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("cluster: %s: %w", dir, context.Cause(ctx))
 		case errors.Is(s.Err, errNoCopy):
@@ -108,7 +112,7 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 
 // load copies the directory to c.DataDir, opens the copy, and applies its committed entries.
 func (s *Survivor) load(ctx context.Context, c Config) error {
-	id, err := copyStopped(s.Dir, c.DataDir)
+	id, err := copyStopped(s.Dir, c.DataDir, loadStopped)
 	if err != nil {
 		return err
 	}
@@ -118,7 +122,11 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	if s.open, _, err = openForRecovery(ctx, &c, id, s.lock); err != nil {
 		return errors.Join(err, s.lock.Close())
 	}
-	self, _ := s.open.meta.Record(id.MemberID)
+	self, _ := s.open.self()
+	s.Damage = s.open.damage.of(c.DataDir, s.Dir)
+	if !membership.SameURLs(id.PeerURLs, self.PeerURLs) {
+		s.Advertised = id.PeerURLs
+	}
 	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
 	s.Founding = s.open.bootstrapID()
 	s.readPositions()
@@ -142,6 +150,13 @@ func (s *Survivor) applied(group int) uint64 { return s.open.stores[group].Appli
 // compare compares each group of s with the directory that is furthest ahead in that group.
 func (s *Survivor) compare(all []*Survivor) error {
 	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return other.open.metaIndex > s.open.metaIndex })
+	if slices.ContainsFunc(all, func(other *Survivor) bool {
+		r, _ := other.open.meta.Record(s.Self.ID)
+		return r.Boots > s.open.id.Boots
+	}) {
+		s.Damage.Faults = append(s.Damage.Faults, "it is an older copy of the member's directory, which the cluster rejects")
+		s.Damage.Missing = append(s.Damage.Missing, "the changes since the copy was made")
+	}
 	for _, other := range all {
 		for _, g := range other.open.groups[len(other.Indexes):] {
 			if g.store.Applied() > s.open.applied(g.Shard) && !slices.Contains(s.AddedBehind, g.Name()) {
@@ -215,34 +230,3 @@ func (c *Changes) addCommand(cmd *store.Command) {
 		c.add(cmd.Key.String())
 	}
 }
-
-// copyStopped copies the identity, the raft log and the stores of a stopped member, and returns the
-// identity.
-func copyStopped(from, to string) (_ *datadir.Identity, err error) {
-	id, lock, err := lockStopped(from)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := datadir.Create(to); err != nil {
-		return nil, err
-	}
-	names := []string{datadir.RaftDir("")}
-	for _, r := range id.StoreReplicas() {
-		names = append(names, datadir.StoreDir("", r.Entry))
-	}
-	for _, name := range names {
-		if _, err := os.Stat(filepath.Join(from, name)); errors.Is(err, os.ErrNotExist) {
-			continue // openForRecovery reports it
-		}
-		if err := os.CopyFS(filepath.Join(to, name), os.DirFS(filepath.Join(from, name))); err != nil {
-			return nil, fmt.Errorf("%w: %w", errNoCopy, err)
-		}
-	}
-	return id, id.Save(to)
-}
-
-// errNoCopy means that a directory could not be examined. Its data may be intact.
-var errNoCopy = errors.New("cannot make a temporary copy")
-
-const tempAdvice = " (if space is short, set TMPDIR)"

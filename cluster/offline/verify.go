@@ -39,15 +39,31 @@ type GroupReport struct {
 
 // VerifyDir checks the identity, the stores and the raft logs of a stopped member. The error joins
 // the faults of all groups, and the report is filled as far as the check got. No key or log entry
-// changes, but opening the databases may rewrite their files.
+// changes, but opening the stores may rewrite their files. A read-only directory is copied to os.TempDir.
 func VerifyDir(c Config) (r DirReport, err error) {
+	original := c.DataDir
+	defer func() { err = originalError(err, c.DataDir, original) }()
+	if datadir.ReadOnly(original) {
+		if c.DataDir, err = os.MkdirTemp("", "witan-verify-"); err != nil {
+			c.DataDir = original
+			return r, fmt.Errorf("cluster: %s is read-only, and cannot be copied: %w"+tempAdvice, original, err)
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(c.DataDir)) }()
+		if _, err := copyStopped(original, c.DataDir, loadStopped); errors.Is(err, errNoCopy) {
+			return r, fmt.Errorf("cluster: %s is read-only: %w"+tempAdvice, original, err)
+		} else if err != nil {
+			return r, err
+		}
+	}
 	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
 	r.ClusterID, r.MemberID, r.Lineage = id.ClusterID, id.MemberID, id.Lineage
-	if err := r.verifyStores(&c, id); err != nil {
+	if err := r.verifyStores(&c, id); errors.Is(err, store.ErrDamaged) && id.Started {
+		return r, fmt.Errorf("%w; a start rebuilds a store from another member; if there is none, %s", err, datadir.SalvageAdvice)
+	} else if err != nil {
 		return r, err
 	}
 	if !id.Started {

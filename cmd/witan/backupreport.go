@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/loneauth"
@@ -66,9 +67,12 @@ func printUsersOf(w io.Writer, api, verb string, r offline.UserReport) {
 	fmt.Fprintf(w, "%s users %s: %d, roles: %d; auth is %s\n", api, verb, r.Users, r.Roles, state)
 }
 
-// printNoQuorum warns of a backup that is the copy of a member without a quorum.
+// printNoQuorum warns of a backup that is the copy of a member without a quorum, or was salvaged.
 func printNoQuorum(w io.Writer, info *backup.Info) {
 	if info.NoQuorum {
 		fmt.Fprintln(w, "warning: "+backup.NoQuorumWarning)
+	}
+	if strings.HasPrefix(info.Version, salvagedPrefix) {
+		fmt.Fprintln(w, "warning: the file was made with --salvage, and may lack keys and users; check that auth is as it should be before clients connect")
 	}
 }

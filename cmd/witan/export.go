@@ -27,6 +27,7 @@ usage: witan export --from BACKUP-OR-DIRECTORY --to FILE
                or the data directory of a stopped member, which is not changed
   --to         the snapshot; it must not exist, and gets its name when it is complete
   --identity   a file with the private key for a backup that is encrypted with age; may be repeated
+  --salvage    take what can be read of a damaged data directory, and say what may be missing
 
 It says what etcd cannot take. The snapshot carries that too, so witan restore
 brings all back. The disk of FILE needs room for twice the size of the keys, and
@@ -47,6 +48,7 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	flags := flag.NewFlagSet("export", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	from, to := flags.String("from", "", ""), flags.String("to", "", "")
+	salvage := flags.Bool("salvage", false, "")
 	var identityFiles []string
 	flags.Func("identity", "", appendTo(&identityFiles))
 	err := flags.Parse(args)
@@ -59,7 +61,9 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	case *from == "" || *to == "" || flags.NArg() > 0:
 		err = &config.UsageError{Err: errors.New("write witan export --from BACKUP-OR-DIRECTORY --to FILE")}
 	default:
-		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) { return exportFrom(ctx, *from, identityFiles, f, stderr) })
+		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) {
+			return exportFrom(ctx, *from, identityFiles, *salvage, f, stderr)
+		})
 	}
 	if err != nil {
 		return reportError(stderr, err)
@@ -92,12 +96,21 @@ func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Expor
 	return nil
 }
 
-func exportFrom(ctx context.Context, from string, identityFiles []string, to *os.File, stderr io.Writer) (offline.Exported, error) {
+func exportFrom(ctx context.Context, from string, identityFiles []string, salvage bool, to *os.File, stderr io.Writer) (offline.Exported, error) {
 	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
 		if err := config.RejectEtcdData(from); err != nil {
 			return offline.Exported{}, err
 		}
-		return offline.ExportDir(ctx, offline.Config{DataDir: from, MemoryLimit: exportMemory, Logger: newLogger(stderr, "error")}, to, version)
+		program := version
+		if salvage {
+			program = salvagedPrefix + version
+		}
+		x, err := offline.ExportDir(ctx, offline.Config{DataDir: from, Salvage: salvage, MemoryLimit: exportMemory, Logger: newLogger(stderr, "error")}, to, program)
+		warnOfLostUsers(stderr, &x.Damage)
+		return x, err
+	}
+	if salvage {
+		return offline.Exported{}, fmt.Errorf("--salvage: %s is not a data directory", sourceName(from))
 	}
 	in, err := backups.Open(ctx, from, identityFiles...)
 	if err != nil {
@@ -113,6 +126,7 @@ func printExported(w io.Writer, x *offline.Exported) {
 		x.FlatKeys, x.Leases, max(x.Revision, 1))
 	printUsersOf(w, "v3", "exported", x.FlatUsers)
 	printDetached(w, x.Etcd)
+	printDamage(w, "", &x.Damage)
 	printNoQuorum(w, &x.Info)
 	for _, note := range []struct {
 		applies bool

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -8,24 +9,29 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/writable"
 )
 
-const recoverHelp = `witan recover goes on with one member when a majority is lost for good.
+const recoverHelp = `witan recover goes on with one member when a majority is lost for good,
+or when the last data directory is damaged.
 
 usage: witan recover DIR...        dry run: compare the data directories that are left
        witan recover --apply DIR   make the member of DIR the only member
 
   --keep-uncommitted   with --apply: also do the writes that are not known to be committed
+  --salvage            with --apply: take what can be read of a damaged directory;
+                       if users are lost with it, auth may be disabled
 
 Stop all members first. The dry run says what each directory knows, what would be
 lost with it, and which one to keep. It refuses directories of different foundings
 of a cluster. It changes nothing: it works on copies, for which $TMPDIR needs
-room. --apply cannot be undone; run it as the user that the member runs as.
+room. --apply cannot be undone; run it as root or as the member's user.
 `
 
 // runRecover is `witan recover`.
@@ -34,9 +40,10 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	flags.SetOutput(io.Discard)
 	apply := flags.Bool("apply", false, "")
 	keep := flags.Bool("keep-uncommitted", false, "")
+	salvage := flags.Bool("salvage", false, "")
 	err := flags.Parse(args)
 	dirs := flags.Args()
-	cfg := offline.Config{Logger: newLogger(stderr, "error")}
+	cfg := offline.Config{Salvage: *salvage || !*apply, Logger: newLogger(stderr, "error")}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stdout, recoverHelp)
@@ -48,7 +55,7 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		err = &config.UsageError{Err: errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
 	case *apply:
 		cfg.DataDir, cfg.Logger = dirs[0], newLogger(stderr, "warn") // warnings now concern the real directory
-		err = applyRecovery(ctx, cfg, *keep, stdout)
+		err = applyRecovery(ctx, cfg, *keep, stdout, stderr)
 	default:
 		err = planRecovery(ctx, cfg, dirs, stdout)
 	}
@@ -58,8 +65,9 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	return exitOK
 }
 
-func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout io.Writer) error {
+func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout, stderr io.Writer) error {
 	r, err := offline.RecoverAndReport(ctx, cfg, keepUncommitted)
+	warnOfLostUsers(stderr, &r.Damage) // also after an error: the next start may finish the recovery
 	if err != nil {
 		return err
 	}
@@ -69,6 +77,9 @@ func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool
 		fmt.Fprintf(stdout, "v3 keys: %d, leases: %d; new revisions are above %d, older ones count as compacted\n", r.FlatKeys, r.Leases, r.Revision)
 	}
 	printUsers(stdout, "kept", r.TreeUsers, r.FlatUsers, r.Unified)
+	if printDamage(stdout, "", &r.Damage); len(r.Damage.Faults) > 0 {
+		fmt.Fprintln(stdout, "Damaged files are kept in the directory, in folders that end in .damaged.")
+	}
 	fmt.Fprintln(stdout, "Start it as usual. Then add members, each with an empty data directory.")
 	fmt.Fprintln(stdout, "Move the old directories of the other members aside and keep them: they may hold keys that this member lacks.")
 	return nil
@@ -88,7 +99,7 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 			continue
 		}
 		describeSurvivor(stdout, s)
-		if best == nil || s.Missing.Count < best.Missing.Count || s.Missing.Count == best.Missing.Count && lag(s) < lag(best) {
+		if best == nil || cmp.Or(len(s.Damage.Missing)-len(best.Damage.Missing), cmp.Compare(s.Missing.Count, best.Missing.Count), lag(s)-lag(best)) < 0 {
 			best = s
 		}
 	}
@@ -112,7 +123,11 @@ func lag(s *offline.Survivor) int {
 }
 
 func describeSurvivor(w io.Writer, s *offline.Survivor) {
-	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %d\n", s.Dir, s.Self.Name, s.Self.ID, s.ClusterID, len(s.Members))
+	members := fmt.Sprint(len(s.Members))
+	if s.Damage.UsersLost {
+		members = "unknown"
+	}
+	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %s\n", s.Dir, cmp.Or(s.Self.Name, "?"), s.Self.ID, s.ClusterID, members)
 	if s.Self.IsLearner {
 		fmt.Fprintln(w, "  it is a learner; a recovery makes it a voter")
 	}
@@ -131,6 +146,10 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	for _, group := range s.AddedBehind {
 		fmt.Fprintf(w, "  another directory has newer changes in group %s\n", group)
 	}
+	if len(s.Advertised) > 0 {
+		fmt.Fprintf(w, "  the cluster knows it at %s, but it was last started with %s\n", strings.Join(s.Self.PeerURLs, ","), strings.Join(s.Advertised, ","))
+	}
+	printDamage(w, "  ", &s.Damage)
 }
 
 func describeChanges(c offline.Changes) string {
@@ -144,29 +163,73 @@ func describeChanges(c offline.Changes) string {
 	return text
 }
 
-// adviseRecovery prints the next steps. best is the directory that lacks the fewest changes.
+func isDamaged(s offline.Survivor) bool { return s.Err != nil || len(s.Damage.Faults) > 0 }
+
+// adviseRecovery prints the next steps. best is the directory that lacks the least.
 func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor) {
-	var absent []string
-	present := 0
+	var absent []string // without best
+	intact, voters := 0, 0
 	for _, m := range best.Members {
-		if m.IsLearner { // it does not count for the quorum
+		switch {
+		case m.IsLearner: // it does not count for the quorum
 			continue
-		}
-		if slices.ContainsFunc(all, func(s offline.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
-			present++
-		} else if m.Name != "" { // a member that has never started does not count for the quorum
+		case slices.ContainsFunc(all, func(s offline.Survivor) bool { return !isDamaged(s) && s.Self.ID == m.ID }):
+			intact++
+		case m.Name == "": // nor does a member that has never started
+			continue
+		case m.ID != best.Self.ID:
 			absent = append(absent, m.Name)
 		}
+		voters++
 	}
 	fmt.Fprintln(w, "This was a dry run; nothing was changed.")
-	if present > len(absent) {
-		fmt.Fprintf(w, "No recovery is needed: %d of %d members are a quorum. Start them, and nothing is lost.\n", present, present+len(absent))
+	if 2*intact > voters {
+		adviseStart(w, best, all, intact, voters)
 		return
 	}
-	slices.Sort(absent)
-	fmt.Fprintf(w, "Keep %s. Lost with it: what is listed under it, and whatever only %s had.\n", best.Dir, strings.Join(absent, ", "))
-	if best.Undecided.Count > 0 {
+	lost := "what is listed under it"
+	if slices.Sort(absent); len(absent) > 0 {
+		lost += ", and whatever only " + strings.Join(absent, ", ") + " had"
+	}
+	alone := len(best.Members) == 1
+	if isDamaged(*best) && (!alone || best.Damage.UsersLost) {
+		fmt.Fprintln(w, "If other members are a quorum, replace the damaged member instead, and nothing is lost.")
+	}
+	fmt.Fprintf(w, "Keep %s. Lost with it: %s.\n", best.Dir, lost)
+	if best.Undecided.Count > 0 && alone {
+		fmt.Fprintln(w, "It knows no other member, so the writes in its log are kept.")
+	} else if best.Undecided.Count > 0 {
 		fmt.Fprintln(w, "Clients may have been told that the writes in its log were done; --keep-uncommitted keeps them.")
 	}
-	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", shell.Quote(best.Dir))
+	if best.Damage.UsersLost {
+		fmt.Fprintf(w, "Warning: %s.\n", usersLostWarning)
+	}
+	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", applyArgs(best))
+}
+
+// adviseStart is adviseRecovery for directories that are a quorum.
+func adviseStart(w io.Writer, best *offline.Survivor, all []offline.Survivor, intact, voters int) {
+	moved := voters > 1 && slices.ContainsFunc(all, func(s offline.Survivor) bool { return len(s.Advertised) > 0 })
+	switch {
+	case moved:
+		fmt.Fprintf(w, "%d of %d members are a quorum, if they reach each other at the URLs that the cluster knows. Start them there, and nothing is lost.\n", intact, voters)
+		fmt.Fprintf(w, "If those addresses are gone for good, go on with %s:\n", best.Dir)
+		fmt.Fprintf(w, "  1. witan recover --apply --keep-uncommitted %s\n", applyArgs(best))
+		fmt.Fprintf(w, "  2. Start that member, and run: witanctl member update %x NEW-PEER-URL\n", best.Self.ID)
+		fmt.Fprintln(w, "  3. Add the other members again, each with an empty data directory.")
+	case slices.ContainsFunc(all, isDamaged):
+		fmt.Fprintf(w, "%d of %d members are intact, and a quorum. Start them, and nothing is lost. Then replace each member that does not start.\n", intact, voters)
+	case slices.ContainsFunc(all, func(s offline.Survivor) bool { return errors.Is(writable.Dir(s.Dir), syscall.EROFS) }):
+		fmt.Fprintf(w, "%d of %d members are intact, and a quorum. Copy each read-only directory to a writable disk, start them, and nothing is lost.\n", intact, voters)
+	default:
+		fmt.Fprintf(w, "No recovery is needed: %d of %d members are a quorum. Start them, and nothing is lost.\n", intact, voters)
+	}
+}
+
+// applyArgs returns the end of the command line that recovers s.
+func applyArgs(s *offline.Survivor) string {
+	if isDamaged(*s) {
+		return "--salvage " + shell.Quote(s.Dir)
+	}
+	return shell.Quote(s.Dir)
 }

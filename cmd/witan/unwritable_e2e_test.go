@@ -58,4 +58,19 @@ func TestE2EUnwritableDataDirectory(t *testing.T) {
 			t.Errorf("%s %s: %v, want %q:\n%s", tc.args[0], tc.dir, err, tc.want, out)
 		}
 	}
+
+	// A user who may only read a directory can examine it, as on a read-only mount.
+	shell(`chown -R 65532:65532 used; chmod -R a+rX used; mkdir -m 777 tmp`)
+	for _, args := range []string{"verify used", "recover used", "export --from used --to tmp/s.db"} {
+		cmd := exec.CommandContext(t.Context(), "./witan", strings.Fields(args)...)
+		cmd.Dir, cmd.Env = root, []string{"TMPDIR=" + filepath.Join(root, "tmp")}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65531, Gid: 65531}}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%s: %v: %s", args, err, out)
+		}
+	}
+	// Root leaves no file of its own.
+	for _, args := range []string{"verify used", "recover used", "recover --apply used", "restore b.wbk --data-dir own"} {
+		shell("rm -f used/lock; ./witan " + args + "; ! find used own -user 0 | grep .")
+	}
 }

@@ -23,7 +23,8 @@ usage: witan verify [--identity FILE] PATH
 
 It reads everything there is, says what it found, and ends with status 1 if
 something is wrong. A backup can be an s3:// URL, or - for standard input.
-The keys of a snapshot of etcd are sorted in $TMPDIR.
+The keys of a snapshot of etcd are sorted in $TMPDIR, and a read-only
+directory is copied there.
 `
 
 // runVerify is `witan verify`.
@@ -122,6 +123,9 @@ func verifyDir(dir string, stdout, stderr io.Writer) error {
 }
 
 func describeLog(g *offline.GroupReport) string {
+	if g.LogLast == 0 && g.RaftIndex > 0 {
+		return fmt.Sprintf("log: not read, applied: %d", g.RaftIndex)
+	}
 	if g.LogLast == 0 {
 		return "not started yet"
 	}

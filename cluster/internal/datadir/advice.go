@@ -11,11 +11,15 @@ import (
 )
 
 // RejoinAdvice tells the operator how to replace a member whose data is unusable.
-const RejoinAdvice = "remove the member from the cluster (etcdctl member remove ID), move its data directory aside, " +
-	"add it again (etcdctl member add NAME URL) and start it with --initial-cluster-state=existing"
+const RejoinAdvice = "remove the member from the cluster (witanctl member remove ID), move its data directory aside, " +
+	"add it again (witanctl member add NAME URL) and start it with --initial-cluster-state=existing"
 
-// LossAdvice is RejoinAdvice for a member that may be the only one.
-const LossAdvice = RejoinAdvice + "; if it was the only member, restore a backup (witan restore) into another directory, because this one may hold newer keys"
+// SalvageAdvice tells the operator how to get at the keys of a damaged directory.
+const SalvageAdvice = "run witan recover on the data directory, which changes nothing and says what can be saved, " +
+	"or restore a backup (witan restore) into another directory, because this one may hold newer keys"
+
+// LossAdvice is RejoinAdvice for a member that may hold the last copy.
+const LossAdvice = RejoinAdvice + "; if it was the only member, or the others are no quorum, " + SalvageAdvice
 
 // DiskError wraps the error of a failed write, and adds advice that depends on the cause: a full
 // disk, too many open files, or a faulty disk. what names the operation.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/witan-kv/witan/internal/durable"
 )
@@ -15,6 +16,8 @@ type Lock struct {
 	file *os.File
 	path string      // of file
 	held os.FileInfo // of file; no other file gets its identity while it is open
+
+	owner *syscall.Stat_t // see Borrow; nil if the files stay with this process's user
 }
 
 // LockDir locks a data directory. It fails at once if the directory is locked already, or if this
@@ -57,4 +60,4 @@ func (l *Lock) Check() error {
 }
 
 // Close releases the lock.
-func (l *Lock) Close() error { return l.file.Close() }
+func (l *Lock) Close() error { return errors.Join(l.giveBack(), l.file.Close()) }

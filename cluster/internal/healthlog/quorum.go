@@ -27,6 +27,10 @@ const (
 const LostQuorumAdvice = "start the missing members; only if most members have lost their data for good, stop the others and run witan recover " +
 	"on their data directories (or start one with --force-new-cluster), or restore a backup (witan restore)"
 
+// movedAdvice is what to do when too few members can be reached for a change of their peer URLs.
+const movedAdvice = "if most members have lost their old addresses for good, stop all members, and run witan recover on their data directories, " +
+	"which names the steps without a quorum"
+
 // InitialMembersAdvice tells the operator what to do when initial members have different settings.
 const InitialMembersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
 	"correct those of the member that is wrong and start it again with an empty data directory; move the old directory aside, because it may hold keys"
@@ -114,7 +118,7 @@ func (m *Monitor) quorumAdvice(absences []absence, enough bool) string {
 	case failedWith(absences, peer.ErrOtherFounding):
 		return OtherBootstrapAdvice
 	case urls != "":
-		return urls + "; start any member that is down"
+		return urls + "; start any member that is down; " + movedAdvice
 	case starting && m.Restored && (failedWith(absences, peer.ErrNoData) || failedWith(absences, peer.ErrOtherCluster)):
 		return "this member holds a restored backup; " + RestoredAdvice
 	case starting && failedWith(absences, peer.ErrOtherCluster):

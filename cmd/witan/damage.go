@@ -1,0 +1,35 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/witan-kv/witan/cluster/offline"
+)
+
+// salvagedPrefix begins the name of the program in a file of export --salvage, so that its readers can warn. A field
+// for that would keep earlier releases from reading the file.
+const salvagedPrefix = "salvage by "
+
+const usersLostWarning = "users and roles may be missing or outdated, so auth may be DISABLED although it was enabled; " +
+	"let the cluster listen only on loopback until you have checked its users and enabled auth"
+
+// printDamage says what is wrong with a data directory, if anything.
+func printDamage(w io.Writer, indent string, d *offline.Damage) {
+	for _, fault := range d.Faults {
+		fmt.Fprintf(w, "%sdamaged: %s\n", indent, fault)
+	}
+	for _, missing := range d.Missing {
+		fmt.Fprintf(w, "%smay be missing: %s\n", indent, missing)
+	}
+	if len(d.Faults) > 0 && len(d.Missing) == 0 {
+		fmt.Fprintf(w, "%sthe damage costs no key and no user\n", indent)
+	}
+}
+
+// warnOfLostUsers writes to standard error, which scripts rarely discard.
+func warnOfLostUsers(stderr io.Writer, d *offline.Damage) {
+	if d.UsersLost {
+		printWarnings(stderr, []string{usersLostWarning})
+	}
+}
