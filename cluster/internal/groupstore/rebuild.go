@@ -61,7 +61,7 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, f
 	}
 	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, r.Shard, c.Identity.MemberID) {
 		return none, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
-			"it is left as it is; check the disk, or restore a backup (witan restore)", err)
+			"it is left as it is; check the disk, then %s", err, datadir.SalvageAdvice)
 	}
 	o := c.Options(r.Entry)
 	log := c.Logger.With().Str("component", "cluster").Any("group", r.Label()).Logger()
