@@ -139,6 +139,23 @@ func TestFetchedStoreNeedsNoSnapshot(t *testing.T) {
 	})
 }
 
+func TestLogIsKeptDuringAnElection(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := startLaggard(t, 1, false)
+		g := nodetest.Space(t, c.Nodes[1]).(*v3group.Group).Group
+		_, needed := g.Store.Position()
+		c.Host(1).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 1 << 10})
+		c.fill()
+		simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+		poll.Until(t, "the leader has stepped down", func() bool { return !g.IsLeader() })
+		time.Sleep(2 * time.Second)
+		if first, err := g.Host.FirstIndex(g.Shard); err != nil || first > needed+5 {
+			t.Errorf("the log begins at %d, and member 2 is at about %d: %v", first, needed, err)
+		}
+	})
+}
+
 func TestBrokenTransferKeepsNoLog(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {

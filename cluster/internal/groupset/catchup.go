@@ -39,7 +39,7 @@ func (s *Set) SnapshotBytes(g *Group) int64 {
 // droppableLog is raftgroup.Config.DroppableLog.
 func (s *Set) droppableLog(g *Group, limit uint64) uint64 {
 	first, err := s.Host.FirstIndex(g.Shard)
-	if err != nil || !g.IsLeader() {
+	if leader, _, _ := g.Leader(); err != nil || leader != g.Self && leader != 0 { // it may win an election again
 		return limit
 	}
 	var peers []catchup.Peer
