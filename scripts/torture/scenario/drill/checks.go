@@ -125,7 +125,7 @@ func (s *site) checkNumbers(ctx context.Context) {
 		if err != nil || s.Cluster.Kind() != procs.Witan {
 			return err
 		}
-		v2, _, err := send(ctx, http.MethodPut, m.Client+"/v2/keys/numbers", "")
+		v2, err := send(ctx, http.MethodPut, m.Client+"/v2/keys/numbers", "")
 		if err != nil {
 			return err
 		}

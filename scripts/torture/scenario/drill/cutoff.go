@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/http"
 	"strings"
 	"syscall"
 	"time"
@@ -34,8 +33,9 @@ func (s *site) startCutOff(ctx context.Context) error {
 	}
 
 	// APISIX asks each member at its start. It skips a silent member, and exits on a response without a version.
-	if header, body, _ := send(ctx, http.MethodGet, m.Client+"/version", ""); header != nil && !strings.Contains(body, `"etcdcluster":"3.`) {
-		s.Report.Violatef("version", "the starting member responds to /version with %s", body)
+	body, err := output(ctx, "curl", "-s", "--max-time", "3", "--user-agent", "lua-resty-http", m.Client+"/version")
+	if err == nil && !strings.Contains(body, `"etcdcluster":"3.`) {
+		s.Report.Violatef("version", "the starting member responds to /version with %s", lastLine(body))
 	}
 	// Calls that the stop has broken get time to end. The rest of the wait outlasts Patroni's retry_timeout.
 	_ = harness.Sleep(ctx, callTimeout)

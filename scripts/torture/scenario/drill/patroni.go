@@ -20,7 +20,7 @@ import (
 // nobody is the user and the group of PostgreSQL if the drill runs as root, which PostgreSQL refuses.
 const nobody = 65534
 
-// The ttl and the retry_timeout are Patroni's defaults.
+// Patroni keeps its default ttl of 30 s, and retry_timeout of 10 s.
 const patroniConfig = `
 scope: drill
 name: pg
@@ -28,7 +28,7 @@ etcd3: {hosts: %[1]q}
 restapi: {listen: %[2]q, connect_address: %[2]q}
 watchdog: {mode: "off"}
 bootstrap:
-  dcs: {ttl: 30, retry_timeout: 10, loop_wait: 1}
+  dcs: {loop_wait: 1}
   initdb: [no-sync, {auth: trust}, {locale: C}]
 postgresql:
   listen: %[3]q
@@ -48,8 +48,8 @@ func postgresBin() string {
 	return filepath.Dir(slices.Max(append(found, "/usr/bin/initdb")))
 }
 
-// startPatroni starts a primary. The token is a setting, which Patroni writes to the store, gets back by its watch, and
-// applies to PostgreSQL. It is read together with a new transaction id, which only a primary gives.
+// startPatroni starts a primary. The token is a setting, stored as by patronictl edit-config, which Patroni gets by its
+// watch and applies to PostgreSQL. It is read together with a new transaction id, which only a primary gives.
 func (s *site) startPatroni(ctx context.Context) error {
 	var api, database string
 	for _, address := range []*string{&api, &database} {
@@ -79,9 +79,8 @@ func (s *site) startPatroni(ctx context.Context) error {
 	}
 	s.patroni = &program{
 		name: "patroni",
-		give: func(ctx context.Context, _ *procs.Member) error {
-			_, _, err := send(ctx, http.MethodPatch, "http://"+api+"/config", fmt.Sprintf(`{"postgresql":{"parameters":{"drill.token":%q}}}`, s.token()))
-			return err
+		give: func(ctx context.Context, via *procs.Member) error {
+			return putV3(ctx, via, "/service/drill/config", fmt.Sprintf(`{"loop_wait":1,"postgresql":{"parameters":{"drill.token":%q}}}`, s.token()))
 		},
 		result: func(ctx context.Context, _ *procs.Member) (string, error) {
 			return output(ctx, postgresBin()+"/psql", "postgres://postgres@"+database, "-XAtc", "select current_setting('drill.token'), txid_current()")
@@ -91,7 +90,7 @@ func (s *site) startPatroni(ctx context.Context) error {
 		return err
 	}
 	return s.Retry(ctx, 2*harness.StartTimeout, func(ctx context.Context) error { // initdb is slow on a busy machine
-		if _, _, err := send(ctx, http.MethodGet, "http://"+api+"/primary", ""); err != nil {
+		if _, err := send(ctx, http.MethodGet, "http://"+api+"/primary", ""); err != nil {
 			return fmt.Errorf("patroni has no primary: %w%s", err, s.patroni.lastWords())
 		}
 		return nil

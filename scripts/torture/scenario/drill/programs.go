@@ -2,7 +2,7 @@ package drill
 
 import (
 	"context"
-	_ "embed"
+	_ "embed" // for the scripts
 	"errors"
 	"fmt"
 	"net/http"
@@ -119,7 +119,7 @@ func (s *site) startWorker(ctx context.Context) error {
 	return s.launch(&program{
 		name: "worker", member: m, v2: true,
 		give: func(ctx context.Context, via *procs.Member) error {
-			_, _, err := send(ctx, http.MethodPost, via.Client+"/v2/queues/mail/jobs", s.token())
+			_, err := send(ctx, http.MethodPost, via.Client+"/v2/queues/mail/jobs", s.token())
 			return err
 		},
 		result: func(context.Context, *procs.Member) (string, error) {
@@ -155,7 +155,7 @@ func (s *site) startMirrors(ctx context.Context) error {
 	v2 := &program{
 		name: "mirror-v2", mirror: true,
 		give: func(ctx context.Context, via *procs.Member) error {
-			_, _, err := send(ctx, http.MethodPut, via.Client+"/v2/keys"+inputKey+"?value="+s.token(), "")
+			_, err := send(ctx, http.MethodPut, via.Client+"/v2/keys"+inputKey+"?value="+s.token(), "")
 			return err
 		},
 		result: func(ctx context.Context, _ *procs.Member) (string, error) {

@@ -39,6 +39,9 @@ func (s *site) replace(ctx context.Context) error {
 	if err := errors.Join(err, lost.Kill()); err != nil {
 		return err
 	}
+	if err := s.await(ctx, via.ReadyV3); err != nil { // etcd never responds to a change that it has sent to a dead leader
+		return err
+	}
 	if err := s.witanctl(ctx, via, "member", "remove", ids[lost]); err != nil {
 		return err
 	}

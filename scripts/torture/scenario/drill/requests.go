@@ -17,25 +17,24 @@ import (
 // callTimeout bounds one call, here as in watcher.lua and poller.py.
 const callTimeout = 3 * time.Second
 
-// send returns the header and the body of any response, with an error unless the status is 2xx.
-func send(ctx context.Context, method, url, body string) (http.Header, string, error) {
+// send returns the header of the response, and an error unless the status is 2xx.
+func send(ctx context.Context, method, url, body string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	defer resp.Body.Close()
-	raw, err := io.ReadAll(resp.Body)
-	text := strings.TrimSpace(string(raw))
+	text, err := io.ReadAll(resp.Body)
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		err = fmt.Errorf("%s %s: %s: %.200q", method, url, resp.Status, text)
 	}
-	return resp.Header, text, err
+	return resp.Header, err
 }
 
 func encode(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
