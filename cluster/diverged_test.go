@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -102,6 +103,9 @@ func TestReturningMemberKeepsWhatTheMajorityLost(t *testing.T) {
 		c.Stop(0)
 		c.Stop(1)
 		expectRejection(t, c.Config(2), outvoted)
+		if found, err := offline.Survey(t.Context(), offline.Config{}, []string{c.Config(2).DataDir}); err != nil || !strings.Contains(found[0].Rejected, outvoted) {
+			t.Errorf("the dry run finds %+v, %v", found, err)
+		}
 
 		c.Config(2).ForceNewCluster = true
 		c.Restart(2)

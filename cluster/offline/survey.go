@@ -41,6 +41,8 @@ type Survivor struct {
 	AddedBehind []string
 	// Damage is what keeps the member from starting as it is.
 	Damage Damage
+	// Rejected is why the member has stopped for good, or "". Its data may differ from the others', whatever the indexes say.
+	Rejected string
 	// Advertised are the peer URLs of its last start, if its cluster knows it at others.
 	Advertised []string
 
@@ -124,6 +126,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	}
 	self, _ := s.open.self()
 	s.Damage = s.open.damage.of(c.DataDir, s.Dir)
+	s.Rejected, _ = id.Rejected(s.Dir) // most directories have no record
 	if !membership.SameURLs(id.PeerURLs, self.PeerURLs) {
 		s.Advertised = id.PeerURLs
 	}

@@ -149,6 +149,9 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	if len(s.Advertised) > 0 {
 		fmt.Fprintf(w, "  the cluster knows it at %s, but it was last started with %s\n", strings.Join(s.Self.PeerURLs, ","), strings.Join(s.Advertised, ","))
 	}
+	if cause, _, _ := strings.Cut(s.Rejected, ";"); cause != "" {
+		fmt.Fprintf(w, "  it does not start: %s\n", shell.Printable(cause))
+	}
 	printDamage(w, "  ", &s.Damage)
 }
 
@@ -165,6 +168,8 @@ func describeChanges(c offline.Changes) string {
 
 func isDamaged(s offline.Survivor) bool { return s.Err != nil || len(s.Damage.Faults) > 0 }
 
+func isRejected(s offline.Survivor) bool { return s.Rejected != "" }
+
 // adviseRecovery prints the next steps. best is the directory that lacks the least.
 func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor) {
 	var absent []string // without best
@@ -173,7 +178,7 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		switch {
 		case m.IsLearner: // it does not count for the quorum
 			continue
-		case slices.ContainsFunc(all, func(s offline.Survivor) bool { return !isDamaged(s) && s.Self.ID == m.ID }):
+		case slices.ContainsFunc(all, func(s offline.Survivor) bool { return !isDamaged(s) && s.Rejected == "" && s.Self.ID == m.ID }):
 			intact++
 		case m.Name == "": // nor does a member that has never started
 			continue
@@ -183,6 +188,9 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		voters++
 	}
 	fmt.Fprintln(w, "This was a dry run; nothing was changed.")
+	if slices.ContainsFunc(all, isRejected) {
+		fmt.Fprintln(w, "A rejected directory may hold writes that the others have lost, whatever the indexes say. Keep it, and see WitanDataDiffers in docs/alerts.md.")
+	}
 	if 2*intact > voters {
 		adviseStart(w, best, all, intact, voters)
 		return
@@ -211,6 +219,8 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 func adviseStart(w io.Writer, best *offline.Survivor, all []offline.Survivor, intact, voters int) {
 	moved := voters > 1 && slices.ContainsFunc(all, func(s offline.Survivor) bool { return len(s.Advertised) > 0 })
 	switch {
+	case slices.ContainsFunc(all, isRejected):
+		fmt.Fprintf(w, "%d of %d members are a quorum. To go on with their data, start them, and replace each member that does not start.\n", intact, voters)
 	case moved:
 		fmt.Fprintf(w, "%d of %d members are a quorum, if they reach each other at the URLs that the cluster knows. Start them there, and nothing is lost.\n", intact, voters)
 		fmt.Fprintf(w, "If those addresses are gone for good, go on with %s:\n", best.Dir)

@@ -19,6 +19,7 @@ func TestAdviseRecovery(t *testing.T) {
 		"auth may be DISABLED":                {damaged},
 		"witan recover --apply a\n":           {{}, damaged},
 		"Then replace each member":            {{}, {}, damaged},
+		"that the others have lost":           {{}, {}, {Rejected: "it differs"}},
 		"witanctl member update 1 ":           {moved, moved, moved},
 	} {
 		for i := range all {

@@ -48,12 +48,21 @@ func (d *Claimed) Rejection() error {
 	return nil
 }
 
+// Rejected returns the reason that a start has given to Reject, or "" if no record holds for this identity.
+func (id *Identity) Rejected(dir string) (reason string, _ error) {
+	record, err := os.ReadFile(filepath.Join(dir, rejectedFile))
+	if reason, holds := strings.CutPrefix(string(record), id.rejectedSubject()); holds {
+		return strings.TrimSpace(reason), nil
+	}
+	return "", err
+}
+
 // CheckNotRejected returns an error if an earlier start has called Reject. It removes a record that has ended.
 func (d *Claimed) CheckNotRejected() error {
 	path := filepath.Join(d.Path, rejectedFile)
-	record, err := os.ReadFile(path)
-	if reason, holds := strings.CutPrefix(string(record), d.Identity.rejectedSubject()); holds {
-		return fmt.Errorf("%s (found earlier, and recorded in %s; witan export and witan recover still read the directory)", strings.TrimSpace(reason), path)
+	reason, err := d.Identity.Rejected(d.Path)
+	if reason != "" {
+		return fmt.Errorf("%s (found earlier, and recorded in %s; witan export and witan recover still read the directory)", reason, path)
 	}
 	if err == nil {
 		err = os.Remove(path)
