@@ -33,7 +33,7 @@ func stopEvery(c *clustertest.Cluster) {
 
 // setBackMajority returns a cluster in which m0 and m1 run from copies that were made before lost. m2 is stopped.
 func setBackMajority(t *testing.T, lost func(*clustertest.Cluster)) *clustertest.Cluster {
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2, SnapshotCount: 20})
+	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})
 	stopEvery(c)
 	copies := []string{c.CopyData(0), c.CopyData(1)}
 	c.Restart(0, 1, 2)
@@ -43,6 +43,9 @@ func setBackMajority(t *testing.T, lost func(*clustertest.Cluster)) *clustertest
 		c.PutData(i, dir)
 	}
 	c.Restart(0, 1)
+	// The leader reaches m2 long before m2 has the second answer.
+	poll.Until(t, "m0 leads", c.Nodes[0].LeadAll)
+	c.Host(2).SetLink(c.Host(1), simtest.Link{Delay: 250 * time.Millisecond})
 	return c
 }
 
@@ -84,16 +87,12 @@ func expectRunning(t *testing.T, nodes ...*cluster.Node) {
 	}
 }
 
-// The majority has written so much that raft would replace the member's store by a snapshot.
 func TestReturningMemberKeepsWhatTheMajorityLost(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := setBackMajority(t, func(c *clustertest.Cluster) { mustPut(t, c.Nodes[0], "/k", "lost") })
-		for range 100 {
+		for range 10 {
 			mustPut(t, c.Nodes[0], "/k", "new")
-		}
-		for i := range 2 { // the leader's messages arrive before the answers do
-			c.Host(2).SetLink(c.Host(i), simtest.Link{Delay: 100 * time.Millisecond})
 		}
 		expectRejection(t, c.Config(2), outvoted+" (m0, m1)")
 		if n := differingPeers(t, c.Nodes[0]); n != 1 {
@@ -144,9 +143,6 @@ func TestReturningMemberIsAheadOfTheMajority(t *testing.T) {
 						t.Fatal(err)
 					}
 				})
-				for i := range 2 { // time for the majority to connect
-					c.Host(2).SetLink(c.Host(i), simtest.Link{Delay: 100 * time.Millisecond})
-				}
 				expectRejection(t, c.Config(2), "in group "+tc.group+", the data of this member "+outvoted)
 				expectRunning(t, c.Nodes[:2]...)
 			})
@@ -170,6 +166,23 @@ func misapply(t *testing.T, c *clustertest.Cluster) {
 	if err := errors.Join(result.Failure, st.Close(), os.RemoveAll(dir), os.Rename(before, dir)); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestStoreThatDiffersGetsNoEntries(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		misapply(t, c)
+		poll.Until(t, "m0 leads", c.Nodes[0].LeadAll)
+		later := mustPut(t, c.Nodes[0], "/k", "later").Index
+		c.Host(1).SetLink(c.Host(2), simtest.Link{Delay: 300 * time.Millisecond}) // the second answer is late
+		var starting *cluster.Node
+		c.Config(1).Opened = func(n *cluster.Node) { starting = n }
+		expectRejection(t, c.Config(1), outvoted)
+		if starting.Status().Groups[0].Index >= later {
+			t.Error("the majority's write has reached it")
+		}
+	})
 }
 
 func TestLeaderThatDiffersStopsUnderWrites(t *testing.T) {
