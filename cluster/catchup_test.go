@@ -139,6 +139,30 @@ func TestFetchedStoreNeedsNoSnapshot(t *testing.T) {
 	})
 }
 
+// Any voter may be the leader by the time the snapshot is installed.
+func TestFollowerKeepsItsLogForAReceiver(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := startLaggard(t, 1, false)
+		c.Stop(2)
+		for i := range 50 { // three chunks
+			nodetest.V3Put(t, nodetest.Space(t, c.Nodes[1]), fmt.Sprint(i), strings.Repeat("x", 120<<10), 0)
+		}
+		time.Sleep(10 * time.Second)
+		c.Host(1).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 1 << 20})
+		c.Restart(2)
+		g := nodetest.Space(t, c.Nodes[0]).(*v3group.Group).Group
+		_, needed := g.Store.Position()
+		c.fill()
+		for _, kept := range []bool{true, false} {
+			time.Sleep(40 * time.Second)
+			if first, err := g.Host.FirstIndex(g.Shard); err != nil || (first <= needed) != kept {
+				t.Errorf("kept should be %v: the log begins at %d, and the snapshot was at %d: %v", kept, first, needed, err)
+			}
+		}
+	})
+}
+
 func TestLogIsKeptDuringAnElection(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {

@@ -29,8 +29,9 @@ type Peer struct {
 	Connected    bool
 }
 
-// Log describes a leader's raft log. Sizes are in bytes.
+// Log describes this member's raft log. Sizes are in bytes.
 type Log struct {
+	Follows       bool // another member leads, so this member sees no acknowledgements
 	First, Commit uint64
 	Due           uint64 // index up to which its limits would cut it
 	BytesAfter    func(index uint64) int64
@@ -55,6 +56,7 @@ type follower struct {
 	advanced time.Time // when has last rose, or the member last lacked nothing
 	heard    time.Time
 	received time.Time // when it last got a part of a snapshot
+	asked    time.Time // see Asks
 	behind   bool      // it has not caught up since then
 	holding  bool      // the last cut has spared entries for it
 }
@@ -69,20 +71,27 @@ func (fs *Followers) followerLocked(member uint64) *follower {
 	return fs.of[member]
 }
 
-// Receives records that a member is getting a snapshot, after which it needs the entries behind index. The index is
-// 0 if the snapshot bypasses raft, so that the member continues where its own log ends.
+// Receives records that a member is getting a snapshot, after which it needs the entries behind index.
 func (fs *Followers) Receives(member, index uint64) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	now := time.Now()
-	*fs.followerLocked(member) = follower{has: index, advanced: now, heard: now, received: now, behind: true}
+	f, now := fs.followerLocked(member), time.Now()
+	f.has, f.advanced, f.heard, f.received, f.behind = index, now, now, now, true
+}
+
+// Asks records that a member has asked all members to keep their logs. Any of them may be its next leader.
+func (fs *Followers) Asks(member uint64) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	fs.followerLocked(member).asked = time.Now()
 }
 
 // Failed records that the transfer to a member has broken off. The next snapshot will be newer.
 func (fs *Followers) Failed(member uint64) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	delete(fs.of, member)
+	f := fs.followerLocked(member)
+	*f = follower{advanced: time.Now(), asked: f.asked}
 }
 
 // Droppable returns the highest index up to log.Due that none of the peers needs.
@@ -93,7 +102,11 @@ func (fs *Followers) Droppable(log Log, peers []Peer) uint64 {
 	for _, p := range peers {
 		f := fs.followerLocked(p.ID)
 		f.update(p, log.Commit)
-		if f.has >= log.Due || f.has+1 < log.First { // it needs none of these entries, or a snapshot anyway
+		if has := max(f.has+1, log.First) - 1; time.Since(f.asked) < Absence && log.BytesAfter(has) <= log.Room {
+			droppable = min(droppable, has)
+			continue
+		}
+		if log.Follows || f.has >= log.Due || f.has+1 < log.First { // in the last case it needs a snapshot anyway
 			f.holding = false
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 // logInterval is the time between two lines on the progress of a transfer.
@@ -42,6 +43,8 @@ type Transfers struct {
 	Log zerolog.Logger
 	// Waiting gets the progress of incoming snapshots in words. It must not block.
 	Waiting func(what string)
+	// Incoming is woken when this member begins to receive or install a snapshot.
+	Incoming wakeup.Signal
 
 	mu     sync.Mutex // also guards the fields of each Transfer
 	active []*Transfer
@@ -61,6 +64,9 @@ func (l *Transfers) Begin(p Progress) *Transfer {
 	t := &Transfer{list: l, progress: p, begun: time.Now(), logged: time.Now()}
 	l.active = append(l.active, t)
 	l.Log.Info().Func(t.fields).Msg("a snapshot transfer begins")
+	if p.Step != Send {
+		l.Incoming.Wake()
+	}
 	return t
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 // Config holds the settings of a member's groups. cluster.Config explains them.
@@ -86,7 +87,7 @@ type Set struct {
 // New returns a Set that has opened nothing. The steps of the stop work on it at any stage of the start.
 func New(c Config, d Deps) *Set {
 	s := &Set{Config: c, Deps: d, Keys: new(v2groups.Keyspace), changed: make(chan struct{})}
-	s.Transfers.Log, s.Transfers.Waiting = d.Log, d.Waiting
+	s.Transfers.Log, s.Transfers.Waiting, s.Transfers.Incoming = d.Log, d.Waiting, wakeup.New()
 	s.cutOff.Store(new(make(chan struct{})))
 	return s
 }

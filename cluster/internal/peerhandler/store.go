@@ -40,7 +40,7 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 		return &peer.RefusedError{Reason: err.Error()}
 	}
 	for _, g := range groups { // the member falls behind in all groups while it fetches any store
-		g.Followers.Receives(q.Member, 0)
+		g.Followers.Asks(q.Member)
 	}
 	if q.Group == groupset.NoStore {
 		return nil
