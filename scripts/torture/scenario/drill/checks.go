@@ -109,6 +109,10 @@ func (s *site) checkMirrorsStop(ctx context.Context) {
 			s.Report.Violatef(p.name, "the standby has lost the newer value: %v", err)
 		}
 	}
+	s.forgetMirrors()
+}
+
+func (s *site) forgetMirrors() {
 	s.programs = slices.DeleteFunc(s.programs, func(p *program) bool { return p.mirror })
 }
 

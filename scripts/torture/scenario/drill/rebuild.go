@@ -16,6 +16,9 @@ func (s *site) moveIn(ctx context.Context) error {
 	if err := s.rebuild(ctx, file, "1000000"); err != nil {
 		return err
 	}
+	if s.Config.Kind != procs.Witan { // etcd does not tell where it began, so a mirror may take a new write for a loss
+		s.forgetMirrors()
+	}
 	if s.checkNumbers(ctx); s.seen[revision] > math.MaxInt32 {
 		s.Report.Violatef("numbers", "revision %d after a planned move is too large for 32-bit tools", s.seen[revision])
 	}
