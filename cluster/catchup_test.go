@@ -168,6 +168,8 @@ func TestLogIsKeptDuringAnElection(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := startLaggard(t, 1, false)
 		g := nodetest.Space(t, c.Nodes[1]).(*v3group.Group).Group
+		nodetest.V3Put(t, nodetest.Space(t, c.Nodes[2]), "k", "", 0)
+		time.Sleep(time.Second) // all have acknowledged it
 		_, needed := g.Store.Position()
 		c.Host(1).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 1 << 10})
 		c.fill()

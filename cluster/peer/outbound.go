@@ -269,10 +269,11 @@ func (c *messageConn) connect() bool {
 
 // snapshotConn streams the chunks of one snapshot.
 type snapshotConn struct {
-	t    *Transport
-	to   uint64
-	conn *outbound
-	sent int64 // bytes of the snapshot
+	t     *Transport
+	to    uint64
+	conn  *outbound
+	sent  int64 // bytes of the snapshot
+	shard uint64
 
 	observed observedSnapshot
 }
@@ -281,11 +282,17 @@ type snapshotConn struct {
 // nothing, so the connection ends with a FIN and not with an RST.
 func (c *snapshotConn) Close() {
 	c.observed.finish(false)
+	c.t.streams.CompareAndDelete(remoteReplica{c.to, c.shard}, c)
 	c.conn.Close()
 }
 
 // SendChunk implements raftio.ISnapshotConnection.
 func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
+	// After an election or a late report of a failure, raft asks again while the end of a snapshot is on its way.
+	c.shard = chunk.ShardID
+	if sending, _ := c.t.streams.LoadOrStore(remoteReplica{c.to, c.shard}, c); sending != c {
+		return errors.New("peer: the member is still receiving a snapshot")
+	}
 	c.count(&chunk)
 	c.observed.add(c.t, c.to, &chunk)
 	buf := make([]byte, frameHeader+chunk.Size())

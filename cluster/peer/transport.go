@@ -114,6 +114,7 @@ type Transport struct {
 	traffic   traffic
 	backlogs  *backlogs
 	repeating sync.Map // shards for which repeatTimeoutNow is running
+	streams   sync.Map // the snapshotConn that is sending, by remoteReplica
 
 	rechecks atomic.Uint64 // calls of Recheck
 	batches  atomic.Uint64 // see RaftBatches

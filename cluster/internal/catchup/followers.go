@@ -102,17 +102,22 @@ func (fs *Followers) Droppable(log Log, peers []Peer) uint64 {
 	for _, p := range peers {
 		f := fs.followerLocked(p.ID)
 		f.update(p, log.Commit)
-		if has := max(f.has+1, log.First) - 1; time.Since(f.asked) < Absence && log.BytesAfter(has) <= log.Room {
+		has := max(f.has+1, log.First) - 1
+		if f.behind && p.Acknowledged < f.has {
+			// Raft does not know the index of a streamed snapshot. Without an acknowledgement it asks from an older index.
+			has = max(log.First, 1) - 1
+		}
+		if time.Since(f.asked) < Absence && log.BytesAfter(has) <= log.Room {
 			droppable = min(droppable, has)
 			continue
 		}
-		if log.Follows || f.has >= log.Due || f.has+1 < log.First { // in the last case it needs a snapshot anyway
+		if log.Follows || has >= log.Due || f.has+1 < log.First { // in the last case it needs a snapshot anyway
 			f.holding = false
 			continue
 		}
 		reason := f.whyNotKept(p, log)
 		if reason == "" {
-			droppable, f.holding = min(droppable, f.has), true
+			droppable, f.holding = min(droppable, has), true
 			continue
 		}
 		if f.behind && (f.holding || p.Heard) {
@@ -147,7 +152,7 @@ func (f *follower) update(p Peer, commit uint64) {
 	}
 	if p.Heard && p.Connected {
 		f.heard = time.Now()
-		f.behind = f.behind && p.Acknowledged+inFlight < commit
+		f.behind = f.behind && (p.Acknowledged < f.has || f.has+inFlight < commit)
 	}
 }
 
@@ -155,8 +160,9 @@ func (f *follower) update(p Peer, commit uint64) {
 func (f *follower) whyNotKept(p Peer, log Log) string {
 	patience := leastPatience + time.Duration(log.SnapshotBytes/slowestInstall)*time.Second
 	receiver := f.behind || time.Since(f.received) < patience // its log can catch up before its install ends
+	excused := f.behind || receiver && p.Connected            // heartbeats can wait behind the snapshot of another group
 	switch backlog := log.BytesAfter(f.has); {
-	case !f.alive(p) && (!f.behind || time.Since(f.heard) > Absence):
+	case !f.alive(p) && (!excused || time.Since(f.heard) > Absence):
 		return "silent"
 	case time.Since(f.advanced) > patience:
 		return "stalled"

@@ -33,7 +33,7 @@ func TestWhoKeepsTheLog(t *testing.T) {
 			p, has := Peer{ID: 1, Acknowledged: 100, Heard: !c.silent, Connected: !c.silent}, uint64(100)
 			if c.receiver {
 				fs.Receives(p.ID, has)
-				p.Acknowledged = 0
+				p.Acknowledged, has = 0, 0 // nothing is cut before it acknowledges
 			}
 			fs.Droppable(log, []Peer{p})
 			if time.Sleep(c.after); c.advances {
