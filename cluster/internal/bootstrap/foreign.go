@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-const joinAdvice = "to join that one add this member to it (etcdctl member add NAME URL) and start with --initial-cluster-state=existing " +
+const joinAdvice = "to join that one add this member to it (witanctl member add NAME URL) and start with --initial-cluster-state=existing " +
 	"and an empty data directory; move the old directory aside, because it may hold keys"
 
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +

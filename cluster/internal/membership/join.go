@@ -72,7 +72,7 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 	}
 	if !req.Add && !req.Replace {
 		return Record{}, &peer.RefusedError{Reason: fmt.Sprintf(
-			"no member has the peer URLs %s; add it first (etcdctl member add NAME %s)",
+			"no member has the peer URLs %s; add it first (witanctl member add NAME %s)",
 			strings.Join(req.PeerURLs, ","), strings.Join(req.PeerURLs, ","))}
 	}
 	member, err := add(ctx, req.PeerURLs)
@@ -96,7 +96,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 		if m.Transport.AllowLog(r.ID) {
 			m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a process asks to replace a member that is running; it is refused")
 		}
-		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (etcdctl member remove %s)", id, id)
+		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (witanctl member remove %s)", id, id)
 	}
 	if err := m.Remove(ctx, r.ID); err != nil && !errors.Is(err, ErrMemberRemoved) {
 		return err
