@@ -49,10 +49,10 @@ func (c laggard) fill() {
 	}
 }
 
-// throttle makes a megabyte take member 2 as long as 80 writes of amidWrites.
+// throttle makes a megabyte take member 2 as long as 40 writes of amidWrites. On a slower link handshakes time out.
 func (c laggard) throttle() {
 	for i := range 2 {
-		c.Host(i).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 256 << 10})
+		c.Host(i).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 512 << 10})
 	}
 }
 
@@ -96,7 +96,7 @@ func TestOneSnapshotIsEnoughAmidWrites(t *testing.T) {
 				c.amidWrites(func() { c.Restart(2) })
 				for _, step := range []string{`"receive"`, `"install"`} {
 					if ended := log.With("a snapshot transfer has ended", step, `"complete":true`); len(ended) != 2 {
-						t.Errorf("want one snapshot for each API: %v", ended)
+						t.Errorf("want one snapshot for each API: %v; the leader says %v", ended, c.log.With("snapshot"))
 					}
 				}
 			})
