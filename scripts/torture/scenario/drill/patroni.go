@@ -79,10 +79,12 @@ func (s *site) startPatroni(ctx context.Context) error {
 	}
 	s.patroni = &program{
 		name: "patroni",
-		give: func(ctx context.Context, via *procs.Member) error {
-			return putV3(ctx, via, "/service/drill/config", fmt.Sprintf(`{"loop_wait":1,"postgresql":{"parameters":{"drill.token":%q}}}`, s.token()))
-		},
-		result: func(ctx context.Context, _ *procs.Member) (string, error) {
+		result: func(ctx context.Context, via *procs.Member) (string, error) {
+			// Patroni does not apply a change that comes while PostgreSQL restarts, so the setting changes each second.
+			config := fmt.Sprintf(`{"loop_wait":1,"postgresql":{"parameters":{"drill.token":"%s at %.0f"}}}`, s.token(), s.Now().Seconds())
+			if err := putV3(ctx, via, "/service/drill/config", config); err != nil {
+				return "", err
+			}
 			return output(ctx, postgresBin()+"/psql", "postgres://postgres@"+database, "-XAtc", "select current_setting('drill.token'), txid_current()")
 		},
 	}

@@ -39,7 +39,7 @@ type program struct {
 	v2      bool            // it needs routes that etcd 3.7 lacks
 	mirror  bool
 
-	// give hands the token over. It is nil if the program reads the v3 key inputKey.
+	// give hands the token over. It is nil if result does that, or if the program reads the v3 key inputKey.
 	give   func(ctx context.Context, via *procs.Member) error
 	result func(ctx context.Context, via *procs.Member) (string, error)
 }
