@@ -49,7 +49,7 @@ func (c laggard) fill() {
 	}
 }
 
-// throttle makes a megabyte take member 2 as long as 40 writes of amidWrites. On a slower link handshakes time out.
+// throttle makes a megabyte take member 2 as long as 40 writes of amidWrites.
 func (c laggard) throttle() {
 	for i := range 2 {
 		c.Host(i).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 512 << 10})

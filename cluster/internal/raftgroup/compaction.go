@@ -127,9 +127,21 @@ func (g *Group) runCompaction(ctx context.Context) {
 	}
 }
 
+// preparedSnapshot is a snapshot for a follower. A small snapshot waits in Dragonboat's buffers for up to connectTime,
+// and its receiver becomes known only then.
+type preparedSnapshot struct {
+	index uint64
+	at    time.Time
+}
+
+const connectTime = 10 * time.Second
+
 // droppableUpTo returns the highest index up to limit that no follower needs. limit must have been applied before
 // the call, so that a snapshot which begins later includes it.
 func (g *Group) droppableUpTo(limit uint64) uint64 {
+	if p := g.prepared.Load(); p != nil && time.Since(p.at) < connectTime {
+		limit = min(limit, p.index)
+	}
 	switch {
 	case g.streaming.Load(): // its receiver may be unknown yet, and Dragonboat would defer the compaction anyway
 		return 0

@@ -75,7 +75,8 @@ type Group struct {
 
 	droppableLog func(uint64) uint64
 	installing   func() (io.Writer, func(bool))
-	streaming    atomic.Bool // a snapshot is being written for a follower; Dragonboat does that for one at a time
+	streaming    atomic.Bool                      // a snapshot is being written for a follower; Dragonboat does that for one at a time
+	prepared     atomic.Pointer[preparedSnapshot] // the latest of those
 }
 
 // proposer is a proposal.Proposer of any kind.

@@ -92,6 +92,8 @@ func (m *stateMachine[C, R]) Sync() error {
 
 // PrepareSnapshot implements sm.IOnDiskStateMachine. Only a snapshot for another member is prepared and saved.
 func (m *stateMachine[C, R]) PrepareSnapshot() (any, error) {
+	_, index := m.g.Store.Position()
+	m.g.prepared.Store(&preparedSnapshot{index, time.Now()})
 	snap, err := m.g.Store.Snapshot()
 	m.g.streaming.Store(err == nil)
 	return snap, err
