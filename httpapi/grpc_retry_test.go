@@ -2,11 +2,13 @@ package httpapi_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cluster"
@@ -27,6 +29,12 @@ func TestRejectedWritesAreRepeated(t *testing.T) {
 			starting := apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{}))
 			apitest.ExpectStatus(t, "the end of the hold on handshakes", apitest.DialGRPC(t, starting).GetKey(), "Unavailable the member has not started yet")
 			expectEachPutOnce(t, starting, node)
+			ctx, c := etcdClientOf(t, starting, apitest.Serve(t, node, httpapi.Config{}))
+			for range 6 {
+				if _, err := c.Authenticate(ctx, "root", "pw"); !errors.Is(err, rpctypes.ErrAuthNotEnabled) {
+					t.Errorf("a login: %v", err)
+				}
+			}
 		},
 		"rate": func(t *testing.T, node *cluster.Node) {
 			expectEachPutOnce(t, apitest.Serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}), node)

@@ -39,7 +39,9 @@ func takesRejection(r *http.Request) bool {
 // keepSilent holds a request, and serves it if the member starts in time. Otherwise it closes the connection,
 // unless a person is likely to read the reason.
 func (s *Server) keepSilent(w http.ResponseWriter, r *http.Request) {
-	wait, atTerminal := ordinaryStart-time.Since(s.created), agentOf(r) == "curl" || agentOf(r) == "Wget"
+	wait := ordinaryStart - time.Since(s.created)
+	// A proxy passes a 503 on, but tries another member after a closed connection.
+	atTerminal := (agentOf(r) == "curl" || agentOf(r) == "Wget") && r.Header["X-Forwarded-For"] == nil
 	if atTerminal {
 		wait = terminalWait
 	}

@@ -49,6 +49,7 @@ func TestStartingMemberLooksDeadToEtcdsPrograms(t *testing.T) {
 			{"dropped after 0s", "GET /v2/keys/a?wait=true", patroniAgent},
 			{"dropped after 0s", "GET /v2/machines"},
 			{"dropped after 0s", "GET /version", "User-Agent: LuaSocket 3.1.0"},
+			{"dropped after 0s", "GET /v2/keys/a", "User-Agent: curl/8.5.0", "X-Forwarded-For: 10.0.0.1"},
 			{"told after 5s", "GET /version", "User-Agent: curl/8.5.0"},
 			{"told after 0s", "GET /v2/keys/a", "User-Agent: Mozilla/5.0"},
 			{"told after 0s", "PUT /v2/keys/a value=1", patroniAgent, "Via: 1.1 gateway"},

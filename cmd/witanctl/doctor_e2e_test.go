@@ -5,6 +5,7 @@ package main
 import (
 	"os/exec"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/openapi/client/witantest"
@@ -28,4 +29,8 @@ func TestE2EDoctorTellsWhyAMemberIsMissing(t *testing.T) {
 	await(`m2 cannot be reached: .*member remove`)
 	last.Restart("--listen-client-urls", last.URL, "--listen-peer-urls", "http://"+witantest.FreeAddr(t))
 	await(`m2 is not ready: the member has not started yet`)
+	witantest.Eventually(t, "a write says why it waits", func() bool {
+		out, _ := exec.Command("witanctl", "--endpoints", last.URL, "--command-timeout", "2s", "put", "k", "v").CombinedOutput()
+		return strings.Contains(string(out), "Trying again: the member has not started yet")
+	})
 }

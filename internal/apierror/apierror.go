@@ -62,3 +62,7 @@ func (e *Error) Retry(after time.Duration) *Error {
 
 // Error returns the cause.
 func (e *Error) Error() string { return e.Cause }
+
+// CauseTrailer is the gRPC trailer that has the cause, if the status must have the fixed text that makes etcd's Go
+// client repeat a call.
+const CauseTrailer = "witan-cause-bin"

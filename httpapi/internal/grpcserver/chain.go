@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -100,12 +102,17 @@ func (c *Call) Outcome(err error) error {
 	}
 	if e.Kind == apierror.Unavailable || e.Kind == apierror.TooManyRequests {
 		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1)))))
-		if c.Route.Effect != route.Reads && metadata.ValueFromIncomingContext(c.ServerStream.Context(), rpctypes.MetadataClientAPIVersionKey) != nil {
+		unrepeated := c.Route.Effect != route.Reads || e.Kind == apierror.Unavailable && slices.Contains(unrepeatedReads, c.Method)
+		if unrepeated && metadata.ValueFromIncomingContext(c.ServerStream.Context(), rpctypes.MetadataClientAPIVersionKey) != nil {
+			c.SetTrailer(metadata.Pairs(apierror.CauseTrailer, e.Cause))
 			return errRepeatable
 		}
 	}
 	return reply.Status(e)
 }
+
+// unrepeatedReads are the reads that etcd's Go client treats like writes.
+var unrepeatedReads = []string{pb.Auth_Authenticate_FullMethodName, pb.Auth_AuthStatus_FullMethodName}
 
 // errRepeatable rejects a write of etcd's Go client when nothing was done. That client repeats a write
 // after Unavailable only if it has this text: up to 100 times, at its endpoints in turn. Reads and other

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -18,7 +19,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/metadata"
 
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -118,7 +122,7 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 			}
 			d.connection.debugf(d.app, "gRPC call: %s", method)
 			return invoke(ctx, method, req, reply, conn, opts...)
-		}),
+		}, d.explainRepeats(len(endpoints))),
 	}
 	c, err := interruptible(ctx, func() (*clientv3.Client, error) { return clientv3.New(config) })
 	if err != nil {
@@ -130,6 +134,23 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 		return nil, Failf(d.app.exitCode(ExitConnection, ExitFailure), "%w", err)
 	}
 	return c, nil
+}
+
+// explainRepeats returns an interceptor that prints why the client keeps repeating a call, once every endpoint has had
+// its turn. The client itself would report only its time-out.
+func (d *V3Dialer) explainRepeats(endpoints int) grpc.UnaryClientInterceptor {
+	var inARow atomic.Int64
+	var once sync.Once
+	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+		var trailer metadata.MD
+		err := invoke(ctx, method, req, reply, conn, append(slices.Clip(opts), grpc.Trailer(&trailer))...)
+		if cause := trailer[apierror.CauseTrailer]; cause == nil {
+			inARow.Store(0)
+		} else if inARow.Add(1) > int64(endpoints) {
+			once.Do(func() { d.app.Warnf("Trying again: %s", shell.Printable(cause[0])) })
+		}
+		return err
+	}
 }
 
 func checkEndpoints(endpoints []string) error {
