@@ -220,3 +220,21 @@ func TestTermsRiseUnderOneClusterID(t *testing.T) {
 		start("a recovery of the other member", 1)
 	})
 }
+
+// An exact bump leaves the terms as raft counts them, so the id must change.
+func TestSecondExactRestoreGetsAnotherID(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		file, _ := clustertest.Backup(t, c.Nodes[0])
+		cfg, last := c.Config(0).Offline(), uint64(0)
+		for range 2 {
+			cfg.DataDir = t.TempDir()
+			r, err := offline.Restore(t.Context(), cfg, bytes.NewReader(file), 1000)
+			if err != nil || r.ClusterID == last {
+				t.Fatalf("cluster %x follows %x: %v", r.ClusterID, last, err)
+			}
+			last = r.ClusterID
+		}
+	})
+}

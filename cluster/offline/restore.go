@@ -2,6 +2,7 @@ package offline
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -224,6 +225,9 @@ func lineageOf(c *Config, checksum string, first start) string {
 	}
 	if first.version >= formats.ClusterContinuity {
 		text = append(text, "version "+strconv.Itoa(first.version))
+	}
+	if first.mark == datadir.Numbered && len(c.InitialCluster) == 1 {
+		text = append(text, rand.Text()) // nobody has to agree, so a second restore need not repeat the cluster id
 	}
 	var members []string
 	for _, p := range c.InitialCluster {
