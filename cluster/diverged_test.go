@@ -105,6 +105,9 @@ func TestReturningMemberKeepsWhatTheMajorityLost(t *testing.T) {
 		if found, err := offline.Survey(t.Context(), offline.Config{}, []string{c.Config(2).DataDir}); err != nil || !strings.Contains(found[0].Rejected, outvoted) {
 			t.Errorf("the dry run finds %+v, %v", found, err)
 		}
+		if _, err := offline.VerifyDir(c.Config(2).Offline()); err == nil || !strings.Contains(err.Error(), outvoted) {
+			t.Errorf("verify: %v", err)
+		}
 
 		c.Config(2).ForceNewCluster = true
 		c.Restart(2)

@@ -73,6 +73,9 @@ func VerifyDir(c Config) (r DirReport, err error) {
 		return r, nil // no raft log yet
 	}
 	err = r.verifyLogs(&c, id, lock)
+	if reason, _ := id.Rejected(original); reason != "" && err == nil {
+		err = fmt.Errorf("the files are intact, but the member does not start: %s", reason)
+	}
 	return r, err
 }
 

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -26,8 +29,10 @@ func (s *starter) refused(by uint64, err error) {
 		s.rejections.Refused(by, err)
 		return
 	}
-	err = fmt.Errorf("cluster: refused where member %x should be: %w", by, err)
-	if !s.Life.Reached(lifecycle.Serving) {
+	err = fmt.Errorf("cluster: refused where member %x should be: %w; "+
+		"if the others are no quorum, stop all members and run witan recover on all their directories", by, err)
+	hasLeader := func(r *replica.Replica) bool { return r.LeaderInfo().ID != 0 }
+	if !s.Life.Reached(lifecycle.Serving) && !slices.ContainsFunc(s.Groups.Replicas(), hasLeader) {
 		s.reject(err)
 		return
 	}
@@ -37,13 +42,18 @@ func (s *starter) refused(by uint64, err error) {
 	}
 }
 
-// appealToQuorum handles a peer that calls the directory of a serving member old, until ctx ends. If a
-// quorum still knows the member by this start, the majority was set back together and has gone on. A single
-// member that returns must not stop it.
+// appealToQuorum handles a peer that calls the directory old after the member has found a leader, until ctx ends.
+// If a quorum knows the member by this start, the majority was set back together and has gone on. It outvotes the
+// peer, which must not stop it in turn.
 func (s *starter) appealToQuorum(ctx context.Context) {
 	for {
 		select {
 		case reason := <-s.calledOld:
+			select { // its start is published by then
+			case <-s.Life.Entered(lifecycle.Serving):
+			case <-time.After(s.Members.MetaGroup.Timeout):
+			case <-ctx.Done():
+			}
 			err := s.Members.MetaGroup.ReadIndex(ctx)
 			self, _ := s.Members.State.Record(s.id.MemberID)
 			if ctx.Err() == nil && !s.Life.Reached(lifecycle.Closing) && (err != nil || self.ProcessNonce != s.processNonce) {
