@@ -143,6 +143,17 @@ func (l *highWaterLog) RemoveNodeData(shard, replica uint64) error {
 // Close implements raftio.ILogDB.
 func (l *highWaterLog) Close() error { return errors.Join(l.ILogDB.Close(), l.file.Close()) }
 
+// checkEmptied returns an error if a shard without a log has a mark. Pebble opens as an empty database after some
+// damage to its manifest.
+func (l *highWaterLog) checkEmptied(shard uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if last := l.marks[shard].last; last > 0 {
+		return fmt.Errorf("none of its entries can be read, and it had gone to %d", last)
+	}
+	return nil
+}
+
 // Verify checks that the log of every group still has each entry and vote that this member has
 // acknowledged, and that the meta group's snapshot is intact. No replica may be running.
 func (h *Host) Verify() error {

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -55,7 +56,7 @@ func (h *Host) Salvage(r datadir.Replica, applied uint64) (*Log, error) {
 		return &Log{}, err
 	}
 	if !l.Exists && r.Started {
-		return l, errors.New("it is gone")
+		return l, cmp.Or(h.log.checkEmptied(r.Shard), errors.New("it is gone"))
 	}
 	skip, good := func(uint64, []byte) error { return nil }, max(applied+1, l.First)-1
 	if err := l.Scan(good+1, l.Last, func(index uint64, _ []byte) error { good = index; return nil }); err != nil {

@@ -67,6 +67,9 @@ func (h *Host) initialMembers(r datadir.Replica) (members map[uint64]dragonboat.
 func (h *Host) hasLog(r datadir.Replica) (bool, error) {
 	exists := h.HasNodeInfo(r.Shard, h.cfg.Identity.MemberID)
 	if !exists && r.Started {
+		if err := h.log.checkEmptied(r.Shard); err != nil {
+			return false, h.damaged("the raft log of group "+r.Name(), err)
+		}
 		return false, fmt.Errorf("cluster: the raft log in %s is gone; %s", h.cfg.DataDir, datadir.LossAdvice)
 	}
 	return exists, nil
