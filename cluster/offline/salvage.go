@@ -92,8 +92,8 @@ func openApplied(ctx context.Context, c *Config, id *datadir.Identity, lock *dat
 	return m, nil
 }
 
-// salvageStore verifies and opens the store of a replica. With c.Salvage it sets a damaged store aside, and opens an
-// empty one, which the log may fill.
+// salvageStore verifies and opens the store of a replica. With c.Salvage it sets a damaged store aside, and opens a
+// repaired copy or an empty store, which the log may continue.
 func (m *member) salvageStore(c *Config, r datadir.Replica) error {
 	o := m.storeCfg.Existing(r)
 	var g *group
@@ -108,7 +108,7 @@ func (m *member) salvageStore(c *Config, r datadir.Replica) error {
 		}
 		m.damage.Faults = append(m.damage.Faults, fmt.Sprintf("the store of group %s: %s", r.Name(), raftlog.Cause(err)))
 		if unsound != nil {
-			if err := store.Quarantine(o.Dir); err != nil {
+			if err := replaceDamaged(r, o); err != nil {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package offline_test
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,7 +14,9 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 )
@@ -187,6 +190,103 @@ func TestSurveyFindsOlderCopy(t *testing.T) {
 		found, err := offline.Survey(t.Context(), offline.Config{}, []string{old, c.Config(0).DataDir})
 		if err != nil || len(found[0].Damage.Faults) != 1 || len(found[1].Damage.Faults) != 0 {
 			t.Errorf("%+v, %v", found, err)
+		}
+	})
+}
+
+// The log of a recovered cluster lacks the first key, so only the damaged stores have it.
+func TestSalvageRepairsStore(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"behind", "behind without a log", "no CURRENT", "CURRENT and KEYREGISTRY"} {
+		t.Run(fault, func(t *testing.T) {
+			if testing.Short() && fault != "behind" {
+				t.Skip("it opens a member six times, and -short is set")
+			}
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				putAndStop := func(key string) {
+					nodetest.V3Put(t, nodetest.Space(t, c.Nodes[0]), key, "v", 0)
+					mustPut(t, c.Nodes[0], key, "v")
+					c.Stop(0)
+				}
+				putAndStop("/first")
+				cfg := c.Config(0).Offline()
+				_, err := offline.Recover(t.Context(), cfg, false)
+				must(t, err)
+				c.Restart(0) // the first start cuts the log
+				putAndStop("/other")
+				old := c.CopyData(0)
+				c.Restart(0)
+				putAndStop("/second")
+				for _, name := range []string{"group-0", "group-flat"} {
+					spoilStore(t, filepath.Join(cfg.DataDir, name), filepath.Join(old, name), fault)
+				}
+				whole := fault != "behind without a log"
+				if !whole {
+					spoil(t, cfg.DataDir, "raft")
+				}
+				before := filesBelow(filepath.Join(cfg.DataDir, "group-0"))
+
+				cfg.Salvage = true
+				r, err := offline.RecoverAndReport(t.Context(), cfg, false)
+				if must(t, err); len(r.Damage.Faults) < 2 || (len(r.Damage.Missing) == 0) != whole {
+					t.Errorf("reported %+v", r.Damage)
+				}
+				kept := filesBelow(filepath.Join(cfg.DataDir, "group-0.damaged"))
+				for name, b := range before {
+					if !strings.HasSuffix(name, ".vlog") && !bytes.Equal(b, kept[name]) { // each open replaces the empty value log
+						t.Errorf("%s is not kept as it was", name)
+					}
+				}
+				c.Restart(0)
+				for key, want := range map[string]bool{"/first": true, "/second": whole} {
+					_, err := c.Nodes[0].Get(t.Context(), cluster.Read{Key: store.ParseKey(key)})
+					if kv := nodetest.V3Get(t, nodetest.Space(t, c.Nodes[0]), key); (err == nil) != want || (kv != nil) != want {
+						t.Errorf("%s: in v2 %v, in v3 %v", key, err, kv)
+					}
+				}
+			})
+		})
+	}
+}
+
+// spoilStore gives the store in dir a fault. old is an earlier copy of the store.
+func spoilStore(t *testing.T, dir, old, fault string) {
+	t.Helper()
+	switch fault {
+	case "behind", "behind without a log":
+		marks, _ := fs.Glob(os.DirFS(dir), "db-*/WITNESS")
+		mark, err := durable.OpenHighWater(filepath.Join(old, marks[0]), storefiles.HighWaterSize)
+		must(t, err)
+		was, err := mark.Recorded(0, 2)
+		must(t, err)
+		must(t, errors.Join(mark.Record(0, was[0]+1, was[1]), mark.Close()))
+		must(t, os.RemoveAll(dir))
+		must(t, os.CopyFS(dir, os.DirFS(old)))
+	case "no CURRENT":
+		must(t, os.Remove(filepath.Join(dir, "CURRENT")))
+	default: // together, because a Badger that fails to open leaves goroutines behind
+		must(t, os.WriteFile(filepath.Join(dir, "CURRENT"), []byte("db-9\n"), 0o600))
+		spoil(t, dir, "db-*/KEYREGISTRY")
+	}
+}
+
+// Pebble opens as an empty database if it cannot find its tables.
+func TestEmptiedLogIsCalledDamaged(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		mustPut(t, c.Nodes[0], "/k", "v")
+		c.Stop(0)
+		cfg := c.Config(0).Offline()
+		spoil(t, cfg.DataDir, "raft/*/*/logdb-0")
+		_, verifyErr := offline.VerifyDir(cfg)
+		_, recoverErr := offline.Recover(t.Context(), cfg, false)
+		for _, err := range []error{verifyErr, recoverErr} {
+			if err == nil || !strings.Contains(err.Error(), "none of its entries can be read") {
+				t.Error(err)
+			}
 		}
 	})
 }

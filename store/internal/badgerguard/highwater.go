@@ -7,11 +7,12 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/storefiles"
 )
 
 const (
-	highWaterFile = "WITNESS"
-	highWaterSize = 20 // two numbers and their checksum
+	highWaterFile = storefiles.HighWater
+	highWaterSize = storefiles.HighWaterSize
 )
 
 // progress says how far the two logs of a database have grown.

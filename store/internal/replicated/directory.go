@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
@@ -17,7 +18,7 @@ import (
 // a new one while the old one is in use. The file CURRENT names the valid database. Any other
 // database that Open finds was left by a crash.
 const (
-	currentFile = "CURRENT"
+	currentFile = storefiles.Current
 	lockName    = "LOCK"
 )
 
