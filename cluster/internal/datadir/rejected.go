@@ -22,11 +22,12 @@ func (id *Identity) rejectedSubject() string {
 	return fmt.Sprintf("member %x, lineage %q\n", id.MemberID, id.Lineage)
 }
 
-// Reject makes CheckNotRejected fail at later starts. It returns the reason of its first call, with any error
-// from storing it.
+// Reject makes CheckNotRejected fail at later starts. It returns the reason of its first call, with advice and
+// any error from storing it.
 func (d *Claimed) Reject(reason error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	reason = fmt.Errorf("%w; if the others are no quorum, stop all members and run witan recover on all their directories", reason)
 	if !d.rejection.CompareAndSwap(nil, &reason) {
 		return d.Rejection()
 	}

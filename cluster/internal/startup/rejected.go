@@ -29,8 +29,7 @@ func (s *starter) refused(by uint64, err error) {
 		s.rejections.Refused(by, err)
 		return
 	}
-	err = fmt.Errorf("cluster: refused where member %x should be: %w; "+
-		"if the others are no quorum, stop all members and run witan recover on all their directories", by, err)
+	err = fmt.Errorf("cluster: refused where member %x should be: %w", by, err)
 	hasLeader := func(r *replica.Replica) bool { return r.LeaderInfo().ID != 0 }
 	if !s.Life.Reached(lifecycle.Serving) && !slices.ContainsFunc(s.Groups.Replicas(), hasLeader) {
 		s.reject(err)
