@@ -26,6 +26,9 @@ const (
 	foundingMark = "_"
 )
 
+// keepSuffix makes the name of an empty file beside a backup, which takes that backup out of the rotation.
+const keepSuffix = ".keep"
+
 // stored is a complete backup.
 type stored struct {
 	name     string
@@ -33,6 +36,7 @@ type stored struct {
 	revision int64     // 0 if the name has none
 	created  time.Time // by the member's wall clock, which may have been wrong
 	founding string    // "" if the name has none
+	kept     bool      // see keepSuffix
 }
 
 // newStored names a backup. prefix ends with the hyphen before the index.
@@ -97,6 +101,7 @@ func cutSuffix(name string) (string, bool) {
 // parseNames returns the backups among names that consist of prefix, an index, a time and perhaps a
 // revision and a founding.
 func parseNames(prefix string, names []string) (all []stored) {
+	markers := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasSuffix(name, keepSuffix) })
 	for _, name := range names {
 		rest, ok := strings.CutPrefix(name, prefix)
 		rest, whole := cutSuffix(rest)
@@ -107,7 +112,7 @@ func parseNames(prefix string, names []string) (all []stored) {
 		index, indexErr := strconv.ParseUint(digits, 10, 64)
 		created, timeErr := time.Parse(timeLayout, stamp)
 		if ok && whole && indexErr == nil && timeErr == nil && revisionErr == nil {
-			all = append(all, stored{name, index, revision, created, founding})
+			all = append(all, stored{name, index, revision, created, founding, slices.Contains(markers, name+keepSuffix)})
 		}
 	}
 	return all
@@ -138,17 +143,23 @@ func newestAge(all []stored, now time.Time) (age time.Duration, found bool) {
 	return 0, false
 }
 
-// surplus returns the backups to delete so that keep remain, with made, the one just saved, among
-// them. A backup with a higher index or revision than made has changes that the cluster has lost. It
-// is returned in ahead and does not count.
-func surplus(all []stored, made stored, keep int) (remove, ahead []stored) {
-	oldestFirst(all, made.created)
+// splitLost separates the backups with changes that the cluster has lost: those that are ahead of it, or once were.
+func splitLost(all []stored, present stored) (rotating, lost []stored) {
 	for _, b := range all {
-		if b.isAheadOf(made) {
-			ahead = append(ahead, b)
-		} else if b.name != made.name {
-			remove = append(remove, b)
+		if b.kept || b.isAheadOf(present) {
+			lost = append(lost, b)
+		} else {
+			rotating = append(rotating, b)
 		}
 	}
-	return remove[:max(len(remove)-(keep-1), 0)], ahead
+	return rotating, lost
+}
+
+// surplus returns the backups to delete so that keep remain, with made, the one just saved, among
+// them. Those that splitLost returns as lost do not count.
+func surplus(all []stored, made stored, keep int) (remove, lost []stored) {
+	oldestFirst(all, made.created)
+	remove, lost = splitLost(all, made)
+	remove = slices.DeleteFunc(remove, func(b stored) bool { return b.name == made.name })
+	return remove[:max(len(remove)-(keep-1), 0)], lost
 }

@@ -116,6 +116,8 @@ func (s *Scheduler) due(ctx context.Context, present stored, now time.Time) time
 		s.log.Warn().Int("count", others).Str("files", s.target.Path(s.prefix)).Str("founding", s.origin.Founding).
 			Msg("backups of another founding of this cluster are kept")
 	}
+	own, lost := splitLost(own, present)
+	s.keepLost(ctx, lost, present)
 	for _, b := range own {
 		if b.created.After(now) {
 			s.log.Warn().Str("file", s.target.Path(b.name)).Msg("a backup is dated in the future")
@@ -141,15 +143,23 @@ func (s *Scheduler) prune(ctx context.Context, made stored) error {
 	if err != nil {
 		return err
 	}
-	remove, ahead := surplus(ownBackups(all, s.origin, made, s.keep), made, s.keep)
-	for _, b := range ahead {
-		s.log.Warn().Str("file", s.target.Path(b.name)).Uint64("index", made.index).Int64("revision", made.revision).
-			Msg("a backup has a higher index than the cluster and is kept")
-	}
+	remove, lost := surplus(ownBackups(all, s.origin, made, s.keep), made, s.keep)
+	s.keepLost(ctx, lost, made)
 	for _, b := range remove {
 		err = errors.Join(err, s.target.Remove(ctx, b.name))
 	}
 	return err
+}
+
+// keepLost marks backups, so that they also stay after the cluster has passed their numbers.
+func (s *Scheduler) keepLost(ctx context.Context, lost []stored, present stored) {
+	for _, b := range lost {
+		if !b.kept {
+			err := s.target.Save(ctx, b.name+keepSuffix, func(io.Writer) error { return nil })
+			s.log.Warn().Err(err).Str("file", s.target.Path(b.name)).Uint64("index", present.index).Int64("revision", present.revision).
+				Msg("a backup has a higher index than the cluster and is kept")
+		}
+	}
 }
 
 // mayOwn reports whether this member may have given a backup that name. A clone may be saving others right now.

@@ -70,7 +70,7 @@ func TestDueAndAge(t *testing.T) {
 					}
 				}
 				s := Scheduler{target: dir, prefix: prefix, interval: 24 * time.Hour}
-				due := s.due(t.Context(), stored{}, now).Hours()
+				due := s.due(t.Context(), stored{index: 9, revision: 10}, now).Hours()
 				if age := s.metrics.age() / 3600; due != tt.due || age != tt.age {
 					t.Errorf("due in %vh with an age of %vh, want %v and %v", due, age, tt.due, tt.age)
 				}
@@ -158,6 +158,31 @@ func TestOtherFoundings(t *testing.T) {
 				t.Errorf("left are %q, %v; want %q", got, err, want)
 			}
 		})
+	}
+}
+
+// The cluster is set back to index 7, and has passed the lost changes by its next backup.
+func TestBackupsAheadStay(t *testing.T) {
+	dir, now := Dir{Root: t.TempDir(), CheckSpace: func(string) error { return nil }}, time.Now().Truncate(time.Second)
+	all := parse(t, now, "7@-3 7r5@-2 9@-1.age 20r9@1 30r9@2")
+	for i, b := range all {
+		if err := os.WriteFile(dir.Path(b.name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s := Scheduler{target: dir, prefix: prefix, interval: 24 * time.Hour, keep: 1}
+		if i == 2 {
+			if due := s.due(t.Context(), all[0], now); due != 21*time.Hour {
+				t.Errorf("due in %v, want 21h", due)
+			}
+		} else if i > 2 {
+			if err := s.prune(t.Context(), b); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	want := []string{all[1].name, all[1].name + ".keep", all[2].name, all[2].name + ".keep", all[4].name}
+	if got, err := dir.List(t.Context(), ""); err != nil || !slices.Equal(got, want) {
+		t.Errorf("left are %q, %v; want %q", got, err, want)
 	}
 }
 
