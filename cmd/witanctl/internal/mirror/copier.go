@@ -57,9 +57,11 @@ type target interface {
 type ends interface {
 	// read takes the source as it is, or as it began if first is the first index of its origin.
 	read(ctx context.Context, first uint64) (snapshot, error)
+	// lookUpSource reads a key at an index, or with 0 as it is. It returns nil for a missing key.
+	lookUpSource(ctx context.Context, key string, at uint64) (*node, error)
 	// checkSource fails if the source has nothing to copy.
 	checkSource(ctx context.Context, s snapshot) error
-	// write saves the state as unknown, and then makes the changes of a merge.
+	// write saves the state as unknown, and then makes the changes of a merge. It adds the keys to the fingerprint.
 	write(ctx context.Context, s snapshot) (size, writes int, _ error)
 	// copyTTLs brings the TTLs up to date after write. Its failure leaves the copy valid.
 	copyTTLs(ctx context.Context, s snapshot) error
@@ -94,10 +96,13 @@ type copier struct {
 	survey   *survey        // only for migrate
 	stats    *client.Client // of the source, whichever API is copied
 
-	founding      string // of the source, or "" if unknown; it does not change while a feed runs
-	savedFounding string // what is stored beside the state
-	copied        uint64 // state.Index, also after that was reset for a new comparison
-	gap           bool   // the source's history has not reached back to it
+	founding string // of the source, or "" if unknown; it does not change while a feed runs
+	copied   uint64 // state.Index, also after that was reset for a new comparison
+	gap      bool   // the source's history has not reached back to it
+
+	fingerprint fingerprint
+	savedOrigin savedOrigin // what is stored beside the state
+	originDue   time.Time   // when a follower next saves the fingerprint
 
 	state    state
 	started  bool     // this copy has written to the destination, now or in an earlier run
@@ -176,10 +181,14 @@ func (c *copier) copySnapshot(ctx context.Context, s snapshot) error {
 	if err != nil {
 		return err
 	}
+	c.fingerprint.UpTo = s.index
 	if c.state.DestinationIndex, err = c.to.index(ctx); err != nil {
 		return err
 	}
 	if err := errors.Join(c.ends.copyTTLs(ctx, s), c.saveState(ctx, s.index)); err != nil {
+		return err
+	}
+	if err := c.saveOrigin(ctx); err != nil {
 		return err
 	}
 	return c.report("copied", "Copied source %s %d: %s, %s.", c.unit(), s.index, c.ends.content(size), cli.Count(writes, "write"))

@@ -28,6 +28,7 @@ const (
 
 // keepFollowing follows the source through all failures that can pass.
 func (c *copier) keepFollowing(ctx context.Context) error {
+	defer c.flushOrigin(ctx)
 	for {
 		start := time.Now()
 		err := c.checkState(ctx)
@@ -49,7 +50,17 @@ func (c *copier) keepFollowing(ctx context.Context) error {
 			return err
 		}
 		c.safe = false
+		c.flushOrigin(ctx)
 		cli.Sleep(ctx, retryPause-time.Since(start))
+	}
+}
+
+// flushOrigin saves the fingerprint when no tick follows.
+func (c *copier) flushOrigin(ctx context.Context) {
+	if c.state.Index > 0 && c.fingerprint.UpTo > 0 {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), originPause)
+		defer cancel()
+		_ = c.saveOrigin(ctx) // the earlier fingerprint stays true
 	}
 }
 
@@ -81,7 +92,7 @@ func (c *copier) startFollowing(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	f := follower{copier: c, feed: startFeed(ctx, c.ends, s.index)}
+	f := follower{copier: c, feed: startFeed(ctx, c.ends, s.index), start: s.index}
 	defer f.feed.stop()
 	if !resume {
 		err = c.copySnapshot(ctx, s)
@@ -97,7 +108,8 @@ func (c *copier) startFollowing(ctx context.Context) (err error) {
 // follower hands the events of one feed to the ends, and checks the switch when there are none.
 type follower struct {
 	*copier
-	feed *feed
+	feed  *feed
+	start uint64 // the index after which the feed began
 
 	changed   time.Time // when the source was last seen to change
 	nextCheck time.Time // no comparison before this
@@ -124,6 +136,7 @@ func (f *follower) followFeed(ctx context.Context) (err error) {
 }
 
 func (f *follower) apply(ctx context.Context, events []event) error {
+	f.fingerprint.addEvents(f.start, events)
 	for len(events) > 0 && events[0].index <= f.state.Index { // a comparison has covered it
 		events = events[1:]
 	}
@@ -146,6 +159,11 @@ func (f *follower) apply(ctx context.Context, events []event) error {
 func (f *follower) onTick(ctx context.Context) error {
 	if reached := f.feed.reached.Load(); reached > f.state.Index && len(f.feed.events) == 0 {
 		if err := f.saveState(ctx, reached); err != nil {
+			return err
+		}
+	}
+	if time.Now().After(f.originDue) {
+		if err := f.saveOrigin(ctx); err != nil {
 			return err
 		}
 	}

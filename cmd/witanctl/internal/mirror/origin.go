@@ -1,21 +1,27 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// foundingSuffix makes the name of the file or key beside the state that has the source's founding. Earlier
-// releases would reject a state with one more field.
+// foundingSuffix makes the name of the file or key beside the state that has the source's founding and
+// fingerprint. Earlier releases would reject a state with one more field.
 const foundingSuffix = ".founding"
+
+// originPause is the least time between two saves of a follower's fingerprint, so that a change costs no further write.
+const originPause = time.Second
 
 // errReplaced says that the source has begun another history since checkState.
 var errReplaced = errors.New("the source was restored, recovered or founded again")
@@ -54,26 +60,34 @@ func (c *copier) confirmFounding(ctx context.Context) error {
 	return err
 }
 
-func (c *copier) loadFounding(ctx context.Context) error {
+// savedOrigin is the two lines that are stored beside the state.
+type savedOrigin struct{ founding, fingerprint string }
+
+func (c *copier) loadOrigin(ctx context.Context) error {
 	data, err := c.readSaved(ctx, foundingSuffix)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !isDenied(err) {
 		return fmt.Errorf("read the state: %w", err)
 	}
-	c.founding = strings.TrimSpace(string(data))
-	c.savedFounding = c.founding
+	founding, rest, _ := strings.Cut(string(data), "\n")
+	c.founding, c.savedOrigin = founding, savedOrigin{founding, strings.TrimSpace(rest)}
+	if err := json.Unmarshal([]byte(cmp.Or(c.savedOrigin.fingerprint, "{}")), &c.fingerprint); err != nil {
+		return fmt.Errorf("%s is damaged; remove it: %w", c.stateFile+c.stateKey+foundingSuffix, err)
+	}
 	return nil
 }
 
-// saveFounding comes after the state is saved, so that an old position is never taken for one of the new history.
-func (c *copier) saveFounding(ctx context.Context) error {
-	if c.founding == c.savedFounding {
-		return nil
-	}
-	if err := c.writeSaved(ctx, foundingSuffix, []byte(c.founding)); isDenied(err) {
-		c.warnOncef("Warning: this user may not write %q, so a later run can miss that the source was founded again.", c.stateKey+foundingSuffix)
-	} else if err != nil {
+// saveOrigin comes after the state is saved, so that an old position is never taken for one of the new history.
+func (c *copier) saveOrigin(ctx context.Context) error {
+	data, err := json.Marshal(c.fingerprint)
+	now := savedOrigin{c.founding, string(data)}
+	if err != nil || now == c.savedOrigin {
 		return err
 	}
-	c.savedFounding = c.founding
+	if err := c.writeSaved(ctx, foundingSuffix, []byte(now.founding+"\n"+now.fingerprint)); isDenied(err) {
+		c.warnOncef("Warning: this user may not write %q, so a later run can miss that the source has gone back.", c.stateKey+foundingSuffix)
+	} else if err != nil {
+		return fmt.Errorf("save the state: %w", err)
+	}
+	c.savedOrigin, c.originDue = now, time.Now().Add(originPause)
 	return nil
 }

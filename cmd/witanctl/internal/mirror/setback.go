@@ -34,11 +34,11 @@ func (c *copier) checkHistory(ctx context.Context, index uint64) error {
 				return err
 			}
 			c.warnf("Comparing both sides again: the source %s, but lacks nothing that the destination has.", cause)
-			c.state.Index, c.copied, founding = 0, 0, stats.Origin.Founding
+			c.state.Index, c.copied, c.fingerprint, founding = 0, 0, fingerprint{}, stats.Origin.Founding
 		}
 	}
 	c.state.Source, c.founding = c.from.identity(), founding
-	if c.started && founding != c.savedFounding {
+	if c.started && founding != c.savedOrigin.founding {
 		return c.saveState(ctx, c.state.Index)
 	}
 	return nil
@@ -57,6 +57,12 @@ func (c *copier) findBreak(ctx context.Context, stats sourceStats, index uint64)
 		return "was founded again", nil
 	case index < c.copied:
 		return fmt.Sprintf("has lost data (it is at %s %d but was at %d)", c.unit(), index, c.copied), nil
+	}
+	switch err := c.checkFingerprint(ctx); {
+	case errors.Is(err, errOtherHistory):
+		return "was set back, as to a disk snapshot", nil
+	case err != nil:
+		return "", err
 	case known, c.keepExtra:
 		return "", nil
 	case c.copied < now.FirstIndex && now.FirstIndex <= index:
@@ -107,7 +113,11 @@ func (c *copier) checkLosses(ctx context.Context, stats sourceStats, cause strin
 	if c.keepExtra {
 		return fmt.Errorf("the source %s; another run overwrites the destination's keys, which may be newer", cause)
 	}
-	lost, err := c.findLosses(ctx, stats, stats.Origin.FirstIndex)
+	began := stats.Origin.FirstIndex
+	if stats.Origin.Founding == c.founding { // it was set back to some later point
+		began = 0
+	}
+	lost, err := c.findLosses(ctx, stats, began)
 	if isGap(err) || kvclient.IsFuture(err) {
 		lost, err = c.findLosses(ctx, stats, 0)
 	}
@@ -132,7 +142,7 @@ func (c *copier) findLosses(ctx context.Context, stats sourceStats, at uint64) (
 	// differences then only show that the copy was behind.
 	recovered := c.copied > 0 && c.founding != "" && stats.Origin.Parent == c.founding
 	_, prefix := splitIdentity(c.state.Source)
-	differing, ahead := map[string]tally{}, map[string]bool{}
+	held, differing, ahead := map[string]tally{}, map[string]tally{}, map[string]bool{}
 	_, err = s.merge(func(p pair) error {
 		group := ""
 		if prefix == "/" && len(stats.Groups) > 1 { // keys with the same first segment share a group
@@ -142,19 +152,28 @@ func (c *copier) findLosses(ctx context.Context, stats sourceStats, at uint64) (
 			ahead[group] = true
 		}
 		if c.destroys(p) || c.isSetBack(s, p) {
-			keys := differing[group]
+			kind := differing
+			if p.got != nil && !p.got.dir {
+				kind = held
+			}
+			keys := kind[group]
 			keys.add(c.to.absolute(p.key))
-			differing[group] = keys
+			kind[group] = keys
 		}
 		return nil
 	})
-	for group, keys := range differing {
-		if !ahead[group] {
-			lost.add(keys.first)
-			lost.n += keys.n - 1
+	// A key that the destination lacks may as well be a new key with a reused index, so values are named first.
+	return cmp.Or(sumExcept(held, ahead), sumExcept(differing, ahead)), err
+}
+
+func sumExcept(groups map[string]tally, except map[string]bool) (sum tally) {
+	for group, keys := range groups {
+		if !except[group] {
+			sum.add(keys.first)
+			sum.n += keys.n - 1
 		}
 	}
-	return lost, err
+	return sum
 }
 
 // isGap reports whether err says that the source's history does not reach back far enough.

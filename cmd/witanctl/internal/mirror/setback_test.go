@@ -1,9 +1,11 @@
 package mirror_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -119,6 +121,9 @@ func TestSourceLosesWrites(t *testing.T) {
 			}
 			s.runAll("", 1, stops)
 			s.runAll(" --follow", 1, stops)
+			if name == "wiped" { // neither the source's new keys nor directories count
+				s.runAll("", 1, stops+": 2 keys")
+			}
 
 			remove := func(suffix string) {
 				s.source.check(nil, os.Remove(filepath.Join(s.dir, "v2"+suffix)))
@@ -131,6 +136,81 @@ func TestSourceLosesWrites(t *testing.T) {
 			remove("")
 			s.runAll("", 0, "Copied")
 		})
+	}
+}
+
+// moveOn writes other keys, beyond all earlier numbers and a history of 20 events.
+func (s *standby) moveOn(compact bool) {
+	for i := range 30 {
+		s.write(fmt.Sprint("/app/later", i), "1")
+	}
+	if compact {
+		s.source.check(s.source.Compact(s.t.Context(), s.source.put("other", "1", 0)))
+	}
+}
+
+func (s *standby) remove(key string) {
+	s.from.remove(key)
+	s.source.txn(clientv3.OpDelete(key))
+}
+
+// A disk snapshot keeps the cluster id and the founding.
+func TestSourceIsSetBackAndMovesOn(t *testing.T) {
+	for _, tt := range []struct {
+		name, key, history string
+		follow             bool
+	}{
+		{"added", "/app/new", "1000", true},
+		{"added, with a gap", "/app/new", "20", false},
+		{"changed, with a gap", "/app/old", "20", false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newStandby(t, "--event-history", tt.history)
+			dir := filepath.Join(filepath.Dir(s.primary.DataDir), "earlier")
+			s.primary.Kill()
+			s.exec("cp", "-a", s.primary.DataDir, dir)
+			s.restart()
+			s.write(tt.key, "2")
+			if tt.follow {
+				var stoppers []func()
+				for _, line := range s.lines {
+					_, stop := s.start(line + " --follow")
+					stoppers = append(stoppers, func() { stop() })
+				}
+				witantest.Eventually(t, "the states name the key", func() bool {
+					v2, _ := os.ReadFile(filepath.Join(s.dir, "v2.founding"))
+					v3, _ := os.ReadFile(filepath.Join(s.dir, "v3.founding"))
+					return strings.Count(string(v2)+string(v3)+string(s.destination.key("tree/state.founding").GetValue()), `"key"`) == 2*len(s.lines)
+				})
+				for _, stop := range stoppers {
+					stop()
+				}
+			} else {
+				s.runAll("", 0, "Copied")
+			}
+			s.restart("--data-dir", dir)
+			s.moveOn(tt.history == "20")
+			const stops = "only copy of newer changes: 1 key"
+			s.runAll(" --follow", 1, stops)
+			s.runAll("", 1, stops)
+		})
+	}
+}
+
+func TestGapAndWritesAtTheDestinationAreRepaired(t *testing.T) {
+	s := newStandby(t, "--event-history", "20", "--groups", "4")
+	for _, gap := range []bool{false, true} {
+		s.write("/app/kept", "1")
+		s.write("/app/last", "1")
+		s.runAll("", 0, "Copied")
+		s.remove("/app/last")
+		s.to.set("/app/old", "stray", nil)
+		s.destination.txn(clientv3.OpPut("/app/old", "stray"), clientv3.OpDelete("/app/kept"), clientv3.OpDelete("tree/app/kept"))
+		if gap {
+			s.moveOn(true)
+		}
+		s.runAll("", 0, "Copied")
+		s.expectEqual("/app/", "/app/")
 	}
 }
 
@@ -158,8 +238,12 @@ func TestRecoveryWithoutLoss(t *testing.T) {
 func TestPlannedMoveOfTheSource(t *testing.T) {
 	s := newStandby(t)
 	dir := filepath.Join(filepath.Dir(s.primary.DataDir), "moved")
+	s.write("/app/moved", "1")
+	s.runAll("", 0, "Copied")
 	s.restoreInto(dir, "--index-bump", "1000")
 	s.restart("--data-dir", dir)
 	s.write("/app/old", "written since")
 	s.runAll("", 0, "lacks nothing")
+	s.write("/app/old", "and again")
+	s.runAll("", 0, "Copied") // the version of /app/moved is older than the source's history
 }

@@ -48,7 +48,7 @@ func (c *copier) loadState(ctx context.Context) error {
 		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", c.stateFile+c.stateKey)
 	}
 	c.state, c.copied, c.started = saved, saved.Index, true
-	return c.loadFounding(ctx)
+	return c.loadOrigin(ctx)
 }
 
 // splitIdentity returns the cluster id and the prefix of a side. A prefix of v3 is quoted, and so equals none of v2.
@@ -112,11 +112,11 @@ func (c *copier) saveState(ctx context.Context, index uint64) error {
 	if err == nil {
 		err = c.writeSaved(ctx, "", data)
 	}
-	if err == nil {
-		err = c.saveFounding(ctx)
-	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)
+	}
+	if index == 0 || c.founding != c.savedOrigin.founding { // what is stored may be of another history
+		return c.saveOrigin(ctx)
 	}
 	return nil
 }

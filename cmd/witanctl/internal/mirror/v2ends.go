@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 // v2ends copy from v2. They hold both sides in memory, because etcd lists a tree only as a whole.
@@ -120,6 +121,15 @@ func (m *v2ends) read(ctx context.Context, at uint64) (snapshot, error) {
 	return snapshot{index, m.destination.view(source).sorted(), destination.sorted(), source}, err
 }
 
+func (m *v2ends) lookUpSource(ctx context.Context, key string, at uint64) (*node, error) {
+	if at > 0 && m.founding == "" { // such a source may ignore atIndex
+		return nil, client.ErrHistoryCleared
+	}
+	side := *m.source
+	side.at = at
+	return side.lookUp(ctx, key)
+}
+
 func (m *v2ends) checkSource(_ context.Context, s snapshot) error {
 	if len(s.tree) == 0 {
 		return fmt.Errorf("the source has no %q; check PREFIX and --from", m.source.prefix)
@@ -141,6 +151,7 @@ func (m *v2ends) write(ctx context.Context, s snapshot) (size, writes int, _ err
 	}
 	for key, n := range s.tree {
 		m.noteNumbered(key)
+		m.fingerprint.add(key, n.modified, n)
 		if !m.source.witan && strings.Contains(n.value, "\ufffd") {
 			m.warnOncef("Warning: etcd shows bytes that are not UTF-8 as U+FFFD, and they are copied so; check %q.", m.source.absolute(key))
 		}

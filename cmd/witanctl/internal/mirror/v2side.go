@@ -38,7 +38,7 @@ type v2side struct {
 	role
 	client *client.Client
 	prefix string
-	at     uint64 // the index at which walk reads; 0 for the present
+	at     uint64 // the index at which walk and lookUp read; 0 for the present
 
 	clusterID string
 	witan     bool // it has batches and reliable streams, and lists hidden keys
@@ -137,7 +137,7 @@ func (s *v2side) newNode(n *client.Node) *node {
 }
 
 func (s *v2side) lookUp(ctx context.Context, key string) (*node, error) {
-	r, err := s.client.Get(ctx, s.absolute(key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true})
+	r, err := s.client.Get(ctx, s.absolute(key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true, AtIndex: s.at})
 	if client.IsMissing(err) {
 		return nil, nil
 	}

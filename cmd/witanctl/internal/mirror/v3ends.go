@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
@@ -95,6 +98,15 @@ func (c *v3ends) read(ctx context.Context, first uint64) (snapshot, error) {
 		revision, err = c.source.oldest(ctx, revision)
 	}
 	return c.at(ctx, revision), err
+}
+
+func (c *v3ends) lookUpSource(ctx context.Context, key string, at uint64) (*node, error) {
+	request := &pb.RangeRequest{Key: []byte(c.source.absolute(key)), Revision: int64(at)}
+	r, err := call(ctx, c.source, c.source.kv.Range, request, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	if len(r.GetKvs()) == 0 {
+		return nil, err
+	}
+	return c.newNode(c.source, r.Kvs[0])
 }
 
 func (c *v3ends) checkSource(ctx context.Context, s snapshot) error {

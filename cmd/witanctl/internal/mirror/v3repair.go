@@ -33,6 +33,7 @@ func (c *v3ends) repair(ctx context.Context, revision uint64, onlyLost bool) (ke
 	keys, err = c.at(ctx, revision).merge(func(p pair) error {
 		if p.want != nil {
 			ids = append(ids, p.want.lease)
+			c.fingerprint.add(p.key, p.want.modified, p.want)
 		}
 		if skip := onlyLost && p.kind != diffMissing || c.keepExtra && p.kind == diffExtra; !skip {
 			ops := c.operations(p.changes)
