@@ -27,6 +27,7 @@ func TestRoundTrip(t *testing.T) {
 		query      string
 		size, puts int
 	}{
+		{"", 0, 1}, // as the marker of a kept backup
 		{"", 1000, 1},
 		{"?endpoint=http://store.test", partBytes, 1},
 		{"?endpoint=http://store.test", 2 * partBytes, 2},
@@ -42,7 +43,7 @@ func TestRoundTrip(t *testing.T) {
 			t.Errorf("%+v: %d PUTs", tt, len(puts))
 		}
 		for _, r := range puts {
-			if r.ContentLength <= 0 || r.Header.Get("Content-MD5") == "" || r.Header.Get("X-Amz-Content-Sha256") != "UNSIGNED-PAYLOAD" {
+			if r.ContentLength < int64(min(tt.size, 1)) || r.Header.Get("Content-MD5") == "" || r.Header.Get("X-Amz-Content-Sha256") != "UNSIGNED-PAYLOAD" {
 				t.Errorf("%+v: a PUT of %d bytes with %v", tt, r.ContentLength, r.Header)
 			}
 		}
