@@ -69,7 +69,8 @@ func (c *copier) loadOrigin(ctx context.Context) error {
 		return fmt.Errorf("read the state: %w", err)
 	}
 	founding, rest, _ := strings.Cut(string(data), "\n")
-	c.founding, c.savedOrigin = founding, savedOrigin{founding, strings.TrimSpace(rest)}
+	c.founding = strings.Trim(founding, "\ufeff \t\r")
+	c.savedOrigin = savedOrigin{c.founding, strings.TrimSpace(rest)}
 	if err := json.Unmarshal([]byte(cmp.Or(c.savedOrigin.fingerprint, "{}")), &c.fingerprint); err != nil {
 		return fmt.Errorf("%s is damaged; remove it: %w", c.stateFile+c.stateKey+foundingSuffix, err)
 	}
