@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
@@ -26,9 +27,10 @@ func TestInitialMembersGetTheSameState(t *testing.T) {
 	var reports [2]offline.DirReport
 	for i, r := range []io.Reader{onDisk(t, withChecksum(file)), bytes.NewReader(file)} {
 		c := founder(i, t.TempDir())
+		c.Now = func() time.Time { return time.Date(2027, 1, 1, 0, 0, i, 0, time.UTC) }
 		restored, err := offline.Restore(t.Context(), c, r, offline.DefaultIndexBump)
 		must(t, err)
-		if restored.FlatKeys != 251 || restored.FirstRevision != 300+offline.DefaultIndexBump || restored.Etcd.Checksummed != (i == 0) {
+		if restored.FlatKeys != 251 || restored.FirstRevision != 11_576_800_000_000+25_000*int64(i) || restored.Etcd.Checksummed != (i == 0) {
 			t.Errorf("%+v, %+v", restored, restored.Etcd)
 		}
 		if id, err := datadir.LoadIdentity(c.DataDir); err != nil || !id.V3Auth.Enabled || !id.ClaimsV3 {
