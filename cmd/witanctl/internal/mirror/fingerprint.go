@@ -34,6 +34,8 @@ type version struct {
 	Index   uint64 `json:"index"`
 	Sum     uint16 `json:"sum"` // too short to give the value away
 	Removed bool   `json:"removed,omitempty"`
+	// Existed is an index at which a removed key was there, or 0. Its absence alone fits any history.
+	Existed uint64 `json:"existed,omitempty"`
 }
 
 func checksum(n *node) uint16 { return uint16(crc32.ChecksumIEEE([]byte(n.value))) }
@@ -62,6 +64,9 @@ func (f *fingerprint) add(key string, index uint64, n *node) {
 	if i := f.find(key); i >= 0 {
 		if f.Versions[i].Index > index {
 			return
+		}
+		if was := f.Versions[i]; v.Removed && !was.Removed {
+			v.Existed = was.Index
 		}
 		f.Versions = slices.Delete(f.Versions, i, i+1)
 	}
@@ -97,11 +102,17 @@ func (f *fingerprint) contradicts(n *node) bool {
 }
 
 // checkFingerprint returns errOtherHistory if the source was set back. It reads each version at its index. If the
-// history lacks the newest, and a comparison of all keys is about to overwrite the destination, it checks those keys.
+// newest is a removal or has left the history, and a comparison of all keys is about to overwrite the destination, it
+// checks those keys.
 func (c *copier) checkFingerprint(ctx context.Context) error {
 	var reached atomic.Bool
 	versions := c.fingerprint.Versions
 	err := inParallel(versions, func(v version) error {
+		if v.Existed > 0 {
+			if n, err := c.ends.lookUpSource(ctx, string(v.Key), v.Existed); n == nil && err == nil {
+				return errOtherHistory
+			}
+		}
 		n, err := c.ends.lookUpSource(ctx, string(v.Key), v.Index)
 		switch {
 		case isGap(err), kvclient.IsFuture(err):
@@ -109,7 +120,7 @@ func (c *copier) checkFingerprint(ctx context.Context) error {
 		case err != nil:
 		case n == nil && !v.Removed:
 			return errOtherHistory
-		case v.Index == versions[len(versions)-1].Index:
+		case !v.Removed && v.Index == versions[len(versions)-1].Index:
 			reached.Store(true)
 		}
 		if v.contradicts(n) {

@@ -197,6 +197,32 @@ func TestSourceIsSetBackAndMovesOn(t *testing.T) {
 	}
 }
 
+// The keys that changed last are gone, as those of locks are.
+func TestSetBackBehindShortLivedKeys(t *testing.T) {
+	s := newStandby(t)
+	dir := filepath.Join(filepath.Dir(s.primary.DataDir), "earlier")
+	s.primary.Kill()
+	s.exec("cp", "-a", s.primary.DataDir, dir)
+	s.restart()
+	out, stop := s.start(s.lines[1] + " --follow")
+	out.await(t, "Resumed")
+	s.write("/app/new", "1")
+	for i := range 16 {
+		s.write(fmt.Sprint("/app/lock", i), "1")
+		s.remove(fmt.Sprint("/app/lock", i))
+	}
+	witantest.Eventually(t, "the state names only removed keys", func() bool {
+		saved, _ := os.ReadFile(filepath.Join(s.dir, "v3.founding"))
+		return strings.Count(string(saved), `"removed"`) == 16
+	})
+	stop()
+	s.run(s.lines[1], 0, "Copied")
+	s.restart("--data-dir", dir)
+	s.moveOn(false)
+	s.moveOn(false)
+	s.run(s.lines[1], 1, "only copy of newer changes")
+}
+
 func TestGapAndWritesAtTheDestinationAreRepaired(t *testing.T) {
 	s := newStandby(t, "--event-history", "20", "--groups", "4")
 	for _, gap := range []bool{false, true} {
