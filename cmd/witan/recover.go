@@ -188,8 +188,12 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		voters++
 	}
 	fmt.Fprintln(w, "This was a dry run; nothing was changed.")
-	if slices.ContainsFunc(all, isRejected) {
-		fmt.Fprintln(w, "A rejected directory may hold writes that the others have lost, whatever the indexes say. Keep it, and see WitanDataDiffers in docs/alerts.md.")
+	if len(all) > 1 && slices.ContainsFunc(all, isRejected) {
+		fmt.Fprintln(w, "These directories may have different pasts. The counts above are then wrong, and any directory may hold writes that the others have lost.")
+		fmt.Fprintln(w, "Keep copies of all, and see WitanDataDiffers in docs/alerts.md. To go on with a machine that was not set back: witan recover --apply DIR")
+		if 2*intact <= voters {
+			return // no directory can be recommended
+		}
 	}
 	if 2*intact > voters {
 		adviseStart(w, best, all, intact, voters)

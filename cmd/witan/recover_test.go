@@ -20,6 +20,7 @@ func TestAdviseRecovery(t *testing.T) {
 		"witan recover --apply a\n":           {{}, damaged},
 		"Then replace each member":            {{}, {}, damaged},
 		"that the others have lost":           {{}, {}, {Rejected: "it differs"}},
+		"--apply DIR\n":                       {{Rejected: "it is old"}, {Rejected: "it is old"}, {}},
 		"witanctl member update 1 ":           {moved, moved, moved},
 	} {
 		for i := range all {
