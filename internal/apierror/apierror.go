@@ -63,6 +63,6 @@ func (e *Error) Retry(after time.Duration) *Error {
 // Error returns the cause.
 func (e *Error) Error() string { return e.Cause }
 
-// CauseTrailer is the gRPC trailer that has the cause, if the status must have the fixed text that makes etcd's Go
-// client repeat a call.
+// CauseTrailer is the gRPC trailer with the cause of a rejection that may be repeated. The status may have a fixed text
+// instead, which makes etcd's Go client repeat a write.
 const CauseTrailer = "witan-cause-bin"

@@ -101,10 +101,9 @@ func (c *Call) Outcome(err error) error {
 		return err
 	}
 	if e.Kind == apierror.Unavailable || e.Kind == apierror.TooManyRequests {
-		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1)))))
+		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1))), apierror.CauseTrailer, e.Cause))
 		unrepeated := c.Route.Effect != route.Reads || e.Kind == apierror.Unavailable && slices.Contains(unrepeatedReads, c.Method)
 		if unrepeated && metadata.ValueFromIncomingContext(c.ServerStream.Context(), rpctypes.MetadataClientAPIVersionKey) != nil {
-			c.SetTrailer(metadata.Pairs(apierror.CauseTrailer, e.Cause))
 			return errRepeatable
 		}
 	}
