@@ -19,7 +19,8 @@ type usersHash struct {
 }
 
 // of names each field, so that the hash depends neither on fields that a release adds, nor on whether a
-// list is nil or empty after a snapshot.
+// list is nil or empty after a snapshot. It may cover only what cannot change without the version. That rules out
+// Unified, which the rise of a new cluster's version turns on.
 func (u *usersHash) of(t membership.AuthTables) state {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -27,7 +28,7 @@ func (u *usersHash) of(t membership.AuthTables) state {
 		return state{t.Version(), u.hash}
 	}
 	h := fnv.New64a()
-	fmt.Fprintln(h, t.Version(), t.V2.Enabled, t.V3.Enabled, t.V3.Unified)
+	fmt.Fprintln(h, t.Version(), t.V2.Enabled, t.V3.Enabled)
 	for _, name := range slices.Sorted(maps.Keys(t.V2.Users)) {
 		fmt.Fprintf(h, "v2 user %q %q %q\n", name, t.V2.Users[name].Hash, t.V2.Users[name].Roles)
 	}

@@ -16,7 +16,11 @@ func TestUsersHashNeverChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := new(usersHash).of(tables), (state{5, 0xd721cbcf43ef0182}); got != want {
+	risen := membership.AuthTables{V2: tables.V2, V3: tables.V3.WithUnified(true)}
+	if before, after := new(usersHash).of(tables), new(usersHash).of(risen); before != after {
+		t.Errorf("the rise of the cluster's version turns %#x into %#x", before, after)
+	}
+	if got, want := new(usersHash).of(tables), (state{5, 0xbefb0d4ae3ecc6ed}); got != want {
 		t.Errorf("%#x, want %#x", got, want)
 	}
 }
