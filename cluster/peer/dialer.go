@@ -77,6 +77,9 @@ func hostOf(u *url.URL) string {
 	return u.Host
 }
 
+// directClient ignores HTTP_PROXY, as raft's connections do, so both agree on whether a member can be reached.
+var directClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
 // do sends a request, with a body of JSON or none, to the peer port at a URL. Only with http does it follow a
 // redirect, which could lead to http.
 func (d Dialer) do(ctx context.Context, method, peerURL, path string, body io.Reader) (*http.Response, error) {
@@ -92,7 +95,7 @@ func (d Dialer) do(ctx context.Context, method, peerURL, path string, body io.Re
 		req.Header.Set("Content-Type", "application/json")
 	}
 	if u.Scheme == "http" && d.Network == nil {
-		return http.DefaultClient.Do(req)
+		return directClient.Do(req)
 	}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, u) }
 	once := &http.Transport{DisableKeepAlives: true, DialContext: dial} // dial adds TLS
