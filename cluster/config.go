@@ -104,7 +104,7 @@ type Config struct {
 
 	SnapshotCount   uint64        // log entries between snapshots
 	Heartbeat       time.Duration // between a leader's heartbeats
-	ElectionTimeout time.Duration // without a leader until a member stands for election, on average
+	ElectionTimeout time.Duration // without a leader until a member stands for election, at least
 	RequestTimeout  time.Duration // of a request that needs a quorum; 0 means 5 s plus two election timeouts
 
 	// Waiting is called during Open with a description of what the start is waiting for. It must

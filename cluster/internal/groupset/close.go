@@ -1,15 +1,6 @@
 package groupset
 
-import (
-	"errors"
-
-	"github.com/witan-kv/witan/cluster/internal/leadership"
-)
-
-// HandOver moves this member's leaderships to others, as far as they accept.
-func (s *Set) HandOver() {
-	leadership.HandOver(s.Replicas(), s.Members.Directory.OtherVoterIDs(), s.Members.Transport)
-}
+import "errors"
 
 // EndWatches ends the watches of both APIs. It does not wait for them.
 func (s *Set) EndWatches() {

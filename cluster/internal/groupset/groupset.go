@@ -2,7 +2,7 @@
 // groups of the v2 API, and the v3 group, which a running cluster gains.
 //
 // The steps of the start are [Set.OpenStores], [Set.OpenLog], [Set.StartReplicas] and [Set.Start]. Those of
-// the stop are [Set.HandOver], [Set.EndWatches], [Set.CloseLog], [Set.Wait] and [Set.CloseStores]. Package
+// the stop are [Set.EndWatches], [Set.CloseLog], [Set.Wait] and [Set.CloseStores]. Package
 // startup takes them, in these orders.
 package groupset
 

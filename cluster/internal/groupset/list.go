@@ -154,5 +154,7 @@ func (s *Set) BalancedReplicas() []*replica.Replica {
 // InSync reports whether this member has caught up and follows a leader in every group. A learner that
 // falls behind loses its leaders (leadership.Follow).
 func (s *Set) InSync() bool {
-	return s.Life.Reached(lifecycle.Serving) && !slices.ContainsFunc(s.Replicas(), func(r *replica.Replica) bool { return r.LeaderInfo().ID == 0 })
+	return s.Life.Reached(lifecycle.Serving) &&
+		!slices.ContainsFunc(s.Transfers.Active(), func(p catchup.Progress) bool { return p.Step != catchup.Send }) &&
+		!slices.ContainsFunc(s.Replicas(), func(r *replica.Replica) bool { return r.LeaderInfo().ID == 0 })
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/beat"
 )
 
@@ -25,10 +24,7 @@ const (
 // away when it leads at least two more than another member. All fields are required.
 type Balancer struct {
 	Groups          func() []*replica.Replica
-	Members         *membership.State
-	Directory       *membership.Directory
-	Transport       *peer.Transport
-	Dialer          peer.Dialer
+	Members         *membership.Manager
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
 }
@@ -59,41 +55,13 @@ func (b *Balancer) balance(ctx context.Context) {
 	if r == nil {
 		return
 	}
-	for _, target := range r.Voters() {
-		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) && b.keepsUp(ctx, r, target) {
-			moved := r.TransferLeader(target, b.ElectionTimeout)
-			b.Log.Info().Any("group", r.Label()).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
-				Msg("leadership given away to spread the load")
-			return
-		}
-	}
-}
-
-// canLead reports whether a member has been alive for minUptime, accepts a connection now, and has not
-// given its groups away on request.
-// The probe is needed because a stopped member counts as alive for five more seconds, and a leader
-// drops proposals while it tries to transfer.
-func (b *Balancer) canLead(ctx context.Context, member uint64) bool {
-	since, alive := b.Transport.Alive(member)
-	if !alive || time.Since(since) < minUptime*b.ElectionTimeout {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
-	defer cancel()
-	record, _ := b.Members.Record(member)
-	return !record.Leaving && b.Transport.Probe(ctx, member) == nil && !slices.ContainsFunc(b.Directory.Addresses(member), func(u string) bool {
-		d, err := b.Dialer.Describe(ctx, u)
-		return err == nil && d.Resting
+	candidates := slices.DeleteFunc(r.Voters(), func(id uint64) bool {
+		since, _ := b.Members.Transport.Alive(id)
+		return led[r.Self] < led[id]+2 || time.Since(since) < minUptime*b.ElectionTimeout
 	})
-}
-
-// keepsUp reports whether a member has all that is committed now, a tick later. A transfer would wait for it.
-func (b *Balancer) keepsUp(ctx context.Context, r *replica.Replica, member uint64) bool {
-	position, ok := r.Host.Position(r.Shard)
-	select {
-	case <-time.After(r.Tick):
-		return ok && b.Transport.Acknowledged(member, r.Shard) >= position.Commit
-	case <-ctx.Done():
-		return false
+	if target, ready := b.Members.Successor(ctx, candidates, r); ready {
+		moved := r.TransferLeader(target, b.ElectionTimeout)
+		b.Log.Info().Any("group", r.Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
+			Msg("leadership given away to spread the load")
 	}
 }

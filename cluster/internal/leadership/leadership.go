@@ -10,11 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-const (
-	campaignInterval = 10 * time.Millisecond
-	handOverTimeout  = time.Second            // for all groups together
-	transferTimeout  = 300 * time.Millisecond // for one group and one target
-)
+const campaignInterval = 10 * time.Millisecond
 
 // CampaignIfAlone starts an election at once if this member is the only voter of r. Dragonboat
 // would wait a whole election timeout first. It returns when the group has a leader, when it turns
@@ -32,22 +28,6 @@ func CampaignIfAlone(ctx context.Context, r *replica.Replica, transport *peer.Tr
 			transport.Campaign(r.Shard)
 		default:
 			return
-		}
-	}
-}
-
-// HandOver transfers each group that this member leads to the first of targets that is alive and
-// accepts, so that clients need not wait for an election. It gives up after a second.
-func HandOver(replicas []*replica.Replica, targets []uint64, transport *peer.Transport) {
-	deadline := time.Now().Add(handOverTimeout)
-	for _, r := range replicas {
-		for _, target := range targets {
-			if !r.IsLeader() || time.Now().After(deadline) {
-				break
-			}
-			if _, alive := transport.Alive(target); alive {
-				r.TransferLeader(target, min(time.Until(deadline), transferTimeout))
-			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,9 @@ import (
 // movePause is the time between two attempts to transfer a group.
 const movePause = 20 * time.Millisecond
 
+// handOverTimeout limits the transfers at a stop. Waiting longer would only delay the election.
+const handOverTimeout = time.Second
+
 // restTime is how long balancers give no group to a member after Move, unless it restarts.
 const restTime = time.Hour
 
@@ -24,7 +28,7 @@ var (
 	ErrBadTransferee = errors.New("cluster: the leadership can only go to a voting member that runs")
 )
 
-// Mover gives this member's leaderships away on request. All fields are required. It is safe for
+// Mover gives this member's leaderships away, on request or at a stop. All fields are required. It is safe for
 // concurrent use.
 type Mover struct {
 	Main     func() *replica.Replica // the group whose leader clients see
@@ -32,6 +36,7 @@ type Mover struct {
 	Members  *membership.Manager
 
 	movedAway atomic.Pointer[time.Time] // when Move last began; nil if it has failed
+	stopping  atomic.Bool
 }
 
 // Move makes target the leader of the main group, which this member must lead, and of the other groups
@@ -62,9 +67,32 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 	return nil
 }
 
-// Resting reports whether this member declines the groups that a balancer would give it. That ends early
-// when it leads the main group again.
+// HandOver transfers the groups of a member that stops, so that clients need not wait for an election.
+func (m *Mover) HandOver() {
+	m.stopping.Store(true)
+	led := slices.DeleteFunc(m.Replicas(), func(r *replica.Replica) bool { return !r.IsLeader() })
+	if len(led) == 0 {
+		return
+	}
+	target, _ := m.Members.Successor(context.Background(), m.Members.Directory.OtherVoterIDs(), led...)
+	if target == 0 {
+		return
+	}
+	var wg sync.WaitGroup
+	for _, r := range m.Replicas() {
+		if r.IsLeader() {
+			wg.Go(func() { r.TransferLeader(target, handOverTimeout) })
+		}
+	}
+	wg.Wait()
+}
+
+// Resting reports whether this member would rather be given no group, after HandOver or Move. The rest after
+// Move ends early when the member leads the main group again.
 func (m *Mover) Resting() bool {
+	if m.stopping.Load() {
+		return true
+	}
 	moved := m.movedAway.Load()
 	if moved == nil {
 		return false

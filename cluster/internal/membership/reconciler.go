@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/lni/dragonboat/v4"
@@ -119,7 +117,7 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 	case stepPromote:
 		return r.Group.Host.SyncRequestAddReplica(ctx, r.Group.Shard, s.member, target, have.ConfigChangeID)
 	case stepHandOver:
-		return r.handOver(have)
+		return r.handOver(ctx)
 	case stepRemove:
 		return r.Group.Host.SyncRequestDeleteReplica(ctx, r.Group.Shard, s.member, have.ConfigChangeID)
 	case stepReached:
@@ -137,14 +135,10 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 var errNoSuccessor = errors.New("cluster: no other voter takes the leadership over")
 
 // handOver transfers the leadership of the group to another voter.
-func (r *Reconciler) handOver(have *dragonboat.Membership) error {
-	for _, successor := range slices.Sorted(maps.Keys(have.Nodes)) {
-		if successor == r.Group.Self {
-			continue
-		}
-		if _, alive := r.Manager.Transport.Alive(successor); alive && r.Group.TransferLeader(successor, r.ElectionTimeout) {
-			return nil
-		}
+func (r *Reconciler) handOver(ctx context.Context) error {
+	successor, _ := r.Manager.Successor(ctx, r.Manager.Directory.OtherVoterIDs(), r.Group)
+	if successor == 0 || !r.Group.TransferLeader(successor, r.ElectionTimeout) {
+		return errNoSuccessor
 	}
-	return errNoSuccessor
+	return nil
 }

@@ -82,15 +82,15 @@ const minElectionTimeout = 100 * time.Millisecond
 // fall on the same tick. So a tick is a whole heartbeat, unless the election timeout would then have
 // fewer than ten: Dragonboat draws each timeout in whole ticks, and equal draws can split a vote.
 //
-// A draw is between one and two times the value that Dragonboat is given, and the first tick comes early.
-// The value is chosen so that the first of two followers campaigns after about electionTimeout.
+// A draw is between one and two times the value that Dragonboat is given. The first tick may come right after
+// the leader's last message, so that value has a tick more: no member campaigns before electionTimeout.
 func NewTiming(heartbeat, electionTimeout time.Duration) Timing {
 	election, ticks := max(electionTimeout, minElectionTimeout), time.Duration(1)
 	if election < 10*heartbeat {
 		ticks = 2
 	}
 	tick := max((heartbeat / ticks).Truncate(time.Millisecond), time.Millisecond)
-	return Timing{Tick: tick, heartbeat: uint64(ticks), election: max(uint64(election*7/10/tick)+1, 5)}
+	return Timing{Tick: tick, heartbeat: uint64(ticks), election: uint64((election+tick-1)/tick) + 1}
 }
 
 // nodeHostConfig returns Dragonboat's settings. The measurements behind them are in docs/internals/libraries.md §5.

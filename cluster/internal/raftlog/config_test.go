@@ -20,11 +20,11 @@ func TestNewTiming(t *testing.T) {
 		heartbeat, election time.Duration
 		want                Timing
 	}{
-		{100 * ms, 1000 * ms, Timing{100 * ms, 1, 8}},
-		{100 * ms, 5000 * ms, Timing{100 * ms, 1, 36}},
-		{100 * ms, 500 * ms, Timing{50 * ms, 2, 8}},
-		{15 * ms, 0, Timing{7 * ms, 2, 11}},
-		{ms, 5 * ms, Timing{ms, 1, 71}},
+		{100 * ms, 1000 * ms, Timing{100 * ms, 1, 11}},
+		{100 * ms, 5000 * ms, Timing{100 * ms, 1, 51}},
+		{100 * ms, 500 * ms, Timing{50 * ms, 2, 11}},
+		{15 * ms, 0, Timing{7 * ms, 2, 16}},
+		{ms, 5 * ms, Timing{ms, 1, 101}},
 	} {
 		if got := NewTiming(c.heartbeat, c.election); got != c.want {
 			t.Errorf("NewTiming(%v, %v) = %+v, want %+v", c.heartbeat, c.election, got, c.want)

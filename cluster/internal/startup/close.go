@@ -38,7 +38,7 @@ func (p *Parts) Close() error {
 // handOver moves this member's leaderships to others, as far as they accept. It never fails.
 func (p *Parts) handOver() error {
 	if p.Life.Reached(lifecycle.Serving) {
-		p.Groups.HandOver()
+		p.Mover.HandOver()
 	}
 	return nil
 }

@@ -101,10 +101,7 @@ func (s *starter) startBackground() {
 	}
 	s.wg.Go(func() { monitor.Run(ctx) })
 	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })
-	balancer := leadership.Balancer{
-		Groups: s.Groups.BalancedReplicas, Members: table, Directory: s.Members.Directory,
-		Transport: transport, Dialer: s.cfg.Dialer, ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log,
-	}
+	balancer := leadership.Balancer{Groups: s.Groups.BalancedReplicas, Members: s.Members, ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log}
 	s.wg.Go(func() { balancer.Run(ctx) })
 	s.wg.Go(func() { leadership.RemindNonVoters(ctx, replicas, table, transport, s.cfg.ElectionTimeout/2) })
 	s.wg.Go(func() { leadership.Announce(ctx, replicas, table, transport, s.cfg.ElectionTimeout/5) })

@@ -41,7 +41,7 @@ type Config struct {
 	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to serve the other members on"`
 	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"log entries between two snapshots"`
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
-	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election"`
+	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election; each member waits between this time and about twice as long"`
 	CORS            List   `flag:"cors" help:"origins that browsers may call from, * for all (default none)"`
 	EnableV2        bool   `flag:"enable-v2" default:"true" help:"accepted: the v2 API is always on"`
 
