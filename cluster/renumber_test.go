@@ -149,8 +149,11 @@ func TestClusterBeginsWhereRestoreSays(t *testing.T) {
 				old := raiseNumbers(t, source, "old")
 				file, _ := clustertest.Backup(t, source)
 				c := clustertest.Prepare(t, clustertest.Options{Members: tt.members})
+				// Another restore since the backup has issued tokens.
+				other := raiseNumbers(t, clustertest.Restore(t, clustertest.Options{}, file).Nodes[0], "other")
 				var r offline.Restored
 				for i := range c.Nodes {
+					time.Sleep(time.Second)
 					cfg := c.Config(i).Offline()
 					cfg.RevisionBump, c.Config(i).ForceNewCluster = tt.revisionBump, tt.force
 					var err error
@@ -163,7 +166,7 @@ func TestClusterBeginsWhereRestoreSays(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 				c.Restart([]int{0, 1, 2}[:tt.members]...)
-				if got := raiseNumbers(t, c.Nodes[0], "new"); got.index != r.FirstIndex+1 || got.revision != r.FirstRevision+1 || got.users < old.users+1000 {
+				if got := raiseNumbers(t, c.Nodes[0], "new"); got.index != r.FirstIndex+1 || got.revision != r.FirstRevision+1 || got.users <= other.users {
 					t.Errorf("%+v follows index %d and revision %d", got, r.FirstIndex, r.FirstRevision)
 				}
 			})

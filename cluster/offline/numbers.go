@@ -19,9 +19,6 @@ const DefaultIndexBump = startindex.Gap
 // maxFirstIndex keeps later index arithmetic far from overflow.
 const maxFirstIndex = 1 << 62
 
-// leastUsersBump is more changes of users than a cluster makes after a backup. So a small bump ends all tokens too.
-const leastUsersBump = 1_000_000
-
 // start is where the numbers of a restored cluster begin.
 type start struct {
 	index    uint64
@@ -51,7 +48,9 @@ func (c *Config) planStart(info *backup.Info, users *v3auth.Table, bump uint64) 
 	}
 	usersVersion := cmp.Or(users, new(v3auth.Table)).Version
 	if exact {
-		s.index, s.revision, s.users = max(info.Index+bump, leastIndex), revision+bump, usersVersion+max(bump, leastUsersBump)
+		s.index, s.revision = max(info.Index+bump, leastIndex), revision+bump
+		// Only the clock ends the tokens of other restores. Members may differ here: the log keeps the first seed.
+		s.users = startindex.First(c.now(), max(newest, usersVersion), c.log())
 		return s, nil
 	}
 	first := startindex.First(c.now(), max(newest, usersVersion), c.log())
