@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -24,8 +25,7 @@ func (s *starter) reject(reason error) {
 
 // refused is peer.Config.Refused.
 func (s *starter) refused(by uint64, err error) {
-	// Only the text tells an old copy from a wiped directory. All releases send the same.
-	if !errors.Is(err, peer.ErrForeignData) || !strings.Contains(err.Error(), "is an older copy") {
+	if !errors.Is(err, peer.ErrForeignData) || !strings.Contains(err.Error(), membership.OlderCopy) {
 		s.rejections.Refused(by, err)
 		return
 	}
