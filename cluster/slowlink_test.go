@@ -173,7 +173,7 @@ func TestCatchingUpOnASlowLinkAmidWrites(t *testing.T) {
 				writers.Go(func() {
 					for ctx.Err() == nil {
 						_, _ = leader.Do(ctx, withTTL("/small", 600, false), 0) // it waits while there is no quorum
-						time.Sleep(20 * time.Millisecond)
+						time.Sleep(4 * time.Millisecond)
 					}
 				})
 				writers.Go(func() {

@@ -4,5 +4,8 @@
 // It replaces Dragonboat's TCP transport, which crashes on a malformed 20-byte packet and whose
 // handshakes block its accept loop. Here each connection has its own goroutine and deadlines. No
 // raft data is read before the sender is authenticated (handshake.go). Frames have a size limit and
-// a checksum (frame.go), and messages are validated before Dragonboat sees them (messages.go).
+// a checksum (frame.go).
+//
+// Raft messages do not pass unchanged: in both directions they go through the rules that
+// cluster/internal/raftfilter/README.md lists.
 package peer

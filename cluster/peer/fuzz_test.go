@@ -47,8 +47,8 @@ func FuzzConnection(f *testing.F) {
 		}
 		for len(b.messages) > 0 {
 			for _, m := range (<-b.messages).Requests {
-				if err := checkHeader(&m, Position{Term: 100}); err != nil || m.From != alice || m.To != bob {
-					t.Errorf("%+v came through: %v", m, err)
+				if m.From != alice || m.To != bob || m.Term > 1<<21 || max(m.LogIndex, m.Commit) >= 1<<62 || !pb.IsEmptySnapshot(m.Snapshot) {
+					t.Errorf("%+v came through", m)
 				}
 			}
 		}

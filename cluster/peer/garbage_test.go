@@ -50,6 +50,7 @@ func TestGarbageEndsOnlyItsConnection(t *testing.T) {
 		"what is no chunk":           frame(frameChunk, bytes.Repeat([]byte{0x0a}, 300)),
 		"somebody else's messages":   frame(frameMessages, marshal(batchFrom(0x77, bob, 1))),
 		"messages to somebody else":  frame(frameMessages, marshal(batchFrom(alice, 0x77, 1))),
+		"a chunk for somebody else":  frame(frameChunk, pb.MustMarshal(new(chunkFrom(alice, 0x77, nil)))),
 		"messages of another source": frame(frameMessages, marshal(pb.MessageBatch{DeploymentId: testCluster, SourceAddress: "77"})),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,8 +77,8 @@ func TestGarbageEndsOnlyItsConnection(t *testing.T) {
 			}
 		})
 	}
-	if n := len(b.messages); n != 0 {
-		t.Errorf("%d batches were taken", n)
+	if n := len(b.messages) + len(b.chunks); n != 0 {
+		t.Errorf("%d batches or chunks were taken", n)
 	}
 	resp, err := http.Get("http://" + b.addr + "/version")
 	if err != nil {

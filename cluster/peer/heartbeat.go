@@ -1,9 +1,6 @@
 package peer
 
-import (
-	"github.com/lni/dragonboat/v4/raftio"
-	pb "github.com/lni/dragonboat/v4/raftpb"
-)
+import "github.com/witan-kv/witan/cluster/internal/raftfilter"
 
 // Heartbeats sends heartbeats to one member beside Dragonboat's, on a connection of its own. It is for one
 // goroutine at a time.
@@ -18,9 +15,9 @@ func (t *Transport) HeartbeatsTo(member uint64) *Heartbeats {
 // member must have led the shard in that term. The heartbeats commit nothing and confirm no read.
 func (h *Heartbeats) Send(terms map[uint64]uint64) {
 	cfg := &h.conn.t.cfg
-	batch := pb.MessageBatch{DeploymentId: cfg.Cluster, SourceAddress: Target(cfg.Self), BinVer: raftio.TransportBinVersion}
+	batch := newBatch(cfg.Cluster, cfg.Self)
 	for shard, term := range terms {
-		batch.Requests = append(batch.Requests, pb.Message{Type: pb.Heartbeat, ShardID: shard, From: cfg.Self, To: h.conn.to, Term: term})
+		batch.Requests = append(batch.Requests, raftfilter.Reminder(shard, cfg.Self, h.conn.to, term))
 	}
 	h.conn.sendBatch(batch)
 }

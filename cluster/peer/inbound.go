@@ -228,12 +228,7 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 			return fmt.Errorf("peer: message batch: %w", err)
 		}
 		t.appends.arrived(in.from, &batch)
-		t.takeStamps(in.from, batch.Requests)
-		if err := t.filter(in.caller, &batch); err != nil {
-			return err
-		}
-		t.messages(batch)
-		t.repeatTimeoutNow(batch)
+		return t.receiveBatch(in.caller, batch)
 	case frameChunk:
 		var chunk pb.Chunk
 		if err := chunk.Unmarshal(payload); err != nil {
@@ -250,5 +245,4 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 	default:
 		return fmt.Errorf("peer: unknown frame kind %d", kind)
 	}
-	return nil
 }

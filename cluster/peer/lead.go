@@ -7,6 +7,8 @@ import (
 	"time"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/raftfilter"
 )
 
 // backlogs knows whose heartbeats may wait behind entries. Dragonboat spreads the shards over several connections,
@@ -72,7 +74,7 @@ func (t *Transport) receiveLead(in *inbound, payload []byte) error {
 		return errors.New("peer: a malformed announcement of a leader")
 	}
 	shard, term := binary.BigEndian.Uint64(payload), binary.BigEndian.Uint64(payload[8:])
-	if p, here := t.cfg.Replicas.Position(shard); here && term != 0 && term <= p.Term+maxTermLead && t.cfg.Leads != nil {
+	if p, here := t.cfg.Replicas.Position(shard); here && raftfilter.Position(p).ValidTerm(term) && t.cfg.Leads != nil {
 		t.cfg.Leads(shard, in.from, term)
 	}
 	return nil

@@ -3,16 +3,15 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
 	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/raftfilter"
 )
 
-// Dragonboat trusts its messages. An impossible one makes it panic in one of its own goroutines,
-// where we cannot recover. So it gets only messages that a remote replica may send, with values in
-// a safe range.
-//
-// An invalid message is dropped. Its connection stays open, because it also carries valid messages.
+// This file connects the transport to raftfilter, which decides what happens to each raft message.
 
 // Replicas gives the transport the state of this member's replicas, against which it validates
 // messages. The methods are called concurrently.
@@ -38,140 +37,81 @@ type Position struct {
 	Grown  bool   // entries were appended since the replica started
 }
 
-const (
-	// maxTermLead is how far a message's term may be ahead of this replica's. No member misses so
-	// many elections, and an attacker would need 2^44 such steps to overflow the term.
-	maxTermLead = 1 << 20
-	// maxIndexLead is how many entries a leader may have sent that are not on its own disk yet.
-	maxIndexLead = 1 << 24
-	// maxIndex is above any real log index, and low enough that sums do not overflow.
-	maxIndex = 1 << 62
-)
+// filterReplicas adapts Replicas to raftfilter.Replicas.
+type filterReplicas struct{ Replicas }
 
-var (
-	errTerm    = errors.New("its term is out of range")
-	errIndex   = errors.New("its index is out of range")
-	errHint    = errors.New("its hint is missing")
-	errEntries = errors.New("its entries do not follow each other")
-	errPayload = errors.New("it has an unexpected payload")
-)
+func (r filterReplicas) Position(shard uint64) (raftfilter.Position, bool) {
+	p, ok := r.Replicas.Position(shard)
+	return raftfilter.Position(p), ok
+}
 
-// filter removes the messages that raft must not get from a batch. It returns an error, which ends the connection,
+func newFilter(t *Transport) *raftfilter.Filter {
+	cfg := raftfilter.Config{
+		Boots: t.cfg.Origin.Boots, Replicas: filterReplicas{t.cfg.Replicas}, Rejected: t.logRejected,
+		Heartbeat: t.cfg.Heartbeat, Applied: t.cfg.Applied, MaxUnapplied: t.cfg.MaxUnapplied,
+	}
+	if t.cfg.RoundTrip != nil {
+		cfg.RoundTrip = func(member, shard uint64, sent, answered time.Duration) {
+			t.backlogs.answer(remoteReplica{member, shard}, sent)
+			t.cfg.RoundTrip(member, answered-sent)
+		}
+	}
+	return raftfilter.New(cfg)
+}
+
+func newBatch(cluster, from uint64, messages ...pb.Message) pb.MessageBatch {
+	return pb.MessageBatch{DeploymentId: cluster, SourceAddress: Target(from), BinVer: raftio.TransportBinVersion, Requests: messages}
+}
+
+// receiveBatch gives a batch to raft, through the filter. It returns an error, which ends the connection,
 // if the batch names a wrong cluster, sender or receiver.
-func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
+func (t *Transport) receiveBatch(sender *caller, batch pb.MessageBatch) error {
 	if batch.DeploymentId != t.cfg.Cluster || batch.SourceAddress != Target(sender.from) || batch.BinVer != raftio.TransportBinVersion {
 		return fmt.Errorf("peer: a batch of %.20q came from %x", batch.SourceAddress, sender.from)
 	}
-	kept := batch.Requests[:0]
-	var more []pb.Message
 	for i := range batch.Requests {
-		m := &batch.Requests[i]
-		if m.From != sender.from || m.To != t.cfg.Self {
+		if m := &batch.Requests[i]; m.From != sender.from || m.To != t.cfg.Self {
 			return fmt.Errorf("peer: a message from %x to %x came from %x", m.From, m.To, sender.from)
 		}
-		p, here := t.cfg.Replicas.Position(m.ShardID)
-		if !here {
-			continue // the replica has not started yet
-		}
-		if err := t.check(sender, m, p); err != nil {
-			t.logRejected(sender.from, m, err)
-			continue
-		}
-		if t.preVotes.drops(m) {
-			continue
-		}
-		if m.Type == pb.Heartbeat && t.cfg.Heartbeat != nil {
-			t.cfg.Heartbeat(m.ShardID, m.From, m.Term)
-		}
-		if m.Type == pb.Heartbeat && m.Commit > p.Commit {
-			more = t.splitHeartbeat(m, p, more)
-		}
-		more = t.progress.received(m, more)
-		t.limitIntake(m)
-		kept = append(kept, *m)
 	}
-	clear(batch.Requests[len(kept):])
-	batch.Requests = append(kept, more...)
-	return nil
-}
-
-// check validates one message.
-func (t *Transport) check(sender *caller, m *pb.Message, p Position) error {
-	if err := checkHeader(m, p); err != nil {
-		return err
+	checkProposal := func(shard uint64, command []byte) error {
+		return t.cfg.Replicas.CheckProposal(shard, sender.from, sender.claim, command)
 	}
-	switch m.Type {
-	case pb.Replicate:
-		return t.checkReplicate(m, p)
-	case pb.Propose:
-		return t.checkPropose(sender, m)
-	case pb.ReplicateResp:
-		if !m.Reject && m.LogIndex > p.Last+maxIndexLead {
-			return errIndex
-		}
-	case pb.ReadIndex, pb.LeaderTransfer:
-		if m.Hint == 0 {
-			return errHint
-		}
+	var later []raftfilter.Delayed
+	batch.Requests, later = t.filter.Receive(batch.Requests, checkProposal, time.Since(t.epoch))
+	t.messages(batch)
+	for _, d := range later {
+		t.wg.Go(func() {
+			select {
+			case <-t.ctx.Done():
+			case <-time.After(d.Delay):
+				t.messages(newBatch(t.cfg.Cluster, sender.from, d.Message))
+			}
+		})
 	}
 	return nil
 }
 
-// checkHeader validates the fields that all types of messages have.
-func checkHeader(m *pb.Message, p Position) error {
-	switch m.Type {
-	case pb.Propose, pb.ReadIndex, pb.LeaderTransfer, pb.SnapshotReceived:
-		if m.Term != 0 { // these go to the leader of any term
-			return errTerm
-		}
-	case pb.NoOP, pb.Replicate, pb.ReplicateResp, pb.RequestVote, pb.RequestVoteResp, pb.Heartbeat, pb.HeartbeatResp,
-		pb.ReadIndexResp, pb.TimeoutNow, pb.RateLimit, pb.RequestPreVote, pb.RequestPreVoteResp:
-		if m.Term == 0 || m.Term > p.Term+maxTermLead {
-			return errTerm
-		}
-	default:
-		return errors.New("no replica sends its type")
+// Campaign makes this member's replica of a group start an election now, as in a leadership
+// transfer (Raft §3.10).
+func (t *Transport) Campaign(shard uint64) {
+	t.mu.Lock()
+	started := t.started
+	t.mu.Unlock()
+	if started {
+		t.messages(newBatch(t.cfg.Cluster, t.cfg.Self, raftfilter.Campaign(shard, t.cfg.Self)))
 	}
-	if m.LogIndex >= maxIndex || m.Commit >= maxIndex || m.LogTerm > p.Term+maxTermLead {
-		return errIndex
-	}
-	if !pb.IsEmptySnapshot(m.Snapshot) || len(m.Entries) > 0 && m.Type != pb.Replicate && m.Type != pb.Propose {
-		return errPayload
-	}
-	return nil
 }
 
-// splitHeartbeat moves the commit index of a heartbeat into an empty append, which it adds to more.
-// Dragonboat trusts the commit index of a heartbeat, but checks that of an append against its log.
-//
-// A leader's heartbeat commits only entries that this member has acknowledged. If the log ends
-// before them, the data directory was rolled back (docs/internals/libraries.md §0.5). A rollback shows before any new
-// entry is appended, so after that the message itself must be wrong.
-func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message) []pb.Message {
-	commit := m.Commit
-	m.Commit = p.Commit
-	last, term, ok := t.cfg.Replicas.Log(m.ShardID, commit)
-	switch {
-	case !ok || m.Term < p.Term:
-		return more
-	case commit > last && p.Grown:
-		t.logRejected(m.From, m, errIndex)
-		return more
-	case commit > last:
-		t.cfg.Replicas.Behind(m.ShardID, last, commit)
-		return more
-	case term == 0: // covered by a snapshot, so the commit index will pass it anyway
-		return more
-	}
-	return append(more, pb.Message{
-		Type: pb.Replicate, From: m.From, To: m.To, ShardID: m.ShardID, Term: m.Term, LogIndex: commit, LogTerm: term, Commit: commit,
-	})
+// Acknowledged returns how far a member has confirmed a shard's log while this one last led the shard.
+func (t *Transport) Acknowledged(member, shard uint64) uint64 {
+	return t.filter.Acknowledged(member, shard)
 }
 
 // logRejected logs a dropped message, as often as AllowLog permits.
-func (t *Transport) logRejected(member uint64, m *pb.Message, err error) {
-	if !errors.Is(err, ErrRelayed) && t.AllowLog(member) {
-		t.cfg.Logger.Warn().Err(err).Str("member", Target(member)).Uint64("shard", m.ShardID).Int32("type", int32(m.Type)).
+func (t *Transport) logRejected(m *pb.Message, err error) {
+	if !errors.Is(err, ErrRelayed) && t.AllowLog(m.From) {
+		t.cfg.Logger.Warn().Err(err).Str("member", Target(m.From)).Uint64("shard", m.ShardID).Int32("type", int32(m.Type)).
 			Uint64("term", m.Term).Uint64("logIndex", m.LogIndex).Msg("a raft message of another member is refused")
 	}
 }

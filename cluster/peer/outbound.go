@@ -133,15 +133,13 @@ func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled
 // messageConn sends message batches to one member. Dragonboat calls it from
 // one goroutine.
 type messageConn struct {
-	ctx     context.Context // ends its dials and writes
-	t       *Transport
-	to      uint64
-	posts   bool  // it carries posts, and no raft messages
-	link    *link // nil when not connected
-	buf     []byte
-	acks    ackFilter
-	nextAt  time.Time            // earliest time of the next dial
-	stamped map[uint64]time.Time // when a heartbeat last got a stamp, by shard
+	ctx    context.Context // ends its dials and writes
+	t      *Transport
+	to     uint64
+	posts  bool  // it carries posts, and no raft messages
+	link   *link // nil when not connected
+	buf    []byte
+	nextAt time.Time // earliest time of the next dial
 
 	claim   *Claim // of the member at the other end of link
 	checked uint64 // Transport.rechecks when it was last admitted
@@ -183,17 +181,11 @@ func fillFrame(messages []pb.Message) (n int) {
 }
 
 func (c *messageConn) sendBatch(batch pb.MessageBatch) {
-	now := time.Now()
-	if batch.Requests = c.acks.filter(batch.Requests, now); len(batch.Requests) == 0 {
+	now := time.Since(c.t.epoch)
+	if batch.Requests = c.t.filter.Send(batch.Requests, c.link != nil, now); len(batch.Requests) == 0 {
 		return
 	}
-	if c.link != nil { // the time to connect is no part of a round trip
-		c.stamp(batch.Requests, now)
-	}
-	c.t.withholdSizes(batch.Requests)
-	c.t.progress.sending(batch.Requests)
-	c.t.preVotes.sending(batch.Requests)
-	c.t.backlogs.sending(c.to, batch.Requests, now.Sub(c.t.epoch))
+	c.t.backlogs.sending(c.to, batch.Requests, now)
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
 		c.buf = make([]byte, need)

@@ -67,15 +67,12 @@ func (t *Transport) rejectSnapshot(in *inbound) {
 	}
 }
 
-// abandon makes Dragonboat delete a partial snapshot, by ending it with an empty chunk so that it is invalid.
-// Otherwise each broken transfer would keep its file for a quarter of an hour.
+// abandon makes Dragonboat delete a partial snapshot.
 func (t *Transport) abandon(s *snapshotStream) {
 	s.observed.finish(false)
 	if s.partial == 0 {
 		return
 	}
-	end := s.first
-	end.ChunkId, end.FileChunkId, end.ChunkSize, end.ChunkCount = s.stored, s.stored, 0, pb.LastChunkCount
 	s.partial = 0
-	t.chunks(end)
+	t.chunks(s.checked.Abort(s.stored))
 }

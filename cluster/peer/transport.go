@@ -11,6 +11,8 @@ import (
 	"github.com/lni/dragonboat/v4/config"
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/raftfilter"
 )
 
 // Config says who this member is and where the others are.
@@ -73,7 +75,7 @@ type Config struct {
 
 // Target returns the raft target that stands for a member: its id, which
 // never changes, so that moving a member does not touch raft membership.
-func Target(member uint64) string { return strconv.FormatUint(member, 16) }
+func Target(member uint64) string { return raftfilter.Target(member) }
 
 func parseTarget(target string) (uint64, error) {
 	return strconv.ParseUint(target, 16, 64)
@@ -84,7 +86,7 @@ func parseTarget(target string) (uint64, error) {
 // All methods may be called concurrently.
 type Transport struct {
 	cfg   Config
-	epoch time.Time // of the stamps in heartbeats
+	epoch time.Time // the times of filter and backlogs count from here
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -105,16 +107,12 @@ type Transport struct {
 	takesPosts map[uint64]bool // by member, as of its latest connection
 	outboxes   map[route]*outbox
 
-	budget    frameBudget
-	changes   configChanges
-	appends   appends
-	progress  progress
-	preVotes  preVotes
-	intake    intake
-	traffic   traffic
-	backlogs  *backlogs
-	repeating sync.Map // shards for which repeatTimeoutNow is running
-	streams   sync.Map // the snapshotConn that is sending, by remoteReplica
+	budget   frameBudget
+	filter   *raftfilter.Filter
+	appends  appends
+	traffic  traffic
+	backlogs *backlogs
+	streams  sync.Map // the snapshotConn that is sending, by remoteReplica
 
 	rechecks atomic.Uint64 // calls of Recheck
 	batches  atomic.Uint64 // see RaftBatches
@@ -139,19 +137,19 @@ var (
 func New(cfg Config) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	cfg.Silence = max(cfg.Silence, minSilence)
-	return &Transport{
+	t := &Transport{
 		cfg: cfg, epoch: time.Now(), ctx: ctx, stop: stop,
 		contacts: make(map[uint64]contact),
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
-		progress: progress{of: map[remoteReplica]*followerLog{}},
-		preVotes: preVotes{latest: map[remoteReplica]preVote{}},
 		backlogs: newBacklogs(),
 		budget:   frameBudget{left: largeFrames},
 
 		takesPosts: make(map[uint64]bool),
 		outboxes:   make(map[route]*outbox),
 	}
+	t.filter = newFilter(t)
+	return t
 }
 
 // Create implements config.TransportFactory.

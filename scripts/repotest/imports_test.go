@@ -94,7 +94,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid", "it opens neither the log nor a store"},
 	{"cluster/internal/groupid", "", "it only names groups"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
-	{"cluster/peer", "", "it only moves bytes between members"},
+	{"cluster/peer", "raftfilter", "it connects members, and leaves the rules for raft messages to raftfilter"},
+	{"cluster/internal/raftfilter", "", "it maps raft messages to raft messages"},
 	{"cluster/auth", "store strictjson", "it is a deterministic table; of store it uses Key"},
 
 	{"watch", "watch/internal/hub store", "it needs only events, keys and the history"},
@@ -188,6 +189,7 @@ var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"cmd/witanctl/internal/v3/...", "", module + "cmd/witanctl/internal/v2/...", "what serves both APIs stands outside v2 and v3"},
 	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
+	{"cluster/internal/raftfilter", "", "net os io context", "it has no connections, and never waits"},
 	{"cluster/auth", "", "time", noClock},
 	{"store/...", "", "net net/http math/rand/... crypto/rand", noClock},
 	{"watch/...", "", "net net/http os io", "it runs on the goroutine that applies the log, and must never wait"},

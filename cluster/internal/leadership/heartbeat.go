@@ -15,7 +15,7 @@ import (
 // RemindNonVoters sends a heartbeat once per interval to the non-voters of the groups that this member
 // leads, until ctx ends. Dragonboat sends them none while a ReadIndex is pending, which under steady reads
 // is always. A non-voter that has just started, or has lost an append, would then never catch up
-// (docs/internals/libraries.md §2.5).
+// (cluster/internal/raftfilter/README.md).
 func RemindNonVoters(ctx context.Context, groups func() []*replica.Replica, members *membership.State, transport *peer.Transport, interval time.Duration) {
 	senders := map[uint64]*peer.Heartbeats{}
 	defer func() {

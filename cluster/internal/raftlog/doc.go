@@ -1,5 +1,6 @@
-// Package raftlog opens Dragonboat on a member's raft log, and holds every workaround that witan
-// needs for Dragonboat and for Pebble, in which Dragonboat stores the log.
+// Package raftlog opens Dragonboat on a member's raft log, and holds the workarounds for
+// Dragonboat's host and for Pebble, in which Dragonboat stores the log. The workarounds for raft's
+// messages are in package raftfilter.
 //
 // [Open] returns a [Host], on which the caller starts replicas. [Host.ReadLog] reads the log of a
 // group without a replica. A write to the log passes through these layers:

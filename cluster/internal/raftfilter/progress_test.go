@@ -1,4 +1,4 @@
-package peer
+package raftfilter
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestOnlyUsefulEntriesAreSent(t *testing.T) {
-	p, term := progress{of: map[remoteReplica]*followerLog{}}, uint64(5)
+	f, term := New(Config{}), uint64(5)
 	// send offers ten entries that follow an index.
 	send := func(what string, after, wantAfter uint64, wantEntries int) {
 		t.Helper()
@@ -15,7 +15,7 @@ func TestOnlyUsefulEntriesAreSent(t *testing.T) {
 		for i := after + 1; i <= after+10; i++ {
 			messages[0].Entries = append(messages[0].Entries, pb.Entry{Index: i, Term: i})
 		}
-		p.sending(messages)
+		f.Send(messages, true, 0)
 		if m := messages[0]; m.LogIndex != wantAfter || m.LogTerm != wantAfter || len(m.Entries) != wantEntries {
 			t.Errorf("%s: %d entries after index %d of term %d", what, len(m.Entries), m.LogIndex, m.LogTerm)
 		}
@@ -23,7 +23,7 @@ func TestOnlyUsefulEntriesAreSent(t *testing.T) {
 	respond := func(m pb.Message, wantPrompts int) {
 		t.Helper()
 		m.Type, m.From, m.Term = pb.ReplicateResp, 2, term
-		if prompts := p.received(&m, nil); len(prompts) != wantPrompts {
+		if prompts := f.promptAppend(&m, nil); len(prompts) != wantPrompts {
 			t.Errorf("%d prompts after index %d", len(prompts), m.LogIndex)
 		}
 	}

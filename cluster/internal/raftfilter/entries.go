@@ -1,9 +1,8 @@
-package peer
+package raftfilter
 
 import (
 	"errors"
 	"fmt"
-	"sync"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
@@ -16,7 +15,7 @@ const plainCommand = 0
 
 // checkReplicate validates the entries that a leader sends. It does not decode their commands,
 // because a replica must accept every command that is already in the group's log.
-func (t *Transport) checkReplicate(m *pb.Message, p Position) error {
+func (f *Filter) checkReplicate(m *pb.Message, p Position) error {
 	if (m.LogTerm == 0) != (m.LogIndex == 0) || m.LogTerm > m.Term {
 		return errEntries
 	}
@@ -34,11 +33,13 @@ func (t *Transport) checkReplicate(m *pb.Message, p Position) error {
 	if m.Term < p.Term {
 		return nil // raft ignores it
 	}
-	return t.changes.check(m)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return record(f.locals, m.ShardID).checkOneChange(m)
 }
 
 // checkPropose checks the commands that a member proposes.
-func (t *Transport) checkPropose(sender *caller, m *pb.Message) error {
+func checkPropose(m *pb.Message, check ProposalCheck) error {
 	if len(m.Entries) == 0 {
 		return errEntries
 	}
@@ -53,7 +54,7 @@ func (t *Transport) checkPropose(sender *caller, m *pb.Message) error {
 		if len(e.Cmd) == 0 {
 			return errPayload // only leaders make empty entries
 		}
-		if err := t.cfg.Replicas.CheckProposal(m.ShardID, sender.from, sender.claim, e.Cmd[1:]); err != nil {
+		if err := check(m.ShardID, e.Cmd[1:]); err != nil {
 			return err
 		}
 	}
@@ -91,21 +92,12 @@ func checkChange(b []byte) error {
 	return nil
 }
 
-// configChanges remembers, for each group, the configuration change in the log that is not known to
-// be committed. A correct leader makes one at a time. Dragonboat panics if a replica with two of
-// them is elected.
-type configChanges struct {
-	mu   sync.Mutex
-	open map[uint64]uint64 // log index, by shard
-}
-
 var errTwoChanges = errors.New("it brings a second membership change before the first is committed")
 
-// check returns an error if an append would add a second uncommitted change.
-func (c *configChanges) check(m *pb.Message) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	open := c.open[m.ShardID]
+// checkOneChange returns an error if an append would add a second uncommitted membership change. A correct
+// leader makes one at a time. Dragonboat panics if a replica with two of them is elected.
+func (l *local) checkOneChange(m *pb.Message) error {
+	open := l.openChange
 	if open <= m.Commit {
 		open = 0
 	}
@@ -120,13 +112,6 @@ func (c *configChanges) check(m *pb.Message) error {
 			open = 0 // another leader's entry takes its place
 		}
 	}
-	switch {
-	case open != 0 && c.open == nil:
-		c.open = map[uint64]uint64{m.ShardID: open}
-	case open != 0:
-		c.open[m.ShardID] = open
-	default:
-		delete(c.open, m.ShardID)
-	}
+	l.openChange = open
 	return nil
 }

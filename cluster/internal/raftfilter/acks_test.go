@@ -1,4 +1,4 @@
-package peer
+package raftfilter
 
 import (
 	"testing"
@@ -23,14 +23,14 @@ func TestOnlyRepeatedAcknowledgementsAreDropped(t *testing.T) {
 		{"a rejection", func(m *pb.Message) { m.Reject = true }, 0, 1},
 		{"another type", func(m *pb.Message) { m.Type = pb.HeartbeatResp }, 0, 1},
 	} {
-		var f ackFilter
-		now := time.Now()
-		if len(f.filter([]pb.Message{ack}, now)) != 1 {
+		f := New(Config{})
+		now := time.Hour
+		if len(f.Send([]pb.Message{ack}, true, now)) != 1 {
 			t.Fatal("the first acknowledgement is dropped")
 		}
 		second := ack
 		c.change(&second)
-		if got := len(f.filter([]pb.Message{second}, now.Add(c.after))); got != c.sent {
+		if got := len(f.Send([]pb.Message{second}, true, now+c.after)); got != c.sent {
 			t.Errorf("%s: %d messages are sent, want %d", c.name, got, c.sent)
 		}
 	}
@@ -38,12 +38,12 @@ func TestOnlyRepeatedAcknowledgementsAreDropped(t *testing.T) {
 
 // Otherwise a leader that has lost an acknowledgement, and asks often, would never get it.
 func TestDroppedAcknowledgementDoesNotExtendTheWindow(t *testing.T) {
-	var f ackFilter
+	f := New(Config{})
 	ack := pb.Message{Type: pb.ReplicateResp, ShardID: 2, Term: 3, LogIndex: 7}
-	now := time.Now()
-	f.filter([]pb.Message{ack}, now)
-	f.filter([]pb.Message{ack}, now.Add(repeatWindow-1))
-	if len(f.filter([]pb.Message{ack}, now.Add(repeatWindow))) != 1 {
+	now := time.Hour
+	f.Send([]pb.Message{ack}, true, now)
+	f.Send([]pb.Message{ack}, true, now+repeatWindow-1)
+	if len(f.Send([]pb.Message{ack}, true, now+repeatWindow)) != 1 {
 		t.Error("the acknowledgement is not sent again")
 	}
 }

@@ -1,4 +1,4 @@
-package peer
+package raftfilter
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 
 func TestIntakeIsLimitedByCommittedEntries(t *testing.T) {
 	const size, limit = 1000, 2500
-	var in intake
+	var l local
 	for _, step := range []struct {
 		what                   string
 		index, commit, applied uint64
@@ -29,7 +29,7 @@ func TestIntakeIsLimitedByCommittedEntries(t *testing.T) {
 		{"the leader goes back", 8, 30, 7, true},
 	} {
 		m := pb.Message{LogIndex: step.index - 1, Commit: step.commit, Entries: []pb.Entry{{Cmd: make([]byte, size)}}}
-		if got := in.admit(&m, step.applied, limit); got != step.admitted {
+		if got := l.admit(&m, step.applied, limit); got != step.admitted {
 			t.Errorf("%s: entry %d is admitted: %t", step.what, step.index, got)
 		}
 	}

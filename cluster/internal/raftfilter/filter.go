@@ -1,0 +1,170 @@
+// Package raftfilter has every rule by which witan drops, rewrites or invents a raft message.
+// README.md says why each rule is needed and why it is safe.
+//
+// The package maps messages to messages. It has no sockets, goroutines or timers. The time is an
+// argument, and counts from the creation of the Filter.
+package raftfilter
+
+import (
+	"strconv"
+	"sync"
+	"time"
+
+	pb "github.com/lni/dragonboat/v4/raftpb"
+)
+
+// Config connects a Filter to its member. The Filter holds no lock while it calls the member.
+type Config struct {
+	Boots    uint64 // how often the member has started
+	Replicas Replicas
+	// Rejected is told of each invalid message.
+	Rejected func(m *pb.Message, err error)
+	// Heartbeat is told of each valid heartbeat. It may be nil.
+	Heartbeat func(shard, leader, term uint64)
+	// RoundTrip is told when a heartbeat was sent and answered. If it is nil, heartbeats get no stamps.
+	RoundTrip func(member, shard uint64, sent, answered time.Duration)
+	// Applied returns how far a replica has applied its log, or false if MaxUnapplied does not hold for the
+	// replica. If it is nil, Dragonboat's own limit holds.
+	Applied      func(shard uint64) (index uint64, ok bool)
+	MaxUnapplied uint64 // bytes
+}
+
+// Replicas is the state of this member's replicas. peer.Replicas describes the methods.
+type Replicas interface {
+	Position(shard uint64) (Position, bool)
+	Log(shard, index uint64) (last, term uint64, ok bool)
+	Votes(shard uint64) bool
+	Behind(shard, last, expected uint64)
+}
+
+// Position is the state of a replica as it was written to the raft log. It converts from peer.Position.
+type Position struct {
+	Term, Commit, Last uint64
+	Grown              bool
+}
+
+// Target returns the raft target that stands for a member.
+func Target(member uint64) string { return strconv.FormatUint(member, 16) }
+
+// Filter applies the rules to the messages of one member. It is safe for concurrent use.
+type Filter struct {
+	cfg Config
+
+	mu      sync.Mutex // guards the maps and their records; no other lock is taken under it
+	remotes map[replicaID]*remote
+	locals  map[uint64]*local // by shard
+}
+
+type replicaID struct{ member, shard uint64 }
+
+// remote is the record of a replica on another member.
+type remote struct {
+	// While the replica follows this member:
+	progress  progress
+	nextStamp time.Duration
+	// While it leads:
+	ack        sentAck
+	repeatsEnd time.Duration // when the last copy of its TimeoutNow is due
+	// During an election:
+	preVote preVote
+}
+
+// local is the record of a replica on this member.
+type local struct {
+	unapplied  []receivedAppend // ascending
+	openChange uint64           // index of a membership change that is not known to be committed, or 0
+}
+
+// New returns a Filter that has seen no message.
+func New(cfg Config) *Filter {
+	return &Filter{cfg: cfg, remotes: map[replicaID]*remote{}, locals: map[uint64]*local{}}
+}
+
+// record returns the record under a key, and creates it if necessary.
+func record[K comparable, R any](records map[K]*R, key K) *R {
+	r := records[key]
+	if r == nil {
+		r = new(R)
+		records[key] = r
+	}
+	return r
+}
+
+// Send turns raft's messages into the messages for the network, in place. connected is false if they
+// must wait for a new connection.
+func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) []pb.Message {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	kept := messages[:0]
+	for i := range messages {
+		m := &messages[i]
+		to := record(f.remotes, replicaID{m.To, m.ShardID})
+		switch m.Type {
+		case pb.Replicate:
+			to.progress.trimAppend(m)
+		case pb.ReplicateResp:
+			if to.ack.isRepeated(m, now) {
+				continue
+			}
+		case pb.Heartbeat:
+			if connected { // the time to connect is no part of a round trip
+				f.stamp(m, to, now)
+			}
+		case pb.RateLimit:
+			f.hideMemory(m)
+		case pb.RequestPreVote, pb.RequestPreVoteResp:
+			to.preVote.sending(m)
+		}
+		kept = append(kept, *m)
+	}
+	return kept
+}
+
+// Delayed is a message that raft gets after a delay.
+type Delayed struct {
+	Message pb.Message
+	Delay   time.Duration
+}
+
+// ProposalCheck returns an error if a command that the sender proposes must not enter the log.
+type ProposalCheck func(shard uint64, command []byte) error
+
+// Receive turns the messages of one member into the messages for raft, in place. The caller has
+// checked their From and To.
+func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Duration) (kept []pb.Message, later []Delayed) {
+	kept = messages[:0]
+	var invented []pb.Message
+	for i := range messages {
+		m := &messages[i]
+		p, running := f.cfg.Replicas.Position(m.ShardID)
+		if !running {
+			continue
+		}
+		if err := f.validate(m, p, check); err != nil {
+			f.cfg.Rejected(m, err)
+			continue
+		}
+		switch m.Type {
+		case pb.Replicate:
+			f.limitIntake(m)
+		case pb.ReplicateResp:
+			invented = f.promptAppend(m, invented)
+		case pb.Heartbeat:
+			if f.cfg.Heartbeat != nil {
+				f.cfg.Heartbeat(m.ShardID, m.From, m.Term)
+			}
+			invented = f.splitHeartbeat(m, p, invented)
+		case pb.HeartbeatResp:
+			f.takeStamp(m, now)
+		case pb.RequestPreVote, pb.RequestPreVoteResp:
+			if f.yieldPreVote(m) {
+				continue
+			}
+		case pb.TimeoutNow:
+			later = f.repeatTimeoutNow(m, now, later)
+		}
+		kept = append(kept, *m)
+	}
+	clear(messages[len(kept):])
+	return append(kept, invented...), later
+}
