@@ -8,10 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
@@ -123,42 +121,6 @@ func TestStalledStoreStopsNoWrites(t *testing.T) {
 			}
 			mustPut(t, c.Nodes[0], "/small", "")
 		})
-	})
-}
-
-// sentToPeers returns how many bytes a member has sent to the others.
-func sentToPeers(t *testing.T, n *cluster.Node) (bytes float64) {
-	t.Helper()
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(n.Metrics())
-	families, err := registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range families {
-		if f.GetName() == "witan_peer_sent_bytes_total" {
-			for _, m := range f.GetMetric() {
-				bytes += m.GetCounter().GetValue()
-			}
-		}
-	}
-	return bytes
-}
-
-func TestWriteCostsAFollowerOneFrame(t *testing.T) {
-	t.Parallel()
-	simtest.Run(t, func(t *testing.T) {
-		const writes, frame = 100, 110 // bytes, roughly
-		c := clustertest.Start(t, clustertest.Options{Members: 2})
-		letLeadAll(t, c.Nodes[0])
-		before := sentToPeers(t, c.Nodes[1])
-		for range writes {
-			mustPut(t, c.Nodes[0], "/k", "")
-			time.Sleep(time.Millisecond)
-		}
-		if each := (sentToPeers(t, c.Nodes[1]) - before) / writes; each == 0 || each > frame*3/2 {
-			t.Errorf("the follower sends %.0f bytes for each write", each)
-		}
 	})
 }
 

@@ -14,6 +14,9 @@ func (t *Transport) HeartbeatsTo(member uint64) *Heartbeats {
 // Send sends a heartbeat for each shard of terms, or drops them if the member cannot be reached. This
 // member must have led the shard in that term. The heartbeats commit nothing and confirm no read.
 func (h *Heartbeats) Send(terms map[uint64]uint64) {
+	if len(terms) == 0 {
+		return
+	}
 	cfg := &h.conn.t.cfg
 	batch := newBatch(cfg.Cluster, cfg.Self)
 	for shard, term := range terms {

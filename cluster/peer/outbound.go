@@ -182,9 +182,7 @@ func fillFrame(messages []pb.Message) (n int) {
 
 func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	now := time.Since(c.t.epoch)
-	if batch.Requests = c.t.filter.Send(batch.Requests, c.link != nil, now); len(batch.Requests) == 0 {
-		return
-	}
+	c.t.filter.Send(batch.Requests, c.link != nil, now)
 	c.t.backlogs.sending(c.to, batch.Requests, now)
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {

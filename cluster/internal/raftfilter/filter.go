@@ -59,14 +59,10 @@ type replicaID struct{ member, shard uint64 }
 
 // remote is the record of a replica on another member.
 type remote struct {
-	// While the replica follows this member:
-	progress  progress
-	nextStamp time.Duration
-	// While it leads:
-	ack        sentAck
+	progress   progress      // while it follows this member
+	nextStamp  time.Duration // when a heartbeat to it gets the next stamp
 	repeatsEnd time.Duration // when the last copy of its TimeoutNow is due
-	// During an election:
-	preVote preVote
+	preVote    preVote
 }
 
 // local is the record of a replica on this member.
@@ -90,22 +86,16 @@ func record[K comparable, R any](records map[K]*R, key K) *R {
 	return r
 }
 
-// Send turns raft's messages into the messages for the network, in place. connected is false if they
-// must wait for a new connection.
-func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) []pb.Message {
+// Send rewrites raft's messages for the network. connected is false if they must wait for a new connection.
+func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	kept := messages[:0]
 	for i := range messages {
 		m := &messages[i]
 		to := record(f.remotes, replicaID{m.To, m.ShardID})
 		switch m.Type {
 		case pb.Replicate:
 			to.progress.trimAppend(m)
-		case pb.ReplicateResp:
-			if to.ack.isRepeated(m, now) {
-				continue
-			}
 		case pb.Heartbeat:
 			if connected { // the time to connect is no part of a round trip
 				f.stamp(m, to, now)
@@ -115,9 +105,7 @@ func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) 
 		case pb.RequestPreVote, pb.RequestPreVoteResp:
 			to.preVote.sending(m)
 		}
-		kept = append(kept, *m)
 	}
-	return kept
 }
 
 // Delayed is a message that raft gets after a delay.

@@ -21,7 +21,8 @@ func TestMessagesOfAWriteNeedNoAllocation(t *testing.T) {
 		messages[0] = pb.Message{Type: pb.Replicate, ShardID: 1, Term: 4, LogIndex: index, LogTerm: 4, Entries: entries}
 		messages[1] = pb.Message{Type: pb.ReplicateResp, ShardID: 1, Term: 4, LogIndex: index}
 		messages[2] = pb.Message{Type: pb.Heartbeat, ShardID: 1, Term: 4}
-		if kept, _ := f.Receive(f.Send(messages, true, 0), anyProposal, 0); len(kept) != 3 || len(kept[0].Entries) != 1 {
+		f.Send(messages, true, 0)
+		if kept, _ := f.Receive(messages, anyProposal, 0); len(kept) != 3 || len(kept[0].Entries) != 1 {
 			t.Fatalf("raft gets %+v", kept)
 		}
 	})
