@@ -26,7 +26,7 @@ import (
 func lastCopy(t *testing.T, o clustertest.Options) *clustertest.Cluster {
 	t.Helper()
 	c := clustertest.Start(t, o)
-	nodetest.V3Put(t, nodetest.Space(t, c.Nodes[0]), "k", strings.Repeat("v", 40_000), 0)
+	nodetest.V3Put(t, nodetest.Space(t, c.Nodes[0]), "k", strings.Repeat("v", 600_000), 0)
 	for range 20 {
 		mustPut(t, c.Nodes[0], "/k", "v")
 	}

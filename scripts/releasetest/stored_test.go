@@ -80,6 +80,35 @@ func TestDataDirectories(t *testing.T) {
 	})
 }
 
+// The stores are removed, so all keys must come from the log. 79228f90 wrote blobs from 32 KiB on.
+func TestBlobsAreReadAndRemoved(t *testing.T) {
+	eachRelease(t, "version3", func(t *testing.T, r release) {
+		m := newMember(t, witantest.Binary(t, "witan"), killed.groups, "--snapshot-count", "4")
+		unpack(t, r.file(killed.name+".tar.zst"), m.DataDir)
+		find := func(pattern string) []string {
+			paths, err := filepath.Glob(filepath.Join(m.DataDir, pattern))
+			must(t, err)
+			return paths
+		}
+		stores := find("*/db-*")
+		if len(find("raft/*.blob")) == 0 || len(stores) != killed.groups+1 {
+			t.Fatalf("the sample lacks blobs or stores: %q", find("*/*"))
+		}
+		for _, dir := range stores {
+			must(t, os.RemoveAll(dir))
+		}
+		start(t, m)
+		expect(t, r.file(killed.name+".txt"), answers(t, r, killed, m))
+		n := 0
+		poll.Until(t, "the blob files are gone", func() bool {
+			n++
+			succeed(t, m, "PUT", "/v2/keys/_new"+strconv.Itoa(n), "value=1")
+			succeed(t, m, "PUT", "/v3/keys/_new", "1")
+			return len(find("raft/*.blob")) == 0
+		})
+	})
+}
+
 // expectV3Locked checks that the API which a member has gained is no way round the auth that it had.
 func expectV3Locked(t *testing.T, m *procs.Member) {
 	t.Helper()

@@ -15,8 +15,10 @@ import (
 )
 
 const (
-	// minBlobBytes is the size from which an entry's data is worth the second fsync of a blob file.
-	minBlobBytes = 32 << 10
+	// minBlobBytes is the size from which an entry's data is worth the second fsync of a blob file, even if an fsync
+	// takes 5 ms. Three such entries fill a memtable, and Pebble's next write-ahead log costs two fsyncs as well.
+	// A bundle of small commands is far smaller. Stored logs may have blobs of any size.
+	minBlobBytes = 512 << 10
 	// blobEntry is the type of a stored raftpb.EncodedEntry whose Cmd is a blobRef.
 	blobEntry raftpb.EntryType = formats.EntryBlob
 	// blobChunk is how many entries are read from the wrapped store at once, which cannot know their sizes.
