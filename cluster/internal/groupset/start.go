@@ -77,7 +77,7 @@ func (s *Set) startGroup(g *Group) error {
 		g.replayEnd = max(last, log.SnapshotApplied())
 		return err
 	}
-	if err := s.Host.StartGroup(g.begin, check, g.NewStateMachine); err != nil {
+	if err := s.Host.StartGroup(g.begin, check, g.NewStateMachine, g.CountSkipped); err != nil {
 		return err
 	}
 	g.Attach(s.Host)

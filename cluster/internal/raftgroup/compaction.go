@@ -17,7 +17,9 @@ import (
 // regard to the followers. So a group decides by itself: by number and by size, as far as no follower needs the entries.
 
 const (
-	maxLogBytes     = 512 << 20
+	// maxLogBytes of entries take at most the 512 MiB of disk that docs/limits.md states. Pebble copies the entries that
+	// a cut keeps before it deletes the old tables, and has its write-ahead logs besides.
+	maxLogBytes     = 224 << 20
 	minLogBytes     = 16 << 20
 	snapshotTimeout = 10 * time.Second
 	cutPoll         = 10 * time.Millisecond
@@ -27,16 +29,18 @@ const (
 	heldPoll       = time.Second
 )
 
-// LogBytes returns the size limit for one group's raft log on a disk of size bytes. All groups
+// LogBytes returns the limit for the entries in one group's raft log on a disk of size bytes. All groups
 // share a sixteenth of the disk.
 func LogBytes(groups int, size uint64) uint64 {
 	return min(max(size/16/uint64(groups), minLogBytes), maxLogBytes)
 }
 
-// logSize counts the applied entries and their bytes, and says when the log is due to be cut.
+// logSize counts the applied entries and their bytes, and says when the log is due to be cut. After a restart
+// it begins with the entries that are still in the log.
 type logSize struct {
 	limit uint64 // bytes
 	count uint64 // entries between two cuts; 0 means no limit
+	start uint64 // raft index of the store when it was opened
 	due   wakeup.Signal
 
 	mu     sync.Mutex
@@ -46,20 +50,23 @@ type logSize struct {
 	dropTo uint64    // raft index up to which the limits let the log be deleted
 }
 
-// logMark is an entry, with the bytes that this process has applied up to it.
+// logMark is an entry, with the bytes that this process has counted up to it.
 type logMark struct{ index, bytes uint64 }
 
 func newLogSize(limit, count, applied uint64) *logSize {
-	return &logSize{limit: limit, count: count, due: wakeup.New(), last: logMark{index: applied}, marks: []logMark{{}}}
+	return &logSize{limit: limit, count: count, start: applied, due: wakeup.New(), marks: []logMark{{}}}
 }
 
-// add counts an entry. After each half of the limit, the entries before that half may be deleted. After each
+// add counts an entry once. After each half of the limit, the entries before that half may be deleted. After each
 // multiple of count, all but the latest may. Multiples make that independent of restarts.
 func (s *logSize) add(index uint64, size int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if index <= s.last.index {
+		return
+	}
 	var dropTo uint64
-	if s.count > 0 && index/s.count > s.last.index/s.count {
+	if s.count > 0 && index/s.count > max(s.last.index, s.start)/s.count {
 		dropTo = index - max(min(s.count/2, maxKeptEntries), 1)
 	}
 	s.last = logMark{index, s.last.bytes + uint64(size)}
@@ -89,7 +96,10 @@ func (s *logSize) marksFromLocked(index uint64) []logMark {
 	return s.marks[max(after-1, 0):]
 }
 
-// LogBytesAfter returns the approximate size of the entries after index that this process has applied.
+// CountSkipped counts an entry of the log that was applied before this start. See raftlog.Host.StartGroup.
+func (g *Group) CountSkipped(index uint64, size int) { g.logSize.add(index, size) }
+
+// LogBytesAfter returns the approximate size of the applied entries after index.
 func (g *Group) LogBytesAfter(index uint64) int64 {
 	s := g.logSize
 	s.mu.Lock()
@@ -121,7 +131,8 @@ func (g *Group) runCompaction(ctx context.Context) {
 		}
 		if err := g.compactLog(ctx, index); err == nil {
 			cut = index
-		} else if ctx.Err() == nil { // a later compaction will cover these entries
+		} else if ctx.Err() == nil {
+			retry = beat.Next(heldPoll)
 			g.log.Debug().Err(err).Uint64("index", index).Msg("the raft log is not cut yet")
 		}
 	}

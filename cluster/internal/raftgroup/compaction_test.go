@@ -16,3 +16,14 @@ func TestLogSize(t *testing.T) {
 		}
 	}
 }
+
+// The cuts by number were made before the restart. Repeating them would drop entries that a follower may need.
+func TestSkippedEntriesCountOnceAndOnlyBySize(t *testing.T) {
+	g := &Group{logSize: newLogSize(maxLogBytes, 8, 10)}
+	for _, index := range []uint64{9, 9, 10} {
+		g.CountSkipped(index, 100)
+	}
+	if bytes, index := g.LogBytesAfter(0), g.logSize.target(0); bytes != 200 || index != 0 {
+		t.Errorf("%d bytes and a cut at %d, want 200 and no cut", bytes, index)
+	}
+}

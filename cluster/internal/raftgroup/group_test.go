@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/strictjson"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
@@ -52,6 +53,11 @@ func newMember(t *testing.T, boot uint64, lineage string) *member {
 	st, err := v3group.Open(store.Options{Dir: t.TempDir(), Groups: 1, History: 100})
 	must(t, err)
 	t.Cleanup(func() { must(t, st.Close()) })
+	return memberOn(st, boot, lineage)
+}
+
+// memberOn is newMember for an open store.
+func memberOn(st *v3group.Machine, boot uint64, lineage string) *member {
 	m := &member{store: st, published: make(chan int64, 1000)}
 	machine := raftgroup.Machine[flat.Command, flat.Result]{Store: st, Codec: flat.Codec{}, Apply: st.ApplyEntry}
 	machine.Publish = func(results []flat.Result) { m.published <- results[len(results)-1].Revision }
@@ -85,7 +91,7 @@ func (m *member) start(t *testing.T, dir string) (stop func()) {
 		Logger:        zerolog.Nop(),
 	})
 	must(t, err)
-	must(t, errors.Join(host.Verify(), host.StartGroup(id.StoreReplicas()[0], func(*raftlog.Log) error { return nil }, m.NewStateMachine)))
+	must(t, errors.Join(host.Verify(), host.StartGroup(id.StoreReplicas()[0], func(*raftlog.Log) error { return nil }, m.NewStateMachine, m.CountSkipped)))
 	m.Attach(host)
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
@@ -132,6 +138,25 @@ func TestStoreUnderRaft(t *testing.T) {
 		if revision == 53 { // the group clock has ended the lease
 			break
 		}
+	}
+}
+
+// No run writes enough for a cut by itself.
+func TestLogIsCutDespiteRestarts(t *testing.T) {
+	dir, st := t.TempDir(), newMember(t, 1, "").store
+	run := func(boot uint64) {
+		m := memberOn(st, boot, "")
+		defer m.start(t, dir)()
+		m.do(t, &pb.PutRequest{Key: []byte("k"), Value: make([]byte, 300<<10)})
+		_, last := st.Position()
+		poll.Until(t, "the log is within its limit", func() bool {
+			_, size, err := m.Host.Tail(m.Shard, last, 0, 0)
+			return err == nil && size <= 1<<20
+		})
+	}
+	for boot := range uint64(8) {
+		run(boot + 1)
+		must(t, st.Flush())
 	}
 }
 

@@ -50,7 +50,7 @@ func entriesOf(term, first uint64, sizes ...int) []raftpb.Update {
 	for i, size := range sizes {
 		index := first + uint64(i)
 		u.EntriesToSave = append(u.EntriesToSave,
-			raftpb.Entry{Term: term, Index: index, Type: raftpb.EncodedEntry, Cmd: bytes.Repeat([]byte{byte(16*term + index)}, size)})
+			raftpb.Entry{Term: term, Index: index, ClientID: 1, Type: raftpb.EncodedEntry, Cmd: bytes.Repeat([]byte{byte(16*term + index)}, size)})
 	}
 	return []raftpb.Update{u}
 }

@@ -3,10 +3,11 @@
 // messages are in package raftfilter.
 //
 // [Open] returns a [Host], on which the caller starts replicas. [Host.ReadLog] reads the log of a
-// group without a replica. A write to the log passes through these layers:
+// group without a replica. Reads and writes of the log pass through these layers:
 //
 //	highWaterLog    records how far the log has grown, to detect lost entries and votes
 //	lazyCommitLog   saves the fsync for a commit index, and halts the member on an error
+//	replayLog       keeps a restart from holding the applied entries in memory
 //	blobLog         keeps the data of large entries in files of its own
 //	Dragonboat's log store and Pebble
 //	pebbleFS        preallocates files, and waits for space on a full disk

@@ -23,6 +23,7 @@ type Host struct {
 	cfg     Config
 	dir     string // the raft directory, as an absolute path
 	log     *highWaterLog
+	replay  replayLog         // a layer of log
 	onPanic func(text string) // see HaltOnPanic
 
 	closing context.Context // ends when Close begins

@@ -92,7 +92,8 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	db = newLazyCommitLog(relocatedLog{blobs, f.h.cfg.DataDir}, &f.h.cfg)
+	f.h.replay.ILogDB = blobs
+	db = newLazyCommitLog(relocatedLog{&f.h.replay, f.h.cfg.DataDir}, &f.h.cfg)
 	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Replicas()); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

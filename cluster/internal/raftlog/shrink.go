@@ -75,8 +75,7 @@ func (h *Host) Tail(shard, last, after uint64, bytes int64) (before uint64, size
 func (h *Host) Purge(ctx context.Context, shard, first uint64) error {
 	member := h.cfg.Identity.MemberID
 	return h.wait(ctx, func(ctx context.Context) error {
-		// Dragonboat may be about to do the same. After a restart it never does for the entries that
-		// it had kept before the snapshot.
+		// Dragonboat may be about to do the same.
 		if err := h.log.RemoveEntriesTo(shard, member, first-1); err != nil {
 			return err
 		}

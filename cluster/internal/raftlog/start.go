@@ -25,7 +25,10 @@ func (h *Host) StartMetaGroup(machine sm.CreateStateMachineFunc) error {
 
 // StartGroup starts this member's replica of a group with a store, if check accepts its log: that log
 // must continue the state machine's data. It may be called while other replicas run, or Close does.
-func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.CreateOnDiskStateMachineFunc) error {
+//
+// The state machine does not see the entries that its store already has. skipped gets their sizes instead, in order and
+// before any later entry is applied. It may get an entry twice.
+func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.CreateOnDiskStateMachineFunc, skipped func(index uint64, size int)) error {
 	return h.call(func() error {
 		log, err := h.ReadLog(r)
 		if err != nil {
@@ -40,6 +43,11 @@ func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.
 		}
 		cfg := h.cfg.replicaConfig(r)
 		cfg.SnapshotEntries = 0 // package raftgroup cuts this log
+		// A replica that starts from a snapshot, or installs one, cannot read the entries before it. Keep none of them.
+		cfg.CompactionOverhead = 0
+		if last := min(h.cfg.Applied(r.Shard), log.Commit); log.Exists && last >= log.First {
+			h.replay.replays.Store(r.Shard, replay{last, skipped})
+		}
 		if err := h.StartOnDiskReplica(members, join, machine, cfg); err != nil {
 			return fmt.Errorf("cluster: start group %s: %w", r.Name(), err)
 		}
