@@ -151,7 +151,7 @@ func TestSalvageStopsAtDamage(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
 		nodetest.Space(t, c.Nodes[0])
 		mustPut(t, c.Nodes[0], "/before", "v")
-		mustPut(t, c.Nodes[0], "/large", strings.Repeat("v", 40_000))
+		mustPut(t, c.Nodes[0], "/large", strings.Repeat("v", 600_000))
 		mustPut(t, c.Nodes[0], "/after", "v")
 		c.Stop(0)
 		dir := c.Config(0).DataDir
