@@ -43,12 +43,17 @@ func init() { //nolint:gochecknoinits // any later moment races
 	_, err := unix.Mmap(-1, 0, 1, 0, 0) // without the hook the kernel rejects these arguments
 	hookWorks = errors.Is(err, errHooked)
 	mapper.mmap = func(addr, length uintptr, prot, flags, fd int, offset int64) (uintptr, error) {
-		if prot&unix.PROT_WRITE != 0 && flags&unix.MAP_SHARED != 0 {
-			if err := allocateForMmap(fd, int64(length)); err != nil {
-				return 0, err
-			}
+		if prot&unix.PROT_WRITE == 0 || flags&unix.MAP_SHARED == 0 {
+			return mmap(addr, length, prot, flags, fd, offset)
 		}
-		return mmap(addr, length, prot, flags, fd, offset)
+		syncedLog, err := allocateForMmap(fd, int64(length))
+		if err != nil {
+			return 0, err
+		}
+		if addr, err = mmap(addr, length, prot, flags, fd, offset); err == nil && syncedLog && isUnwritten(fd) {
+			disableReadahead(addr, length)
+		}
+		return addr, err
 	}
 }
 
@@ -58,12 +63,13 @@ var openDirs sync.Map
 // openDir is the directory of an open database.
 type openDir struct {
 	dir      os.FileInfo
+	synced   bool          // Badger syncs its logs after each request
 	room     func()        // Options.Room
 	overflow *atomic.Int64 // valueLogs.overflow
 }
 
 // registerDir creates dir and enables the hook for its files until unregister is called.
-func registerDir(dir string, room func(), overflow *atomic.Int64) (unregister func(), err error) {
+func registerDir(dir string, synced bool, room func(), overflow *atomic.Int64) (unregister func(), err error) {
 	if !hookWorks {
 		return nil, errors.New("store: this program was built with a version of golang.org/x/sys that it cannot use")
 	}
@@ -81,32 +87,33 @@ func registerDir(dir string, room func(), overflow *atomic.Int64) (unregister fu
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	openDirs.Store(resolved, openDir{info, room, overflow})
+	openDirs.Store(resolved, openDir{info, synced, room, overflow})
 	return func() { openDirs.Delete(resolved) }, nil
 }
 
 // allocateForMmap allocates blocks for a file in a registered directory: all blocks of a table,
-// and the first blocks of a log. It ignores other files.
-func allocateForMmap(fd int, length int64) error {
+// and the first blocks of a log. It ignores other files. syncedLog is true for a log that Badger
+// syncs after each request.
+func allocateForMmap(fd int, length int64) (syncedLog bool, err error) {
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
 	if err != nil {
-		return nil // without /proc the file stays sparse
+		return false, nil // without /proc the file stays sparse
 	}
 	found, ok := openDirs.Load(filepath.Dir(path))
 	if !ok {
-		return nil
+		return false, nil
 	}
 	p := found.(openDir)
 	if err := p.checkMoved(path); err != nil {
-		return err
+		return false, err
 	}
 	switch filepath.Ext(path) {
 	case ".mem":
-		length = min(length, memtableStep)
+		syncedLog, length = p.synced, min(length, memtableStep)
 	case ".vlog":
-		length = min(length, valueLogBlocks+p.overflow.Load())
+		syncedLog, length = p.synced, min(length, valueLogBlocks+p.overflow.Load())
 	}
-	return allocate(fd, length, p.room)
+	return syncedLog, allocate(fd, length, p.room)
 }
 
 // checkMoved returns an error if the directory was moved or replaced since Open. Badger opens

@@ -7,7 +7,9 @@ import "sync/atomic"
 // Blocks are allocated only on Linux (see allocate_linux.go). On other systems a full disk may
 // end the process with a signal.
 
-func registerDir(string, func(), *atomic.Int64) (unregister func(), err error) { return func() {}, nil }
+func registerDir(string, bool, func(), *atomic.Int64) (unregister func(), err error) {
+	return func() {}, nil
+}
 
 func (*DB) allocateValueLog(int) error { return nil }
 

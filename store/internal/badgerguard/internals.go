@@ -188,6 +188,14 @@ func (d *DB) discardTs() uint64 {
 	return *field[uint64](d.Badger, "orc", "discardTs")
 }
 
+// activeValueLog returns the number of the value log that is being written.
+func (d *DB) activeValueLog() uint32 {
+	lock := field[sync.RWMutex](d.Badger, "vlog", "filesLock")
+	lock.RLock()
+	defer lock.RUnlock()
+	return *field[uint32](d.Badger, "vlog", "maxFid")
+}
+
 // withCompleteLogs calls f with the memory map of each value log that is no longer written, if there are
 // more than least logs. It skips those that are being closed.
 func (d *DB) withCompleteLogs(least int, f func(mapped []byte)) {

@@ -89,7 +89,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if err = d.recoverFiles(opt.Logger); err != nil {
 		return nil, err
 	}
-	if d.unregister, err = registerDir(d.dir, opt.Room, &d.values.overflow); err != nil {
+	if d.unregister, err = registerDir(d.dir, o.SyncWrites, opt.Room, &d.values.overflow); err != nil {
 		return nil, err
 	}
 	if o.MemTableSize < maxMemtableSize && largerMemtable(d.dir, o.MemTableSize) {

@@ -34,12 +34,13 @@ type pollState struct {
 	nextValue    []byte // key from which values are verified next
 	unverified   []byte // key at which VerifyValues has stopped, or nil
 	faults       uint64 // of the process, when pages were last released
+	activeLog    uint32 // the active value log, when readahead was last restored
 }
 
 // Poll does the periodic checks: it records new tables in the high-water mark, and every 20
 // seconds it scrubs one table and some values, that is, verifies them again to find bit rot. It also
-// continues VerifyValues, and releases the pages of value logs. It returns Err, or ErrDamaged
-// for a damaged table or value.
+// continues VerifyValues, releases the pages of value logs and restores their readahead. It returns
+// Err, or ErrDamaged for a damaged table or value.
 func (d *DB) Poll() (err error) {
 	if err := d.Err(); err != nil {
 		return err
@@ -57,6 +58,7 @@ func (d *DB) Poll() (err error) {
 	if d.Badger.IsClosed() {
 		return nil
 	}
+	d.restoreReadaheadLocked()
 	if due || look && p.unverified == nil { // verifying keys in order would fault the same pages in after each poll
 		d.releasePagesLocked()
 	}
