@@ -34,11 +34,14 @@ const (
 	leastLogBytes = 1 << 20
 	laggingTicks  = 12
 
-	// While writes are rejected, the pause between two rounds is restFactor times the duration of the
-	// last, within these bounds.
+	// The pause after a round that has freed little is restFactor times its duration, within these bounds.
 	restFactor = 3
 	leastRest  = time.Second
 	mostRest   = 15 * time.Second
+
+	// followUpTime is how long rounds go on after space was short. They free only garbage, such as the rest
+	// of a large delete whose first part has ended the shortage.
+	followUpTime = time.Minute
 
 	tickTimeout = time.Second // for proposals that only let more be freed
 )
@@ -53,8 +56,9 @@ type reclaimer struct {
 	applied []appliedLog // by group
 	purged  []uint64     // by group: the first entry of the log when it was last purged
 
-	highest int64     // most free bytes since the last round
-	rested  time.Time // end of the pause after it
+	highest   int64     // most free bytes since the raft logs were last cut
+	rested    time.Time // end of the pause after the last round
+	lastShort time.Time // when space was last found short
 
 	events, entries int // dropped since the last report
 	reported        time.Time
@@ -80,28 +84,33 @@ func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog
 			r.applied[i].add(index)
 			g.boundHistory(ctx)
 		}
-		if keep, due := r.due(); due {
-			r.round(ctx, keep)
-		}
+		r.step(ctx)
 		r.report()
 	}
 }
 
-// due reports whether a round should start, and how many bytes each group may then keep.
+// step runs a round if one is due.
 //
 // Rounds start before writes are rejected, while the compactions of the stores still fit above the
-// mark. Then a round is only repeated after more space has been used.
-func (r *reclaimer) due() (keep int64, due bool) {
+// mark. Then the raft logs are cut again only after more space has been used. The stores cannot wait
+// for that, because a delete makes garbage without using space.
+func (r *reclaimer) step(ctx context.Context) {
 	free, mark := r.disk.Free()
-	groups := int64(len(r.groups))
+	groups, rested := int64(len(r.groups)), time.Now().After(r.rested)
 	r.highest = max(r.highest, free)
-	if free < mark {
-		return mark / fullDivisor / groups, time.Now().After(r.rested)
+	used, wasShort := free <= r.highest-mark/shortDivisor, time.Since(r.lastShort) < followUpTime
+	switch {
+	case free < mark:
+		if rested {
+			r.round(ctx, mark/fullDivisor/groups, true)
+		}
+		r.lastShort = time.Now()
+	case (used || wasShort && rested) && SpareBytes(r.disk, r.groups) < 0:
+		r.round(ctx, mark/shortDivisor/groups, used)
+		r.lastShort = time.Now()
+	case wasShort && rested:
+		r.round(ctx, math.MaxInt64, false)
 	}
-	if free > r.highest-mark/shortDivisor {
-		return 0, false
-	}
-	return mark / shortDivisor / groups, SpareBytes(r.disk, r.groups) < 0
 }
 
 // SpareBytes returns how much more may be written before the disk is short of space.
@@ -114,13 +123,15 @@ func SpareBytes(disk Disk, groups []*Group) int64 {
 	return spare
 }
 
-// round shrinks each raft log and each history to about keep bytes. The logs come first, because
-// they make room for the compactions of the stores.
-func (r *reclaimer) round(ctx context.Context, keep int64) {
+// round shrinks each history, and with cutLogs each raft log, to about keep bytes. The logs come first,
+// because they make room for the compactions of the stores.
+func (r *reclaimer) round(ctx context.Context, keep int64, cutLogs bool) {
 	start := time.Now()
 	before, _ := r.disk.Free()
-	if err := r.shrinkLogs(ctx, max(keep, leastLogBytes)); err != nil && ctx.Err() == nil {
-		r.log.Debug().Err(err).Msg("the raft log is not cut yet")
+	if cutLogs {
+		if err := r.shrinkLogs(ctx, max(keep, leastLogBytes)); err != nil && ctx.Err() == nil {
+			r.log.Debug().Err(err).Msg("the raft log is not cut yet")
+		}
 	}
 	for _, g := range r.groups {
 		dropped, err := g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: keep, MaxIndex: maxDropped(ctx, g), Stop: ctx.Done()})
@@ -129,9 +140,16 @@ func (r *reclaimer) round(ctx context.Context, keep int64) {
 			g.log.Debug().Err(err).Msg("no space is reclaimed from the store")
 		}
 	}
-	free, _ := r.disk.Free()
+	free, mark := r.disk.Free()
 	took := time.Since(start)
-	r.highest, r.rested = free, time.Now().Add(min(max(restFactor*took, leastRest), mostRest))
+	if cutLogs {
+		r.highest = free
+	}
+	rest := leastRest
+	if free-before < mark/shortDivisor {
+		rest = min(max(restFactor*took, leastRest), mostRest)
+	}
+	r.rested = time.Now().Add(rest)
 	r.log.Debug().Int64("before", before).Int64("free", free).Dur("took", took).Msg("space was reclaimed")
 }
 
