@@ -13,6 +13,7 @@
 //	make bench ARGS="--against OLD_BINARY"      beside another witan too
 //	make bench-v3                               the v3 API over gRPC, beside etcd 3.7
 //	make bench-v3 ARGS=--auth                   what its auth costs
+//	make bench-v3 ARGS=--everyday               few writes in both APIs, a slow disk and an idle lease
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
@@ -21,5 +22,6 @@
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
-// uses.go those of --uses, replace.go that of --replace, and pages.go writes tables and pictures into the manual.
+// uses.go those of --uses, replace.go that of --replace, and everyday.go those of --everyday.
+// pages.go writes tables and pictures into the manual.
 package main

@@ -27,6 +27,7 @@ type options struct {
 	sizing, v3, auth bool
 	dns, uses        bool
 	replacing        bool
+	everyday         bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -38,13 +39,14 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	o := options{sizes: []int{100_000, 1_000_000, 10_000_000}}
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3 and --uses, "+etcd37+")")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, --everyday and --uses, "+etcd37+")")
 	fs.StringVar(&o.witan, "binary", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
 	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(namesOf(workloads()), ", ")+
 		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+
 		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+
+		"; with --everyday, of "+strings.Join(namesOf(everydayWorkloads()), ", ")+
 		"; with --dns, of "+strings.Join(namesOf(dnsWorkloads()), ", ")+
 		"; with --uses, of "+strings.Join(namesOf(usesWorkloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
@@ -62,10 +64,11 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.restart, "restart", false, "kill and start the servers between the preparation of a workload and its rounds")
 	fs.IntVar(&o.groups, "groups", 1, "witan's key groups")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
-	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round")
+	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String())
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
+	fs.BoolVar(&o.everyday, "everyday", false, "measure 3 and 100 writes a second, a slow disk and an idle lease, beside etcd 3.7")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
@@ -85,7 +88,10 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
-	if o.v3 = o.v3 || o.auth || o.replacing; o.v3 || o.uses {
+	if o.everyday && !isSet(fs, "duration") {
+		o.duration = everydayRound
+	}
+	if o.v3 = o.v3 || o.auth || o.everyday || o.replacing; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
@@ -101,6 +107,11 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 		o.servers = []string{etcdName, witanName}
 	}
 	return o, o.validate()
+}
+
+func isSet(fs *flag.FlagSet, name string) (set bool) {
+	fs.Visit(func(f *flag.Flag) { set = set || f.Name == name })
+	return set
 }
 
 // validate returns all errors in the flags.
@@ -138,6 +149,7 @@ func (o options) validate() error {
 		"--uses has its own servers and members")
 	check(!o.replacing || !o.sizing && !o.auth && slices.Equal(o.servers, []string{witanName}) && cmp.Or(o.replace.members, 3) >= 3,
 		"--replace measures witan alone, with three members or more")
+	check(!o.everyday || !o.auth && !o.replacing && o.replace.members <= 1, "--everyday measures one member, with its own workloads")
 	between("--scale", o.scale, 1, 100)
 	check(!o.write || o.memoryLimit == "" && !o.restart, "--write: the tables cannot show --memory-limit or --restart")
 	between("--groups", o.groups, 1, 64)
@@ -153,6 +165,8 @@ func (o options) all() []workload {
 	switch {
 	case o.replacing:
 		return replaceWorkloads()
+	case o.everyday:
+		return everydayWorkloads()
 	case o.dns:
 		return dnsWorkloads()
 	case o.uses:
@@ -187,6 +201,8 @@ func (o options) section() string {
 		return "sizing"
 	case o.replacing:
 		return "replace"
+	case o.everyday:
+		return "everyday"
 	case o.dns:
 		return "dns"
 	case o.uses:

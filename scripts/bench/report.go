@@ -34,6 +34,8 @@ func (r report) tables() []*table {
 		return r.sizingTables()
 	case r.options.replacing:
 		return []*table{r.replaceTable()}
+	case r.options.everyday:
+		return []*table{r.everydayTable()}
 	case r.options.dns:
 		return r.dnsTables()
 	case r.options.uses:

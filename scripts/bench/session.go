@@ -29,6 +29,8 @@ type sample struct {
 	WithoutAuth float64 `json:"without_auth,omitempty"` // with --auth: the Cost of the same load while auth is disabled
 
 	Replacement *replacement `json:"replacement,omitempty"` // with --replace
+
+	diskUse // with --everyday
 }
 
 // turn is what a measurement needs to know.
@@ -57,6 +59,11 @@ func (s *session) runAll(ctx context.Context) (err error) {
 	}
 	if err := s.emit("host", s.host); err != nil {
 		return err
+	}
+	if s.everyday {
+		if err := interceptSyncs(); err != nil {
+			return err
+		}
 	}
 	for list := s.selected(); len(list) > 0; {
 		n := 1

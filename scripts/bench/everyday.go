@@ -1,0 +1,159 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+)
+
+const (
+	everydayRound = 3 * time.Second        // the default of --duration
+	slowSync      = 5 * time.Millisecond   // is added to each sync of a slow disk
+	flushPause    = 300 * time.Millisecond // after it, witan and etcd have flushed a write to their stores
+	storedSize    = 1000                   // bytes of each value that is stored beforehand
+	idleLeaseName = "idle-lease"
+)
+
+// everydayWorkloads returns the rows of --everyday.
+func everydayWorkloads() (list []workload) {
+	add := func(name, label string, valueSize int, m measurement) {
+		list = append(list, workload{name: name, label: label, series: "everyday", prepare: fillBothAPIs, measure: m,
+			parameters: parameters{members: 1, keys: 30_000, valueSize: valueSize}})
+	}
+	slowLabel := ", fsyncs of " + inMilliseconds(slowSync.Seconds())
+	for _, api := range []string{"v2", "v3"} {
+		for _, rate := range []int{3, 100} {
+			name, label := fmt.Sprint(api, "-", rate), fmt.Sprintf("%s: %d puts of {size} a second", api, rate)
+			interval := time.Second / time.Duration(rate)
+			add(name, label, 300, pacedPuts(api, interval, 0))
+			add(name+"-slow", label+slowLabel, 300, pacedPuts(api, interval, slowSync))
+		}
+	}
+	add("lone-slow", "v3: a lone put of {size}"+slowLabel, 34_000, pacedPuts("v3", 50*time.Millisecond, slowSync))
+	add(idleLeaseName, "a day with one idle lease", 0, measureIdleLease)
+	return list
+}
+
+// fillBothAPIs stores the keys in each API that the server has.
+func fillBothAPIs(ctx context.Context, t *target, p parameters) error {
+	p.valueSize = storedSize
+	if had := t.keys; t.product.name != etcdName {
+		if err := fill(put(keyPath))(ctx, t, p); err != nil {
+			return err
+		}
+		t.keys = had
+	}
+	return fillV3(v3Keys)(ctx, t, p)
+}
+
+// pacedPuts returns the measurement of a caller that overwrites a key in every interval. etcd 3.7 has no v2 API,
+// so it always gets v3's puts.
+func pacedPuts(api string, interval, syncDelay time.Duration) measurement {
+	return func(ctx context.Context, t *target, u turn) (sample, error) {
+		cs, err := dialV3(t.addrs(), 1)
+		if err != nil {
+			return sample{}, err
+		}
+		defer cs.close()
+		callers, op := cs.callers(1, u.parameters, u.round), putV3(v3Keys)
+		callers[0].interval = interval
+		if api == "v2" && t.product.name != etcdName {
+			v2, err := dialAll(ctx, t.addrs(), 1)
+			if err != nil {
+				return sample{}, err
+			}
+			defer v2.close()
+			v2.prepare([]requestTemplate{put(keyPath)}, u.valueSize, u.randomKeys)
+			op = func(context.Context, *caller) error {
+				r, _ := v2[0].next()
+				_, err := v2[0].call(r)
+				return err
+			}
+		}
+		var used diskUse // by the last run, which follows the warm-up
+		s, err := t.measure(ctx, u, func(ctx context.Context, until time.Time) (latency *histogram, err error) {
+			used, err = t.diskUseOf(syncDelay, func() (puts float64, err error) {
+				latency, err = repeat(ctx, callers, op, until)
+				return float64(latency.TotalCount()), errors.Join(err, pause(ctx, min(flushPause, u.duration)))
+			})
+			return latency, err
+		})
+		s.diskUse = used
+		return s, err
+	}
+}
+
+// measureIdleLease measures a server that holds a lease and gets no requests. The figures are for a day.
+func measureIdleLease(ctx context.Context, t *target, u turn) (s sample, err error) {
+	cs, err := dialV3(t.addrs(), 1)
+	if err != nil {
+		return s, err
+	}
+	defer cs.close()
+	leases := pb.NewLeaseClient(cs[0])
+	granted, err := leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: renewedTTL + int64(u.duration.Seconds())})
+	if err := errors.Join(err, pause(ctx, flushPause)); err != nil {
+		return s, err
+	}
+	const day = 24 * time.Hour
+	s.diskUse, err = t.diskUseOf(0, func() (days float64, err error) {
+		share, err := t.cpuShare(ctx, u.duration)
+		s.Cost = share * day.Seconds()
+		return u.duration.Seconds() / day.Seconds(), err
+	})
+	_, revoking := leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: granted.GetID()})
+	return s, errors.Join(err, revoking)
+}
+
+// diskUse is what a server does to its disk for one unit of work.
+type diskUse struct {
+	Written float64 `json:"written_bytes,omitempty"`
+	Syncs   float64 `json:"syncs,omitempty"`
+}
+
+// diskUseOf calls work, which returns how many units it has done. Meanwhile it delays the syncs of the only member.
+func (t *target) diskUseOf(syncDelay time.Duration, work func() (units float64, err error)) (diskUse, error) {
+	meter := &syncMeter{pid: t.Members[0].Pid(), delay: syncDelay}
+	activeMeter.Store(meter)
+	defer activeMeter.Store(nil)
+	before, err := total(t.cluster, processWrites)
+	if err != nil {
+		return diskUse{}, err
+	}
+	units, err := work()
+	if err != nil {
+		return diskUse{}, err
+	}
+	after, err := total(t.cluster, processWrites)
+	return diskUse{float64(after-before) / units, float64(meter.count.Load()) / units}, err
+}
+
+// everydayTable returns the table of --everyday, with a row for each workload and server.
+func (r report) everydayTable() *table {
+	t := &table{header: []string{"measurement", "server", "written", "syncs", "CPU", "p50", "p99"}}
+	figures := []func(sample) float64{
+		func(s sample) float64 { return s.Written }, func(s sample) float64 { return s.Syncs },
+		costOf, p50Of, func(s sample) float64 { return s.P99 },
+	}
+	for _, w := range r.options.selected() {
+		formats := []func(float64) string{inBytes, decimals(1), inMicroseconds, inMicroseconds, inMicroseconds}
+		if w.name == idleLeaseName {
+			formats = []func(float64) string{inBytes, whole, func(seconds float64) string { return whole(seconds) + " s" }}
+		}
+		for _, server := range r.options.servers {
+			if len(r.figures(w.name, server, costOf)) == 0 {
+				continue
+			}
+			cells := make([]string, len(figures))
+			for i, format := range formats {
+				own, etcd := spreadOf(r.figures(w.name, server, figures[i])).Median, spreadOf(r.figures(w.name, etcdName, figures[i])).Median
+				cells[i] = marked(format(own), server == witanName && own > etcd && format(own) != format(etcd))
+			}
+			t.add(append([]string{w.title(), r.title(server)}, cells...)...)
+		}
+	}
+	return t
+}

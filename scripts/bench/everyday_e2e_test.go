@@ -1,0 +1,34 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EEverydayCountsAndDelaysSyncs(t *testing.T) {
+	if err := interceptSyncs(); err != nil {
+		t.Skip("SKIPPED: ", err)
+	}
+	out := runHere(t, "--everyday --servers witan --binary "+witantest.Binary(t, "witan")+" --keys 20 --rounds 1 --duration 20ms --warm-up 0s --json")
+	r := report{options: options{everyday: true, servers: []string{witanName}, workloads: namesOf(everydayWorkloads())}}
+	for line := range strings.Lines(out) {
+		var found struct{ Sample *sample }
+		if err := json.Unmarshal([]byte(line), &found); err != nil {
+			t.Fatalf("%v in %s", err, line)
+		}
+		if s := found.Sample; s != nil {
+			r.samples = append(r.samples, *s)
+			if s.Workload != idleLeaseName && s.Syncs < 1 || strings.HasSuffix(s.Workload, "-slow") && s.P50 < microseconds(slowSync) {
+				t.Errorf("a put has not waited for a sync: %s", line)
+			}
+		}
+	}
+	if rows := r.everydayTable().rows; len(rows) != len(everydayWorkloads()) {
+		t.Errorf("the table has the rows %q", rows)
+	}
+}
