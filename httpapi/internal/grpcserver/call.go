@@ -26,7 +26,6 @@ type Call struct {
 	ctx     context.Context
 	conn    *conn
 	wire    wire
-	unread  *unread
 	request *http.Request // made by Request
 
 	prefix [5]byte        // of the message that is being received: whether it is compressed, and its length

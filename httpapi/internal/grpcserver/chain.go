@@ -37,9 +37,6 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	w := grpc.ServerTransportStreamFromContext(ctx).(wire) // New has checked it
 	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.config.Memory.Share()}
 	c.Route = route.OfCall(c.Method)
-	c.unread = ctx.Value(unreadKey{}).(*unread)
-	c.unread.attach(c)
-	defer c.unread.detach()
 	s.calls.Add(1)
 	s.begun.Add(1)
 	c.conn.turns.Streams.Add(1)
@@ -91,7 +88,7 @@ func (s *Server) admit(c *Call) (err error) {
 }
 
 // Outcome returns the status with which the call ends if its handler returns err. It may be applied to its
-// own result, and any goroutine may call it.
+// own result.
 func (c *Call) Outcome(err error) error {
 	if aborted := c.aborted.Load(); aborted != nil {
 		return *aborted
@@ -103,7 +100,7 @@ func (c *Call) Outcome(err error) error {
 	if e.Kind == apierror.Unavailable || e.Kind == apierror.TooManyRequests {
 		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1))), apierror.CauseTrailer, e.Cause))
 		unrepeated := c.Route.Effect != route.Reads || e.Kind == apierror.Unavailable && slices.Contains(unrepeatedReads, c.Method)
-		if unrepeated && metadata.ValueFromIncomingContext(c.ServerStream.Context(), rpctypes.MetadataClientAPIVersionKey) != nil {
+		if unrepeated && metadata.ValueFromIncomingContext(c.ctx, rpctypes.MetadataClientAPIVersionKey) != nil {
 			return errRepeatable
 		}
 	}

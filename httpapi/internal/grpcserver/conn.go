@@ -1,7 +1,6 @@
 package grpcserver
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -31,7 +30,6 @@ type conn struct {
 	opening *opening    // nil once the first request has been read; owned by the reader
 	opened  atomic.Bool // opening is nil
 	moved   atomic.Bool // the relay has the connection, so grpc-go must leave it alone; set under writeMu
-	frames  frames
 	unsent  unsent
 	backlog *clientconn.Backlog // reads Conn
 
@@ -41,8 +39,7 @@ type conn struct {
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
 	ack        delayedAck
-	acks       int    // of settings, that were written before opened
-	credit     uint32 // is added to the window of the connection with the first write; see connWindow
+	acks       int // of settings, that were written before opened
 
 	mu        sync.Mutex // taken before writeMu
 	idleTimer *time.Timer
@@ -51,14 +48,13 @@ type conn struct {
 }
 
 func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
-	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String(), credit: uint32(s.streamWindow())}
+	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
 	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
 	c.tlsState = sync.OnceValue(func() *tls.ConnectionState { return tlsStateOf(nc) })
 	c.backlog = s.config.Pauses.NewBacklog(nc)
 	c.turns.Relayed.Store(piped)
 	c.opening = newOpening(c, bytes.Clone(read))
 	c.opening.over = piped
-	c.frames = frames{server: s, source: bufio.NewReaderSize(readerFunc(c.read), readBuffer), left: len(http2.ClientPreface), streams: map[uint32]*unread{}}
 	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,13 +62,7 @@ func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
 	return c
 }
 
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
-
-func (c *conn) Read(p []byte) (int, error) { return c.frames.Read(p) }
-
-func (c *conn) read(p []byte) (n int, err error) {
+func (c *conn) Read(p []byte) (n int, err error) {
 	if c.opening != nil {
 		n, err = c.opening.read(p)
 	} else {
@@ -98,12 +88,6 @@ func (c *conn) Write(p []byte) (int, error) {
 		c.writeTimer = time.Now().Add(timeout + timeout/8)
 		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
 	}
-	given := len(p)
-	if c.credit > 0 {
-		more := bytes.NewBuffer(bytes.Clone(p))
-		_ = http2.NewFramer(more, nil).WriteWindowUpdate(0, c.credit) // a buffer does not fail
-		p, c.credit = more.Bytes(), 0
-	}
 	n, err := c.writeLocked(p)
 	if err != nil {
 		_ = c.Conn.Close() // grpc-go waits for its reader to fail
@@ -111,7 +95,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	c.active.Store(true)
 	c.turns.Written.Add(int64(n))
 	c.server.config.Observer.ObserveCallBytes(0, n)
-	return min(n, given), err
+	return n, err
 }
 
 // SetDeadline limits only reads, since Write limits itself.

@@ -10,7 +10,6 @@
 //
 // grpc-go reads a whole request before it tells its size, and queues responses without a bound. So
 // every method is served as a stream. A call reads the length of a request, reserves that much, and
-// only then reads the rest (receive.go). What a client sends ahead of that is bounded for all calls together
-// (unread.go). A response counts for its connection until it is written (unsent.go).
-// That to a large range is written in parts (rangewire.go).
+// only then reads the rest (receive.go). A response counts for its connection until it is written
+// (unsent.go). That to a large range is written in parts (rangewire.go).
 package grpcserver

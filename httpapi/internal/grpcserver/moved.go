@@ -16,12 +16,10 @@ import (
 
 const frameHeaderBytes = 9
 
-func payloadBytes(header []byte) int { return int(header[0])<<16 | int(header[1])<<8 | int(header[2]) }
-
 // cutFrame returns the first frame in p and the rest. The frame is empty unless it is whole.
 func cutFrame(p []byte) (frame, rest []byte) {
 	if len(p) >= frameHeaderBytes {
-		if n := frameHeaderBytes + payloadBytes(p); n <= len(p) {
+		if n := frameHeaderBytes + (int(p[0])<<16 | int(p[1])<<8 | int(p[2])); n <= len(p) {
 			return p[:n], p[n:]
 		}
 	}

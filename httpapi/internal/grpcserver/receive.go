@@ -101,7 +101,6 @@ func (c *Call) receive(share *budget.Share) (mem.BufferSlice, error) {
 		}
 		defer time.AfterFunc(config.BodyGrace+time.Duration(size/minRate)*time.Second, c.abortLate).Stop()
 	}
-	c.unread.add(-len(c.prefix) - size)
 	data, err := c.wire.Read(size)
 	if err != nil {
 		return nil, c.explainRead(err, false)
@@ -147,12 +146,12 @@ func (c *Call) reserve(share *budget.Share, size int) error {
 	})
 }
 
-// queue lets a call wait for memory. Its client may have sent minWindow bytes that count nowhere else, so only so many can.
+// queue lets a call wait for memory. Its client may have sent a window's worth already, so only so many can.
 func (s *Server) queue(wait func() error) error {
-	if !s.holdUnreserved(minWindow) {
+	defer s.waiting.Add(-1)
+	if s.waiting.Add(1) > max(s.config.Memory.Limit()/4/streamWindow, minQueue) {
 		return errNoMemory
 	}
-	defer s.holdUnreserved(-minWindow)
 	return wait()
 }
 

@@ -48,7 +48,7 @@ func TestRequestIsNotReadWithoutMemory(t *testing.T) {
 			err = stream.SendMsg(&Message{mem.BufferSlice{make(mem.SliceBuffer, 1<<20)}})
 		}
 		synctest.Wait()
-		if read := server.read.Load(); err != nil || read < int64(s.streamWindow()) || read > int64(s.streamWindow()+minWindow) {
+		if read := server.read.Load(); err != nil || read < streamWindow/2 || read > 2*streamWindow {
 			t.Errorf("the server has read %d bytes: %v", read, err)
 		}
 	})

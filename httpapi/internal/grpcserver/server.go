@@ -32,13 +32,12 @@ const (
 	// service then rejects it with the error that etcd's clients know.
 	RequestSlack = 512 << 10
 
-	// Windows are fixed, which saves the pings that would size them. A stream's follows the budget (unread.go), and
-	// grows for a message that is being read.
-	minWindow, maxWindow = 64 << 10, 2 << 20
+	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
+	// client can send that nobody has reserved memory for. It grows for a message that is being read.
+	streamWindow = 64 << 10
 
-	// grpc-go renews a connection's window after each quarter of connWindow. During a slow upload that is all the
-	// client hears, because its ping waits behind its data, so a larger one would make it take the server for dead.
-	// conn.Write adds the window of a stream once.
+	// A connection's window is renewed after each quarter. During a slow upload that is all the client hears,
+	// because its ping waits behind its data, so a larger window would make it take the server for dead.
 	connWindow = 1 << 20
 
 	readBuffer  = 16 << 10 // every connection keeps one
@@ -83,11 +82,10 @@ type Server struct {
 	handoff *clientconn.Listener
 	relay   *relay.Relay
 
-	begun  atomic.Int64 // all calls so far; it rises after calls
-	calls  atomic.Int64 // that are being served
-	exempt atomic.Int64 // those of them that the limiter does not count
-
-	unreserved atomic.Int64 // bytes: minWindow for each call that waits for memory, and what streams have unread above that
+	begun   atomic.Int64 // all calls so far; it rises after calls
+	calls   atomic.Int64 // that are being served
+	exempt  atomic.Int64 // those of them that the limiter does not count
+	waiting atomic.Int64 // requests that wait for memory
 
 	closing    context.Context // ends the calls that wait without a bound
 	beginClose context.CancelFunc
@@ -118,7 +116,7 @@ func New(c Config) *Server {
 	healthpb.RegisterHealthServer(s.checks, s.health)
 	s.relay = relay.New(relay.Config{
 		HTTP1: c.HTTP1, Calls: func(nc net.Conn, read []byte) { s.take(nc, read, true) }, Closing: s.isGone,
-		Limits: c.Limits, Memory: c.Memory, Pauses: c.Pauses, StreamWindow: s.streamWindow(), MaxFrameBytes: maxFrameBytes, MaxHeaderBytes: int(s.maxMetadata()),
+		Limits: c.Limits, Memory: c.Memory, Pauses: c.Pauses, StreamWindow: streamWindow, MaxFrameBytes: maxFrameBytes, MaxHeaderBytes: int(s.maxMetadata()),
 	})
 	return s
 }
@@ -130,10 +128,9 @@ func (s *Server) options() []grpc.ServerOption {
 		grpc.ForceServerCodecV2(Codec{}),
 		grpc.Creds(newHandshake()),
 		grpc.NumStreamWorkers(workers),
-		grpc.StaticStreamWindowSize(int32(s.streamWindow())),
-		grpc.InTapHandle(beginStream),
+		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connWindow),
-		grpc.ReadBufferSize(0), // frames has the buffer
+		grpc.ReadBufferSize(readBuffer),
 		grpc.WriteBufferSize(writeBuffer),
 		grpc.MaxSendMsgSize(math.MaxInt32),
 		grpc.MaxHeaderListSize(s.maxMetadata()),

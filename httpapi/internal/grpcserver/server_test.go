@@ -70,18 +70,12 @@ func (c *rawClient) read() {
 
 func (c *rawClient) put(t *testing.T) {
 	t.Helper()
-	c.open(t, 1, true)
-}
-
-// open begins a Put on a stream.
-func (c *rawClient) open(t *testing.T, id uint32, end bool) {
-	t.Helper()
 	var block bytes.Buffer
 	encoder := hpack.NewEncoder(&block)
 	for _, f := range [][2]string{{":method", "POST"}, {":scheme", "http"}, {":path", pb.KV_Put_FullMethodName}, {":authority", "a"}, {"content-type", "application/grpc"}} {
 		_ = encoder.WriteField(hpack.HeaderField{Name: f[0], Value: f[1]})
 	}
-	if err := c.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: block.Bytes(), EndHeaders: true, EndStream: end}); err != nil {
+	if err := c.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: block.Bytes(), EndHeaders: true, EndStream: true}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// uncountedBody is about the memory of a body that its server does not count, apart from its window. Over
-	// HTTP/1.1 the limit of connections bounds it.
-	uncountedBody = 128 << 10
+	// uncountedBody is about the memory of a body that its server does not count. Over HTTP/1.1 the limit of
+	// connections bounds it.
+	uncountedBody = 192 << 10
 
 	// copyBytes is the buffer that every open response keeps.
 	copyBytes = 8 << 10
@@ -36,11 +36,8 @@ const (
 func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 	var body io.ReadCloser
 	if r.ContentLength != 0 {
-		share, window := rl.config.Memory.Share(), rl.config.StreamWindow
-		if r.ContentLength > 0 {
-			window = int(min(r.ContentLength, int64(window)))
-		}
-		if !share.Take(uncountedBody + window) {
+		share := rl.config.Memory.Share()
+		if !share.Take(uncountedBody) {
 			reply.Reject(w, asHTTP1(r), apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
 			return
 		}

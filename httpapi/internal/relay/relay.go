@@ -27,9 +27,6 @@ const (
 	// maxStreams is how many requests a connection may have open. A proxy then opens another.
 	maxStreams = 128
 
-	// pipeWindow is how much of a response is taken ahead of its client. A pipe has no latency to make up for.
-	pipeWindow = 64 << 10
-
 	// idlePipe is how long a pipe for calls is kept. It is short, since no limit of connections counts pipes.
 	idlePipe = time.Second
 )
@@ -78,14 +75,13 @@ func New(c Config) *Relay {
 			MaxConcurrentStreams: int(min(cmp.Or(c.Limits.MaxConcurrentStreams, maxStreams), maxStreams)),
 			MaxReadFrameSize:     c.MaxFrameBytes, WriteByteTimeout: c.Limits.WriteTimeout,
 			SendPingTimeout: c.Limits.PingInterval, PingTimeout: c.Limits.PingTimeout,
-			// Only the windows of streams hold a client back, so that none waits for another. The window of a call
-			// fills only after that of its pipe, which the server of gRPC counts. serveOther counts the others.
+			// Only the windows of streams hold a client back, so that none waits for another.
 			MaxReceiveBufferPerStream: c.StreamWindow, MaxReceiveBufferPerConnection: math.MaxInt32 / 2,
 		},
 	}
 	rl.toGRPC = &http.Transport{
 		DialContext: rl.dialGRPC, DisableCompression: true, IdleConnTimeout: idlePipe,
-		Protocols: http2, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: pipeWindow, MaxReadFrameSize: c.MaxFrameBytes},
+		Protocols: http2, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: c.StreamWindow, MaxReadFrameSize: c.MaxFrameBytes},
 	}
 	rl.toHTTP = &http.Transport{DialContext: rl.dialHTTP, DisableCompression: true, DisableKeepAlives: true}
 
