@@ -2,6 +2,7 @@ package httpserver
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -37,6 +39,8 @@ type Receiver struct {
 
 	// Memory accounts for large bodies until their requests are served. Nil means no limit.
 	Memory *budget.Budget
+
+	queue memqueue.Queue
 }
 
 // body is a request body in memory.
@@ -46,7 +50,7 @@ type body struct {
 	read      int  // offset of the next Read
 	retained  bool // RetainBody was called
 
-	share    budget.Share
+	share    memqueue.Share
 	rejected bool // the memory budget was exhausted
 }
 
@@ -62,7 +66,7 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 		b := bodies.Get().(*body)
 		defer b.release()
 		if rc.Memory != nil {
-			b.share = rc.Memory.Share()
+			b.share = rc.queue.Share(rc.Memory)
 		}
 		if err := rc.receive(b, w, r); err != nil {
 			w.Header().Set("Connection", "close")
@@ -95,10 +99,18 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	grace := cmp.Or(rc.Grace, defaultGrace)
 	client := http.NewResponseController(w)
 	begun := time.Now()
-	_ = client.SetReadDeadline(begun.Add(grace)) // unsupported without a connection
+	deadline := func(received int) time.Time { return begun.Add(grace + time.Duration(received)*time.Second/minRate) }
+	_ = client.SetReadDeadline(deadline(0)) // unsupported without a connection
 	b.announced = int(r.ContentLength)
 	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
 	for total := 0; ; {
+		if rc.Memory != nil && b.becomesLarge() {
+			queued := time.Now()
+			_ = client.SetReadDeadline(time.Time{})
+			b.admit(r.Context())
+			grace += time.Since(queued) // the wait is not the client's fault
+			_ = client.SetReadDeadline(deadline(total))
+		}
 		n, err := b.readSome(r.Body)
 		total += n
 		switch {
@@ -109,6 +121,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			if b.rejected {
 				return budget.ErrExhausted
 			}
+			b.share.Shrink(2 * cap(b.text))
 			return nil
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			return errTooSlow
@@ -117,8 +130,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 		case r.ContentLength > int64(limit) || b.rejected:
 			b.text = b.text[:0] // drain it: a client that is still sending would miss the response
 		}
-		earned := time.Duration(total) * time.Second / minRate
-		_ = client.SetReadDeadline(begun.Add(grace + earned))
+		_ = client.SetReadDeadline(deadline(total))
 	}
 }
 
@@ -129,26 +141,56 @@ const (
 	// maxPreallocated caps the buffer that is allocated on the basis of Content-Length. Beyond
 	// that, the buffer grows only as data arrives.
 	maxPreallocated = 16 << 10
+
+	// maxAdmitted caps the buffer whose memory a body waits for. It holds a value of the default limit, however
+	// that is encoded. A longer body takes the rest as it arrives, so a stalled client cannot reserve much.
+	maxAdmitted = 4 << 20
 )
 
-// grow makes space for a read. A large body is charged twice its size, because it is copied when
-// the buffer grows and when its parameters are parsed. If the budget is exhausted, the body is
-// discarded and marked as rejected.
-func (b *body) grow() {
+// nextSize returns the capacity that the buffer needs for the next read.
+func (b *body) nextSize() int {
 	if cap(b.text)-len(b.text) >= minRead {
-		return
+		return cap(b.text)
 	}
 	size := max(2*cap(b.text), 2*minRead)
 	if whole := b.announced + minRead; cap(b.text) < whole && whole < size {
-		size = whole // no more than announced
+		return whole // no more than announced
 	}
-	if size > maxPooled && !b.share.Take(2*size-b.share.Held()) {
-		b.rejected = true
-		b.share.Close()
-		b.text = make([]byte, 0, maxPreallocated)
-		return
+	return size
+}
+
+// becomesLarge reports whether the next read is the first that needs memory of the budget.
+func (b *body) becomesLarge() bool { return b.share.Held() == 0 && b.nextSize() > maxPooled }
+
+// admit waits for the memory of the whole body. A large body is charged twice its size, because it is copied when
+// the buffer grows and when its parameters are parsed.
+func (b *body) admit(ctx context.Context) {
+	size := maxAdmitted / 2
+	if b.announced > 0 {
+		size = min(b.announced+minRead, maxAdmitted)
 	}
-	b.text = append(make([]byte, 0, size), b.text...)
+	if !b.share.Admit(ctx, 2*size) {
+		b.reject()
+	}
+}
+
+// grow makes space for a read, or rejects the body if the budget is exhausted.
+func (b *body) grow() {
+	size := b.nextSize()
+	switch more := 2*size - b.share.Held(); {
+	case size == cap(b.text):
+	case size > maxPooled && more > 0 && !b.share.Take(more):
+		b.reject()
+	default:
+		b.text = append(make([]byte, 0, size), b.text...)
+	}
+}
+
+// reject discards what has arrived.
+func (b *body) reject() {
+	b.rejected = true
+	b.share.Close()
+	b.text = make([]byte, 0, maxPreallocated)
 }
 
 // readSome appends the result of one Read to the body.

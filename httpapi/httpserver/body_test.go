@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
@@ -122,7 +123,7 @@ type meteredBody struct {
 }
 
 func (c *meteredBody) Read(p []byte) (int, error) {
-	if used := int(c.memory.Used()); used > 8*c.sent {
+	if used := int(c.memory.Used()); used > 0 && c.sent < maxPooled/2 || used > max(2*maxAdmitted, 8*c.sent) {
 		c.t.Errorf("%d bytes are held when %d have come", used, c.sent)
 	}
 	if c.sent == c.size {
@@ -134,11 +135,11 @@ func (c *meteredBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// The memory reserved for a large body grows as it arrives, and is released after the handler.
+// A client cannot reserve much memory by announcing a long body. The memory is released after the handler.
 func TestBodyMemory(t *testing.T) {
 	t.Parallel()
-	const size = 1 << 20
-	memory := budget.New(8 << 20)
+	const size = 9 << 20
+	memory := budget.New(64 << 20)
 	rc := Receiver{Memory: memory}
 	r := httptest.NewRequest(http.MethodPut, "/v2/keys/a", &meteredBody{t: t, memory: memory, size: size})
 	r.ContentLength = size
@@ -153,9 +154,13 @@ func TestBodyMemory(t *testing.T) {
 	}
 }
 
-// A long body for which there is no memory is read to its end and rejected.
+// A long body that waits for memory in vain is read to its end and rejected.
 func TestBodyWithoutMemory(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testBodyWithoutMemory)
+}
+
+func testBodyWithoutMemory(t *testing.T) {
 	const all = 8 << 20
 	memory := budget.New(all)
 	rc := Receiver{Memory: memory}

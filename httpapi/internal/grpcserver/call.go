@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -29,7 +30,7 @@ type Call struct {
 	request *http.Request // made by Request
 
 	prefix [5]byte        // of the message that is being received: whether it is compressed, and its length
-	share  budget.Share   // holds the only request of a call until the call ends
+	share  memqueue.Share // holds the only request of a call until the call ends
 	unary  budget.Request // the context of a method with one request and one response
 	out    Message        // that is being sent
 

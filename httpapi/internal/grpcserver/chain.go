@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
@@ -35,7 +36,7 @@ const maxExempt = 1024
 func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	ctx := stream.Context()
 	w := grpc.ServerTransportStreamFromContext(ctx).(wire) // New has checked it
-	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.config.Memory.Share()}
+	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.newShare()}
 	c.Route = route.OfCall(c.Method)
 	s.calls.Add(1)
 	s.begun.Add(1)
@@ -77,7 +78,7 @@ func (s *Server) admit(c *Call) (err error) {
 		defer s.config.Limiter.LeaveCall(c.Route, c.conn.remote)
 	}
 	if c.conn.unsent.overdrawn() {
-		if err := s.queue(c.AwaitMemory); err != nil {
+		if err := s.awaitReader(c); err != nil {
 			return err
 		}
 	}
@@ -85,6 +86,16 @@ func (s *Server) admit(c *Call) (err error) {
 		return s.checks.Serve(c)
 	}
 	return s.config.Handler(c)
+}
+
+// awaitReader holds a new call back until its client has read earlier responses. The client may have sent a window
+// of the request already, so only a limited number of calls can wait.
+func (s *Server) awaitReader(c *Call) error {
+	defer s.waiting.Add(-1)
+	if s.waiting.Add(1) > memqueue.MaxWaiting(s.config.Memory)/4 {
+		return errNoMemory
+	}
+	return c.AwaitMemory()
 }
 
 // Outcome returns the status with which the call ends if its handler returns err. It may be applied to its

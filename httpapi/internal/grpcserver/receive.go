@@ -2,7 +2,6 @@ package grpcserver
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -32,9 +32,6 @@ const (
 
 	// partBytes is about the memory of a decoded compare or operation, which may be two bytes on the wire.
 	partBytes = 128
-
-	// minQueue is how many calls may wait for memory, however small the budget is.
-	minQueue = 64
 )
 
 var (
@@ -47,7 +44,7 @@ var (
 func (c *Call) RecvMsg(m any) error {
 	share := &c.share
 	if c.Route.Streams {
-		share = new(c.conn.server.config.Memory.Share())
+		share = new(c.conn.server.newShare())
 		defer share.Close()
 	}
 	data, err := c.receive(share)
@@ -78,7 +75,7 @@ func (c *Call) RecvMsg(m any) error {
 
 // receive reads the next message, and reserves its memory in share. A stream may be silent for ever
 // between its messages, but the only request of a call must come in time.
-func (c *Call) receive(share *budget.Share) (mem.BufferSlice, error) {
+func (c *Call) receive(share *memqueue.Share) (mem.BufferSlice, error) {
 	config := &c.conn.server.config
 	var late *time.Timer
 	if !c.Route.Streams {
@@ -127,36 +124,18 @@ func (c *Call) explainRead(err error, mayEnd bool) error {
 	return status.Convert(err).Err()
 }
 
-// reserve takes the memory for a request of size bytes, which exists twice while it is decoded. A client does
-// not repeat a write that was rejected, so a request waits for its memory. Flow control holds the client back.
-func (c *Call) reserve(share *budget.Share, size int) error {
-	if share.Take(2 * size) {
-		return nil
-	}
-	s := c.conn.server
-	return s.queue(func() error {
-		ctx, cancel := context.WithTimeout(c.ctx, s.config.Limits.WriteTimeout)
-		defer cancel()
-		quarter := int(s.config.Memory.Limit() / 4) // stays free for responses that have begun
-		if share.Wait(ctx, 2*size+quarter) != nil {
-			return errNoMemory
-		}
-		share.Return(quarter)
-		return nil
-	})
-}
+func (s *Server) newShare() memqueue.Share { return s.requests.Share(s.config.Memory) }
 
-// queue lets a call wait for memory. Its client may have sent a window's worth already, so only so many can.
-func (s *Server) queue(wait func() error) error {
-	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > max(s.config.Memory.Limit()/4/streamWindow, minQueue) {
+// reserve waits for the memory of a request of size bytes, which exists twice while it is decoded.
+func (c *Call) reserve(share *memqueue.Share, size int) error {
+	if !share.Admit(c.ctx, 2*size) {
 		return errNoMemory
 	}
-	return wait()
+	return nil
 }
 
 // decompress returns the plain form of a message, of at most limit bytes.
-func (c *Call) decompress(data mem.BufferSlice, share *budget.Share, limit int) (mem.BufferSlice, error) {
+func (c *Call) decompress(data mem.BufferSlice, share *memqueue.Share, limit int) (mem.BufferSlice, error) {
 	compressor := encoding.GetCompressor(c.wire.RecvCompress())
 	if compressor == nil || c.prefix[0] != 1 {
 		return nil, status.Error(codes.Internal, "the message is marked as compressed, but the call names no grpc-encoding")
@@ -174,7 +153,7 @@ func (c *Call) decompress(data mem.BufferSlice, share *budget.Share, limit int) 
 			return nil, err
 		}
 		plain, err = io.ReadAll(io.MultiReader(bytes.NewReader(plain), io.LimitReader(r, int64(limit+1-len(plain)))))
-		share.Return(2 * max(limit-len(plain), 0))
+		share.Shrink(2 * len(plain))
 	}
 	switch {
 	case err != nil:

@@ -23,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
@@ -34,7 +35,7 @@ const (
 
 	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
 	// client can send that nobody has reserved memory for. It grows for a message that is being read.
-	streamWindow = 64 << 10
+	streamWindow = memqueue.Window
 
 	// A connection's window is renewed after each quarter. During a slow upload that is all the client hears,
 	// because its ping waits behind its data, so a larger window would make it take the server for dead.
@@ -85,7 +86,9 @@ type Server struct {
 	begun   atomic.Int64 // all calls so far; it rises after calls
 	calls   atomic.Int64 // that are being served
 	exempt  atomic.Int64 // those of them that the limiter does not count
-	waiting atomic.Int64 // requests that wait for memory
+	waiting atomic.Int64 // calls in awaitReader
+
+	requests memqueue.Queue
 
 	closing    context.Context // ends the calls that wait without a bound
 	beginClose context.CancelFunc

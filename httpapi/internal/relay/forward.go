@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
@@ -36,8 +37,8 @@ const (
 func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 	var body io.ReadCloser
 	if r.ContentLength != 0 {
-		share := rl.config.Memory.Share()
-		if !share.Take(uncountedBody) {
+		share := rl.uploads.Share(rl.config.Memory)
+		if !reserveBody(r, &share) {
 			reply.Reject(w, asHTTP1(r), apierror.New(apierror.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry))
 			return
 		}
@@ -57,6 +58,15 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	setTrailer(w, resp.Trailer)
+}
+
+// reserveBody takes the memory for passing r's body on. A body that may be long queues for it. Otherwise a burst
+// would fill the budget with bodies that all wait for more memory at their server.
+func reserveBody(r *http.Request, share *memqueue.Share) bool {
+	if r.ContentLength > memqueue.Window || r.ContentLength < 0 && !route.Of(asHTTP1(r)).Streams {
+		return share.Admit(r.Context(), uncountedBody)
+	}
+	return share.Take(uncountedBody)
 }
 
 // asHTTP1 returns a copy of r that has the route, and so the form of rejections, that it has for its server.

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -52,7 +53,8 @@ type Config struct {
 
 // Relay passes requests on to their servers. It is safe for concurrent use.
 type Relay struct {
-	config Config
+	config  Config
+	uploads memqueue.Queue // of long bodies; it leaves most of the budget to their server
 
 	http2          *http.Server
 	taken, pipes   *clientconn.Listener // of http2, and of config.HTTP1
@@ -65,7 +67,7 @@ type Relay struct {
 // New returns a Relay, which the caller must close. It makes c.HTTP1, which must not serve yet, hand
 // over the calls that it gets.
 func New(c Config) *Relay {
-	rl := &Relay{config: c, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
+	rl := &Relay{config: c, uploads: memqueue.Queue{Divisor: 16}, taken: clientconn.NewListener(), pipes: clientconn.NewListener()}
 	http2 := new(http.Protocols)
 	http2.SetUnencryptedHTTP2(true) // TLS, if any, lies below
 	rl.http2 = &http.Server{

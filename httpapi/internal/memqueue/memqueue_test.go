@@ -1,0 +1,70 @@
+package memqueue
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+)
+
+func TestRequestsWaitInOrderWhileTheQueueMoves(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var (
+			q        Queue
+			requests sync.WaitGroup
+			admitted atomic.Int64
+		)
+		b := budget.New(4 << 20)
+		for i := range int64(5) {
+			requests.Go(func() {
+				s := q.Share(b)
+				defer s.Close()
+				if !s.Admit(t.Context(), 2<<20) || admitted.Add(1) != i+1 {
+					t.Errorf("request %d is rejected or out of order", i)
+				}
+				time.Sleep(patience / 2)
+			})
+			synctest.Wait()
+		}
+		small := q.Share(b)
+		if !small.Admit(t.Context(), Window) || admitted.Load() != 1 {
+			t.Error("a small request does not overtake the queue")
+		}
+		small.Close()
+		requests.Wait()
+		if b.Used() != 0 || q.admitted.Load() != 0 {
+			t.Errorf("%d bytes are still used, and %d admitted", b.Used(), q.admitted.Load())
+		}
+	})
+}
+
+func TestRejections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q Queue
+		b := budget.New(1 << 20)
+		if only := q.Share(b); !only.Admit(t.Context(), 2<<20) {
+			t.Fatal("the only request may not exceed the budget")
+		}
+		expectRejection := func(ctx context.Context, after time.Duration) {
+			s, begun := q.Share(b), time.Now()
+			if s.Admit(ctx, 1<<20) || time.Since(begun) != after {
+				t.Errorf("%d bytes after %v, want none after %v", s.Held(), time.Since(begun), after)
+			}
+		}
+		var requests sync.WaitGroup
+		for range minWaiting - 1 {
+			requests.Go(func() { expectRejection(t.Context(), patience) })
+		}
+		synctest.Wait()
+		leaves, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		requests.Go(func() { expectRejection(leaves, time.Second) })
+		synctest.Wait()
+		expectRejection(t.Context(), 0) // the queue is full
+		requests.Wait()
+	})
+}
