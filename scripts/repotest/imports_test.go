@@ -33,14 +33,14 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch apierror", "it serves keys, and knows no administration"},
 	{"httpapi/internal/uses", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
-	{"httpapi/internal/services", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
+	{"httpapi/internal/services", "largerev coord v2api access queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch apierror internal/service keyrange v3auth v3kv wakeup", "it only reads keys, and writes those of instances"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
-	{"httpapi/internal/relay", "reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
-	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
-	{"httpapi/internal/v3api", "keyrange wakeup pipe reauth admission backupslot access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
-	{"httpapi/internal/v3json", "v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
+	{"httpapi/internal/relay", "memqueue reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
+	{"httpapi/internal/grpcserver", "largerev memqueue relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
+	{"httpapi/internal/v3api", "largerev keyrange wakeup pipe reauth admission backupslot access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3json", "largerev v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
+	{"httpapi/internal/v3rest", "largerev keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver apierror", "it knows no service"},
 	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
@@ -52,6 +52,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/token", "v3auth pemfile startindex", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
+	{"httpapi/internal/memqueue", "budget", "gRPC and HTTP share it"},
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver reply route apierror", "it serves no request"},
 	{"httpapi/internal/console", "", "its page uses only the public API"},
@@ -61,7 +62,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver reply route apierror", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},
-	{"httpapi/httpserver", "budget probe reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
+	{"httpapi/httpserver", "memqueue budget probe reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
@@ -99,11 +100,11 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/auth", "store strictjson", "it is a deterministic table; of store it uses Key"},
 
 	{"watch", "watch/internal/hub store", "it needs only events, keys and the history"},
-	{"watch/flatwatch", "keyrange wakeup watch/internal/hub store/flat v3kv", "it needs only events and the history"},
+	{"watch/flatwatch", "largerev keyrange wakeup watch/internal/hub store/flat v3kv", "it needs only events and the history"},
 	{"watch/internal/hub", "wakeup", "it knows neither events nor keys"},
 
 	{"store", "store/... envelope apierror", "it returns what happened and calls nothing above it"},
-	{"store/flat", "keyrange store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
+	{"store/flat", "largerev keyrange store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope storefiles", "it does not know what keys, values and commands mean"},
 	{"store/internal/treekey", "mvcc wire", "it is only a format"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
@@ -121,6 +122,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/coord", "", "clients and members share it, so it knows keys only as an interface"},
 	{"internal/apierror", "", "it knows no wire format"},
 	{"internal/v3kv", "apierror", "it only declares the boundary between the v3 API and a member"},
+	{"internal/largerev", "", "it only declares how a large revision is read"},
 	{"internal/v3auth", "keyrange strictjson", "it is a deterministic table"},
 	{"internal/servicelist", "internal/service openapi/client", "it only fetches lists"},
 	{"internal/service", "", "it is only a format"},

@@ -203,7 +203,7 @@ const maxEventBytes = 4 << 20
 
 // wantsEvent reports whether the Result has room for another event.
 func (tx *txn) wantsEvent() bool {
-	if len(tx.events) >= tx.store.limits.events || tx.eventBytes > maxEventBytes {
+	if len(tx.events) >= tx.store.limits.events || tx.eventBytes > min(maxEventBytes, tx.store.largeRevision) {
 		tx.events, tx.noEvents = nil, true
 	}
 	return !tx.noEvents

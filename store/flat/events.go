@@ -2,6 +2,7 @@ package flat
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,13 +33,18 @@ const (
 // including, next. The work of a call is bounded, so a page may be empty though more follow. The error is
 // rpctypes.ErrGRPCCompacted if q.From is below the compacted revision, unless a [Trim] has dropped nothing
 // that the query needs. Finding that out may take a pass over the keys of the range.
+//
+// A negative q.MaxBytes counts as its absolute value, and also keeps large revisions out of memory: a page ends
+// before such a revision, or else has no events, a valid next, and a *largerev.Revision as its error.
 func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err error) {
 	var p eventPage
 	if err := s.viewHistory(&p.view); err != nil {
 		return nil, 0, err
 	}
 	defer p.Release()
-	if next, err = p.read(q); err != nil {
+	if next, err = p.read(q); errors.Is(err, errLargeRevision) {
+		return p.endAtLargeRevision()
+	} else if err != nil {
 		return nil, 0, s.base.FailIfDamaged(err)
 	}
 	return p.events, next, nil
@@ -46,7 +52,7 @@ func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err er
 
 // read fills the page, and returns the first revision that it does not cover.
 func (p *eventPage) read(q EventQuery) (next int64, err error) {
-	p.records, p.previous = recordsOf(q.Key, q.RangeEnd), q.PrevKV
+	p.records, p.previous, p.bounded = recordsOf(q.Key, q.RangeEnd), q.PrevKV, q.MaxBytes < 0
 	last := min(cmp.Or(q.To, p.head.revision()), p.head.revision())
 	if compacted := p.head.compacted(); q.From < compacted {
 		return min(compacted, max(q.From, last)+1), p.resume(q)
@@ -61,7 +67,7 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 			return last + 1, err
 		}
 	}
-	for p.maxBytes = cmp.Or(q.MaxBytes, defaultPageBytes); next <= last && err == nil && !p.full(); {
+	for p.maxBytes = cmp.Or(max(q.MaxBytes, -q.MaxBytes), defaultPageBytes); next <= last && err == nil && !p.full(); {
 		next, err = p.advance(next, last)
 	}
 	return next, err
@@ -195,6 +201,13 @@ type eventPage struct {
 	previous bool
 	maxBytes int
 	discard  bool // the events are only read, for Verify
+	bounded  bool // it takes no large revision
+
+	// current is the revision that is being added, and the size of the page before it.
+	current struct {
+		revision      uint64
+		events, bytes int
+	}
 
 	events          []*mvccpb.Event
 	bytes, examined int
@@ -230,19 +243,40 @@ func (p *eventPage) addRevision(revision uint64, record *historyRecord) error {
 	})
 }
 
-func (p *eventPage) addEvent(revision uint64, kind mvccpb.Event_EventType, key string) error {
-	e := entry{key: key, mod: int64(revision)}
-	if kind == mvccpb.Event_PUT {
-		if found, err := p.getLoaded(&e, key, revision); err != nil || !found || e.mod != int64(revision) {
-			return cmp.Or(err, lostVersion(key, revision))
+// getVersions reads the record of a change into e, and the record before it into previous if the event has PrevKv.
+// If previous has that key already, it is taken to be that record.
+func (p *eventPage) getVersions(e, previous *entry, revision uint64, kind mvccpb.Event_EventType, key string) (hasPrevious bool, _ error) {
+	if *e = (entry{key: key, mod: int64(revision)}); kind == mvccpb.Event_PUT {
+		if found, err := p.get(e, key, revision); err != nil || !found || e.mod != int64(revision) {
+			return false, cmp.Or(err, lostVersion(key, revision))
 		}
 	}
+	hasPrevious = p.previous && e.version != 1 && int64(revision) > p.head.compacted()
+	if hasPrevious && previous.key != key {
+		if found, err := p.get(previous, key, revision-1); err != nil || !found {
+			return false, cmp.Or(err, lostVersion(key, revision-1))
+		}
+	}
+	return hasPrevious, nil
+}
+
+func (p *eventPage) addEvent(revision uint64, kind mvccpb.Event_EventType, key string) error {
+	if err := p.checkSize(revision, 0); err != nil {
+		return err
+	}
+	var e entry
+	hasPrevious, err := p.getVersions(&e, &p.last, revision, kind, key)
+	if err != nil {
+		return err
+	}
+	if err := p.load(&e, revision); err != nil {
+		return err
+	}
 	var previous *entry
-	if p.previous && e.version != 1 && int64(revision) > p.head.compacted() {
-		if previous = &p.last; p.last.key != key {
-			if found, err := p.getLoaded(previous, key, revision-1); err != nil || !found {
-				return cmp.Or(err, lostVersion(key, revision-1))
-			}
+	if hasPrevious {
+		previous = &p.last
+		if err := p.load(previous, revision-1); err != nil {
+			return err
 		}
 		p.bytes += int(previous.bytes())
 	}

@@ -31,7 +31,11 @@ func (p *eventPage) addLongRevision(revision uint64, record *historyRecord) erro
 	from := p.records.Start[len(recordSpace):]
 	changes := sorted.changes
 	changes = changes[sort.Search(len(changes), func(i int) bool { return changes[i].key >= from }):]
-	changes = slices.Clone(changes[:sort.Search(len(changes), func(i int) bool { return !p.matches(changes[i].key, false) })])
+	changes = changes[:sort.Search(len(changes), func(i int) bool { return !p.matches(changes[i].key, false) })]
+	if err := p.checkSize(revision, len(changes)*eventOverhead); err != nil {
+		return err
+	}
+	changes = slices.Clone(changes)
 	slices.SortFunc(changes, func(a, b placedChange) int { return cmp.Compare(a.place, b.place) })
 	p.examined += len(changes)
 	for _, c := range changes {

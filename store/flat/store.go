@@ -25,6 +25,8 @@ type Store struct {
 	rests  countCache
 	events eventIndex
 
+	largeRevision int // see largeRevisionBytes
+
 	// applyMu is the WriteLock of base. It guards the fields of this block.
 	applyMu  *sync.Mutex
 	sessions *replicated.Sessions
@@ -75,7 +77,7 @@ func newStore(o store.Options, l limits) (*Store, error) {
 	if err := options.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Store{limits: l, compacted: make(chan struct{}, 1)}
+	s := &Store{limits: l, largeRevision: largeRevisionBytes(o.MemoryBytes), compacted: make(chan struct{}, 1)}
 	base := replicated.New(options, replicated.Machine[head]{
 		Head:    func(h *head) *replicated.Head { return &h.Head },
 		Encode:  encodeCheckpoint,

@@ -24,7 +24,7 @@ type replica struct {
 
 func newReplica(t testing.TB, tailBytes int) *replica {
 	t.Helper()
-	s, err := flat.Open(store.Options{Dir: t.TempDir(), Groups: 1, Logger: zerolog.Nop()})
+	s, err := flat.Open(store.Options{Dir: t.TempDir(), Groups: 1, MemoryBytes: 64 << 20, Logger: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}

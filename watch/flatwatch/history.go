@@ -6,14 +6,16 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
-// A page with more than largePage events is shared for shareFor.
+// A page with more than largePage events, or with a large revision, is shared for shareFor.
 const (
 	largePage = 4 * hub.PageEvents
 	shareFor  = 2 * time.Second
@@ -27,6 +29,15 @@ type page struct {
 	events     []event
 	from, next uint64
 	previous   bool // they have their previous values
+	large      bool // its only event stands for a large revision
+}
+
+// serves reports whether p has its events in a form that suits f.
+func (p *page) serves(f *filter) bool {
+	if p.large {
+		return f.acceptsLarge && p.previous == f.previous
+	}
+	return p.previous || !f.previous
 }
 
 // sharedPage is a group's last large page. All watchers of a prefix need the revision that deletes
@@ -47,7 +58,7 @@ func (h history) Read(f *filter, q hub.Query) ([]event, uint64, error) {
 		return nil, 0, err
 	}
 	events := p.events
-	if f.noPut || f.noDelete {
+	if !p.large && (f.noPut || f.noDelete) {
 		events = slices.DeleteFunc(slices.Clone(events), func(e event) bool { return !f.wantsType(e) })
 	}
 	return events, p.next, nil
@@ -58,11 +69,11 @@ func (h history) page(f *filter, q hub.Query) (*page, error) {
 	shared := &f.group.page
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
-	if p := shared.page; p != nil && p.from == q.From && p.next <= q.To+1 && (p.previous || !f.previous) {
+	if p := shared.page; p != nil && p.from == q.From && p.next <= q.To+1 && p.serves(f) {
 		return p, nil
 	}
 	p, err := h.read(f, q)
-	if err == nil && len(p.events) > largePage {
+	if err == nil && (len(p.events) > largePage || p.large) {
 		if shared.page == nil {
 			time.AfterFunc(shareFor, shared.drop)
 		}
@@ -77,18 +88,29 @@ func (s *sharedPage) drop() {
 	s.page = nil
 }
 
+// explain returns an error of the store as a watcher reports it.
+func (h history) explain(err error) error {
+	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
+		return &v3kv.CompactedError{Revision: h.store.Compacted()}
+	}
+	return err
+}
+
 // read reads a page from the store.
 func (h history) read(f *filter, q hub.Query) (*page, error) {
 	query := flat.EventQuery{From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
 	query.NoPut = f.noPut // a page that lacks puts has only a few deletions, so it is never shared
 	query.Key, query.RangeEnd = f.group.Request()
-	stored, next, err := h.store.Events(query)
-	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
-		return nil, &v3kv.CompactedError{Revision: h.store.Compacted()}
-	} else if err != nil {
-		return nil, err
+	if f.acceptsLarge {
+		query.MaxBytes = -q.Bytes
 	}
+	stored, next, err := h.store.Events(query)
 	p := &page{events: make([]event, len(stored)), from: q.From, next: uint64(next), previous: f.previous}
+	if large, ok := errors.AsType[*largerev.Revision](err); ok {
+		p.events, p.large = []event{{bare: &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: large.Number}}, large: large}}, true
+	} else if err != nil {
+		return nil, h.explain(err)
+	}
 	for i, e := range stored {
 		if p.events[i] = newEvent(e); f.previous {
 			p.events[i].full = e

@@ -6,6 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
@@ -13,6 +14,9 @@ import (
 type event struct {
 	bare *mvccpb.Event // without PrevKv
 	full *mvccpb.Event // with PrevKv if the key existed; nil if the store has not loaded that
+
+	// If large is set, the event stands for that whole revision, and bare has only its number.
+	large *largerev.Revision
 }
 
 func newEvent(e *mvccpb.Event) event {
@@ -38,7 +42,9 @@ type filter struct {
 
 	noPut, noDelete, previous bool
 
-	hasRead bool // the present poll has read the stored history; the reader's own
+	// Owned by the reader.
+	hasRead      bool // the present poll has read the stored history
+	acceptsLarge bool // see largerev.Accept
 }
 
 func newFilter(r *pb.WatchCreateRequest) filter {

@@ -9,6 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/watch/internal/hub"
@@ -34,6 +35,10 @@ type watcher struct {
 func (w *watcher) Revision() int64 { return w.revision }
 func (w *watcher) Lagging() bool   { return w.inner.Lagging() }
 func (w *watcher) DropBuffered()   { w.inner.DropBuffered() }
+
+var _ largerev.Acceptor = (*watcher)(nil)
+
+func (w *watcher) AcceptLargeRevisions() { w.inner.Filter().acceptsLarge = true }
 
 func (w *watcher) Position() int64 {
 	if w.ahead.bare != nil {
@@ -87,6 +92,13 @@ func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker v3kv.Waker) ([]*mv
 		if int64(w.ahead.revision()) > upTo || bytes > 0 && bytes+(rules{}).Size(w.ahead) > batchBytes {
 			break
 		}
+		if w.ahead.large != nil {
+			if len(dst) > had {
+				break
+			}
+			waker.Wake()
+			return dst, w.takeLarge()
+		}
 		var n int
 		dst, n = w.appendRevision(dst)
 		bytes += n
@@ -96,6 +108,20 @@ func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker v3kv.Waker) ([]*mv
 	}
 	waker.Wake()
 	return dst, nil
+}
+
+// takeLarge moves the watcher past the large revision of w.ahead, and returns that revision.
+func (w *watcher) takeLarge() *largerev.Revision {
+	f, shared := w.inner.Filter(), w.ahead.large
+	w.ahead = event{}
+	return &largerev.Revision{
+		Number: shared.Number,
+		Filter: largerev.Filter{NoPut: f.noPut, NoDelete: f.noDelete, PrevKV: f.previous},
+		Open: func(wanted largerev.Filter) (largerev.Reader, error) {
+			reader, err := shared.Open(wanted)
+			return reader, w.hub.history.explain(err)
+		},
+	}
 }
 
 // look takes the next event into w.ahead, and reports whether there was one.
@@ -118,8 +144,8 @@ func (w *watcher) fail(err error) bool {
 	return true
 }
 
-// appendRevision appends the revision that begins with w.ahead, and returns its size. If it fails, it
-// appends nothing, and the position stays before that revision.
+// appendRevision appends the revision that begins with w.ahead, and returns its size. If it fails or finds the
+// revision large, it appends nothing, and the position stays before that revision.
 func (w *watcher) appendRevision(dst []*mvccpb.Event) (_ []*mvccpb.Event, bytes int) {
 	var few [8]event
 	events := w.inner.AppendRest(append(few[:0], w.ahead))
@@ -130,6 +156,10 @@ func (w *watcher) appendRevision(dst []*mvccpb.Event) (_ []*mvccpb.Event, bytes 
 		var err error
 		events, _, err = w.hub.history.Read(f, hub.Query{From: revision, To: revision, Bytes: hub.PageBytes})
 		if w.fail(err) {
+			return dst, 0
+		}
+		if len(events) == 1 && events[0].large != nil {
+			w.ahead = events[0]
 			return dst, 0
 		}
 	}

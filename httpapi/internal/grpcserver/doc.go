@@ -11,5 +11,5 @@
 // grpc-go reads a whole request before it tells its size, and queues responses without a bound. So
 // every method is served as a stream. A call reads the length of a request, reserves that much, and
 // only then reads the rest (receive.go). A response counts for its connection until it is written
-// (unsent.go). That to a large range is written in parts (rangewire.go).
+// (unsent.go). A large range or revision is written in parts (parts.go).
 package grpcserver

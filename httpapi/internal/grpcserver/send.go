@@ -6,6 +6,8 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/witan-kv/witan/internal/largerev"
 )
 
 // Message is an encoded message.
@@ -32,8 +34,8 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// SendMsg implements grpc.ServerStream. m is a proto.Message or a *Message, and is not used after SendMsg
-// returns.
+// SendMsg implements grpc.ServerStream. m is a proto.Message, a *Message or a *largerev.Response, and is not
+// used after SendMsg returns.
 func (c *Call) SendMsg(m any) error {
 	// The chain has looked before the first message of a call.
 	if c.sent.Load() > 0 {
@@ -43,6 +45,9 @@ func (c *Call) SendMsg(m any) error {
 	}
 	if c.Route.Backup { // not earlier: the caller has been checked now
 		c.conn.turns.Backup.Store(true)
+	}
+	if large, ok := m.(*largerev.Response); ok {
+		return c.sendLarge(large)
 	}
 	data, err := c.encode(m)
 	if err != nil {

@@ -64,11 +64,13 @@ type Services struct {
 	config Config
 	open   openCalls
 	slow   slowLog
+
+	partSlots chan struct{} // see newPartSlots
 }
 
 // New returns the services of m.
 func New(m Member, c Config) *Services {
-	s := &Services{member: m, config: c, slow: newSlowLog(&c)}
+	s := &Services{member: m, config: c, slow: newSlowLog(&c), partSlots: newPartSlots(c.Memory)}
 	s.open.services = s
 	context.AfterFunc(c.Closing, m.OnAuthChange(s.open.enforce))
 	return s

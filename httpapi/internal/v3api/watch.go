@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -23,6 +25,8 @@ const (
 	unreadRequests = 16        // how many requests of a stream are read ahead
 	keptEvents     = 1024      // the capacity up to which a stream keeps its array of events
 	fragmentMargin = 512 << 10 // by how much a fragment may be larger than a request, as in etcd
+
+	responseBytes, tagBytes = 64, 6 // at most, for the fields around the events of a response and around each event
 )
 
 // watchService is etcd's service Watch (docs/internals/v3-contract.md §6).
@@ -34,7 +38,7 @@ type watchService struct {
 // watchStream is one call of Watch. Every response is sent from this file. watchSet and progress keep
 // state for it, and never call it.
 type watchStream struct {
-	config   *Config
+	services *Services
 	space    v3kv.Space
 	stream   pb.Watch_WatchServer
 	call     *openCall // its wake starts a round
@@ -61,7 +65,7 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	call := ctx.Value(openCallKey{}).(*openCall)
-	ws := &watchStream{config: &s.config, space: space, stream: stream, call: call, requests: make(chan *pb.WatchRequest, unreadRequests)}
+	ws := &watchStream{services: s.Services, space: space, stream: stream, call: call, requests: make(chan *pb.WatchRequest, unreadRequests)}
 	ws.watches.init(&s.config, call.wake, clientOf(ctx))
 	defer ws.watches.close()
 	defer ws.progress.close()
@@ -225,7 +229,8 @@ func (s *watchStream) serveLagging(began time.Time) error {
 func (s *watchStream) serve(w *watch) error {
 	upTo := s.progress.limit()
 	events, err := w.poll(s.events, upTo)
-	if err != nil {
+	large, isLarge := errors.AsType[*largerev.Revision](err)
+	if err != nil && !isLarge {
 		s.watches.remove(w)
 		return s.fail(w.id, err)
 	}
@@ -235,7 +240,7 @@ func (s *watchStream) serve(w *watch) error {
 		revision = min(w.Position(), upTo)
 		w.replaying = revision < w.Revision()
 	}
-	if len(events) == 0 {
+	if len(events) == 0 && !isLarge {
 		if !w.idle || w.replaying || w.floor > s.present || w.Lagging() { // none while far behind, or before its start
 			return nil
 		}
@@ -245,6 +250,9 @@ func (s *watchStream) serve(w *watch) error {
 	if err := s.authorize(); err != nil || w.ended {
 		clear(events)
 		return err
+	}
+	if isLarge {
+		return s.sendLarge(w, large, max(revision, large.Number))
 	}
 	w.active, w.idle = true, false
 	err = s.sendEvents(w, events, max(revision, events[len(events)-1].Kv.ModRevision))
@@ -261,7 +269,7 @@ func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int6
 	for len(events) > 0 {
 		n := len(events)
 		if w.fragment && n > 1 {
-			n = fitting(events, s.config.MaxRequestBytes+fragmentMargin)
+			n = fitting(events, s.fragmentBytes())
 		}
 		r.Events, r.Fragment, events = events[:n], n < len(events), events[n:]
 		if err := s.send(r, revision); err != nil {
@@ -272,9 +280,39 @@ func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int6
 	return nil
 }
 
+// sendLarge is sendEvents for a revision that is read while it is sent. The client gets the same responses.
+func (s *watchStream) sendLarge(w *watch, large *largerev.Revision, revision int64) error {
+	reader, err := s.services.OpenRevision(s.call.ctx, large)
+	if err != nil {
+		s.watches.remove(w)
+		return s.fail(w.id, err)
+	}
+	defer reader.Close()
+	limit := math.MaxInt
+	if w.fragment {
+		limit = s.fragmentBytes()
+	}
+	responses, err := planResponses(reader, limit)
+	if err != nil || len(responses) == 0 { // the filters may leave nothing
+		return err
+	}
+	w.active, w.idle = true, false
+	s.header.Revision = revision
+	s.watches.beginWait()
+	defer s.watches.endWait()
+	for i, r := range responses {
+		r.Rest = &pb.WatchResponse{Header: s.header, WatchId: w.id, Fragment: i < len(responses)-1}
+		if err := s.stream.SendMsg(&r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *watchStream) fragmentBytes() int { return s.services.config.MaxRequestBytes + fragmentMargin }
+
 // fitting returns how many of events fit into a response of limit bytes, and at least 1.
 func fitting(events []*mvccpb.Event, limit int) int {
-	const responseBytes, tagBytes = 64, 6 // at most, for the fields around the events and around each
 	size := responseBytes
 	for i, e := range events {
 		if size += tagBytes + proto.Size(e); size >= limit {

@@ -2,6 +2,7 @@ package v3http
 
 import (
 	"encoding/base64"
+	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -16,7 +17,8 @@ import (
 type Buffer struct {
 	B []byte
 
-	w     http.ResponseWriter // nil if all is kept
+	w     http.ResponseWriter // nil unless it has a whole response
+	to    io.Writer           // nil if all is kept
 	begun bool                // a part was sent
 	err   error               // of the first write that failed
 }
@@ -25,8 +27,15 @@ var buffers = sync.Pool{New: func() any { return new(Buffer) }}
 
 // NewBuffer returns an empty Buffer for the response of w. If w is nil, it keeps all that it gets.
 func NewBuffer(w http.ResponseWriter) *Buffer {
-	b := buffers.Get().(*Buffer)
+	b := NewBufferTo(w)
 	b.w = w
+	return b
+}
+
+// NewBufferTo returns an empty Buffer for one message of a stream. It does not support Finish.
+func NewBufferTo(w io.Writer) *Buffer {
+	b := buffers.Get().(*Buffer)
+	b.to = w
 	return b
 }
 
@@ -56,18 +65,18 @@ func (b *Buffer) Base64(p []byte) {
 
 // Spill sends what b has if that is much. The status is then 200.
 func (b *Buffer) Spill() {
-	if b.w != nil && len(b.B) >= reply.Chunk {
+	if b.to != nil && len(b.B) >= reply.Chunk {
 		_ = b.Send() // the error stays
 	}
 }
 
 // Send sends what b has, and returns an error if the client has not got all so far.
 func (b *Buffer) Send() error {
-	if h := b.w.Header(); !b.begun && h[reply.HeaderContentType] == nil {
-		h[reply.HeaderContentType] = reply.JSONType
+	if !b.begun && b.w != nil && b.w.Header()[reply.HeaderContentType] == nil {
+		b.w.Header()[reply.HeaderContentType] = reply.JSONType
 	}
 	if b.err == nil {
-		_, b.err = b.w.Write(b.B)
+		_, b.err = b.to.Write(b.B)
 	}
 	b.B, b.begun = b.B[:0], true
 	return b.err

@@ -8,6 +8,7 @@
 //	websocket.go           the same over a WebSocket
 //	decode.go, encode.go   messages as JSON
 //	rangewriter.go         the response to a large range, in parts
+//	largewatch.go          the same for a large revision
 package v3json
 
 import (

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
+	"github.com/witan-kv/witan/internal/largerev"
 )
 
 // memoryWait is how long a large message waits for the memory of its text. The wait must end, because
@@ -37,6 +38,8 @@ type transport interface {
 	interrupt()
 	// send sends one message, which is a line. The status counts if it is the first.
 	send(status int, line []byte) error
+	// sendInParts sends the text that write writes as one message, which is not the first.
+	sendInParts(write func(io.Writer) error) error
 }
 
 // serveStream serves a call whose requests are in r's body, and whose responses are lines.
@@ -53,6 +56,9 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request, m *method) 
 	if t.stop != nil {
 		t.stop()
 	}
+	if t.broken {
+		panic(http.ErrAbortHandler) // so that the client sees a failed connection, and not malformed JSON
+	}
 	return nil
 }
 
@@ -63,6 +69,7 @@ type exchange struct {
 	cancel context.CancelFunc
 	stop   func() // of the wait for a disconnect; nil until the body has arrived
 	begun  bool   // the response's header is written
+	broken bool   // the response ends within a line
 }
 
 // bodyEnded begins to wait for a disconnect. Until then a Read finds it.
@@ -99,6 +106,17 @@ func (t *exchange) send(status int, line []byte) error {
 		return err
 	}
 	return http.NewResponseController(t.w).Flush()
+}
+
+func (t *exchange) sendInParts(write func(io.Writer) error) error {
+	if err := write(t.w); err != nil {
+		t.broken = true
+		return err
+	}
+	if t.send(http.StatusOK, []byte("\n")) != nil {
+		return errStreamEnded
+	}
+	return nil
 }
 
 // run calls m, and sends its error as the last message. When it returns, ctx is canceled and t is no
@@ -180,6 +198,9 @@ func (st *stream) drain() {
 }
 
 func (st *stream) SendMsg(m any) error {
+	if large, ok := m.(*largerev.Response); ok {
+		return st.sendLarge(large)
+	}
 	message := m.(proto.Message)
 	b := v3http.NewBuffer(nil)
 	defer b.Release()

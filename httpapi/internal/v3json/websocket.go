@@ -81,3 +81,17 @@ func (t socket) interrupt() { _ = t.ws.NetConn().SetReadDeadline(longAgo) } // f
 func (t socket) send(_ int, line []byte) error {
 	return t.ws.WriteMessage(websocket.TextMessage, line[:len(line)-1])
 }
+
+func (t socket) sendInParts(write func(io.Writer) error) error {
+	w, err := t.ws.NextWriter(websocket.TextMessage)
+	if err != nil {
+		return errStreamEnded
+	}
+	if err := write(w); err != nil {
+		return err // w stays open, so the client never takes the message for complete
+	}
+	if w.Close() != nil {
+		return errStreamEnded
+	}
+	return nil
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -18,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -28,6 +30,10 @@ type waiter struct {
 	watcher v3kv.Watcher
 	share   budget.Share // for the events that are being sent
 	begun   bool         // the response's header is written
+
+	// What next has found: events, or else the reader of a large revision, or neither.
+	events []*mvccpb.Event
+	large  largerev.Reader
 }
 
 // wait responds with changes of the key, or of the keys that have the prefix.
@@ -36,7 +42,7 @@ func (q *request) wait() error {
 	create := &pb.WatchCreateRequest{StartRevision: q.revision}
 	create.Key, create.RangeEnd = q.keys()
 	t := &waiter{request: q, share: q.config.Memory.Share()}
-	defer t.share.Close()
+	defer t.release()
 	var compacted *v3kv.CompactedError
 	r := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	err := callStream(q, pb.Watch_Watch_FullMethodName, r, func(stream grpc.ServerStream, r *pb.WatchRequest) error {
@@ -58,7 +64,7 @@ func (q *request) wait() error {
 	case q.eventStream:
 		return t.endEventStream(err)
 	case t.begun:
-		return nil
+		panic(http.ErrAbortHandler) // so that the client cannot take some events for all
 	}
 	return err
 }
@@ -68,6 +74,7 @@ func (t *waiter) follow(ctx context.Context, r *pb.WatchCreateRequest) (err erro
 		return err
 	}
 	defer t.watcher.Close()
+	largerev.Accept(t.watcher)
 	if t.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.timeout, errTimeout)
@@ -84,22 +91,56 @@ var errTimeout = errors.New("the request's timeout is over")
 
 func isOver(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errTimeout) }
 
-// permit returns nil if the caller may still be sent events.
-func (t *waiter) permit(events []*mvccpb.Event) error {
-	if len(events) == 0 {
-		return nil
+// next waits for events, and checks that the caller may still be sent them.
+func (t *waiter) next(ctx context.Context) (err error) {
+	t.release()
+	t.events, err = t.watcher.Next(ctx)
+	if large, ok := errors.AsType[*largerev.Revision](err); ok {
+		t.large, err = t.services.OpenRevision(t.stream.Context(), large) // a timeout must not cut the revision short
 	}
-	return t.stream.SendMsg(events)
+	if err != nil {
+		return err
+	}
+	return t.stream.SendMsg(t.events)
 }
 
-// hold accounts for events, in place of those before them.
-func (t *waiter) hold(ctx context.Context, events []*mvccpb.Event) error {
+// release frees what next has found.
+func (t *waiter) release() {
+	if t.large != nil {
+		t.large.Close()
+	}
+	t.events, t.large = nil, nil
+	t.share.Close()
+}
+
+// eachEvent passes the events that next has found to encode, which writes to b.
+func (t *waiter) eachEvent(b *v3http.Buffer, encode func(*mvccpb.Event)) error {
+	for _, e := range t.events {
+		encode(e)
+	}
+	for t.large != nil {
+		part, err := t.large.Next(math.MaxInt)
+		if err != nil || len(part) == 0 {
+			return err
+		}
+		for _, e := range part {
+			encode(e)
+		}
+		if b.Send() != nil {
+			return context.Canceled // the client is gone
+		}
+	}
+	return nil
+}
+
+// hold accounts for t.events.
+func (t *waiter) hold(ctx context.Context) error {
 	const eventBytes = 200 // without the key and the value
 	size := 0
-	for _, e := range events {
+	for _, e := range t.events {
 		size += eventBytes + len(e.Kv.Key) + len(e.Kv.Value)
 	}
-	if t.share.Close(); size <= reply.Chunk {
+	if size <= reply.Chunk {
 		return nil
 	}
 	return t.share.Wait(ctx, size)
@@ -108,33 +149,33 @@ func (t *waiter) hold(ctx context.Context, events []*mvccpb.Event) error {
 // longPoll responds with the next events. The status depends on the outcome, so the header is not sent
 // in advance.
 func (t *waiter) longPoll(ctx context.Context) error {
-	events, err := t.watcher.Next(ctx)
+	err := t.next(ctx)
 	if timedOut := errors.Is(err, context.DeadlineExceeded) && isOver(ctx); err != nil && !timedOut {
-		return err
-	}
-	if err := t.permit(events); err != nil {
 		return err
 	}
 	revision := t.watcher.Position()
 	t.watcher.Close() // so that no events queue up during a slow write
-	if t.hold(ctx, events) != nil {
+	if t.hold(ctx) != nil {
 		return budget.ErrExhausted
 	}
 	t.begun = true
 	t.setRevision(revision)
 	t.setNext(t.nextQuery(revision + 1))
-	if len(events) == 0 {
+	if len(t.events) == 0 && t.large == nil {
 		t.w.WriteHeader(http.StatusNoContent)
 		return nil
 	}
 	b := v3http.NewBuffer(t.w)
 	begin(b, revision)
 	b.Text(`,"events":[`)
-	for i, e := range events {
-		if i > 0 {
-			b.Text(",")
-		}
+	separator := ""
+	err = t.eachEvent(b, func(e *mvccpb.Event) {
+		b.Text(separator)
 		encodeEvent(b, e, t.keysOnly)
+		separator = ","
+	})
+	if err != nil {
+		return err
 	}
 	b.Text("]}\n")
 	b.Finish(t.r, http.StatusOK)
@@ -151,15 +192,11 @@ func (t *waiter) sendEvents(ctx context.Context) error {
 	b.Text(httpserver.EventStreamRetry)
 	endEvent(b, t.watcher.Position())
 	for b.Send() == nil && http.NewResponseController(t.w).Flush() == nil {
-		t.share.Close()
 		untilHeartbeat, cancel := context.WithTimeout(ctx, heartbeat)
-		events, err := t.watcher.Next(untilHeartbeat)
+		err := t.next(untilHeartbeat)
 		cancel()
 		if err == nil {
-			err = t.permit(events)
-		}
-		if err == nil {
-			err = t.hold(ctx, events)
+			err = t.hold(ctx)
 		}
 		switch {
 		case isOver(ctx):
@@ -170,18 +207,32 @@ func (t *waiter) sendEvents(ctx context.Context) error {
 		case err != nil:
 			return err
 		}
-		for i, e := range events {
-			b.Text("event: " + typeOf(e) + "\ndata: ")
-			encodeEvent(b, e, t.keysOnly)
-			b.Text("\n")
-			if i == len(events)-1 || events[i+1].Kv.ModRevision != e.Kv.ModRevision {
-				endEvent(b, e.Kv.ModRevision)
-			} else {
-				b.Text("\n")
-			}
+		if err := t.encodeServerSent(b); err != nil {
+			return err
 		}
 	}
 	return context.Canceled // the client is gone
+}
+
+// encodeServerSent writes the events that next has found. An event is ended only when the following event shows
+// whether it needs an id.
+func (t *waiter) encodeServerSent(b *v3http.Buffer) error {
+	var open int64 // the revision of the event that is not ended yet
+	err := t.eachEvent(b, func(e *mvccpb.Event) {
+		if open == e.Kv.ModRevision {
+			b.Text("\n")
+		} else if open != 0 {
+			endEvent(b, open)
+		}
+		b.Text("event: " + typeOf(e) + "\ndata: ")
+		encodeEvent(b, e, t.keysOnly)
+		b.Text("\n")
+		open = e.Kv.ModRevision
+	})
+	if err == nil && open != 0 {
+		endEvent(b, open)
+	}
+	return err
 }
 
 func (t *waiter) startEventStream() {

@@ -13,28 +13,41 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/internal/largerev"
 )
 
 var errNotRead = status.Error(codes.Unavailable, "the client has not read the response in time")
 
-// rangeWriter is the v3kv.RangeWriter of a call. Protocol buffers that are joined merge into one, so
-// each part is a RangeResponse, and only the first has the prefix of a message.
+// rangeWriter is the v3kv.RangeWriter of a call.
 type rangeWriter Call
 
 func (w *rangeWriter) Begin(rest *pb.RangeResponse, kvBytes int) error {
-	size := proto.Size(rest) + kvBytes
-	if size > math.MaxInt32 {
-		return status.Errorf(codes.ResourceExhausted, "grpc: trying to send message larger than max (%d vs. %d); read the range in pages, or with RangeStream", size, math.MaxInt32)
-	}
-	return w.write(binary.BigEndian.AppendUint32([]byte{0}, uint32(size)), rest)
+	return (*Call)(w).beginMessage(rest, kvBytes, "read the range in pages, or with RangeStream")
 }
 
 func (w *rangeWriter) Keys(kvs []*mvccpb.KeyValue) error {
-	return w.write(nil, &pb.RangeResponse{Kvs: kvs})
+	return (*Call)(w).encodePart(nil, &pb.RangeResponse{Kvs: kvs})
 }
 
-func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
-	c := (*Call)(w)
+// sendLarge sends the response for a large revision while it reads the events.
+func (c *Call) sendLarge(r *largerev.Response) error {
+	if err := c.beginMessage(r.Rest, r.EventBytes, "watch with fragment, or without prev_kv"); err != nil {
+		return err
+	}
+	return r.EachPart(func(part []*mvccpb.Event) error { return c.encodePart(nil, &pb.WatchResponse{Events: part}) })
+}
+
+// beginMessage sends the first part of a message, which more bytes will follow. Protocol buffers that are joined
+// merge into one, so each part has the type of the message. advice is for a message that is too large for gRPC.
+func (c *Call) beginMessage(first proto.Message, more int, advice string) error {
+	size := proto.Size(first) + more
+	if size > math.MaxInt32 {
+		return status.Errorf(codes.ResourceExhausted, "grpc: trying to send message larger than max (%d vs. %d); %s", size, math.MaxInt32, advice)
+	}
+	return c.encodePart(binary.BigEndian.AppendUint32([]byte{0}, uint32(size)), first)
+}
+
+func (c *Call) encodePart(prefix []byte, part proto.Message) error {
 	data, err := c.encode(part)
 	if err != nil {
 		return err
