@@ -86,7 +86,16 @@ func newPipe(ctx context.Context) (ours, servers net.Conn) {
 func (rl *Relay) dialHTTP(ctx context.Context, _, _ string) (net.Conn, error) {
 	ours, servers := newPipe(ctx)
 	rl.pipes.Pass(servers)
-	return ours, nil
+	return requestConn{ours}, nil
+}
+
+// requestConn is the relay's end of a pipe to the server of HTTP/1.1. That server may reject a request and close
+// the pipe without reading the body. The transport would then report the failed write in place of the response.
+type requestConn struct{ net.Conn }
+
+func (c requestConn) Write(p []byte) (int, error) {
+	_, _ = c.Conn.Write(p) // on a closed pipe the read fails too
+	return len(p), nil
 }
 
 // errClosing means that a call has not reached the server.
