@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,9 +18,31 @@ type CorruptCheck struct {
 	SkipStart bool
 }
 
+// corruptCheckFlags is how --help and --print-config show a CorruptCheck, whichever of etcd's flags have set it.
+type corruptCheckFlags struct {
+	_ section `title:"Comparison of the members' data" env:"WITAN ETCD"`
+
+	Interval string `flag:"corrupt-check-time" help:"time between two comparisons, 0 for none (default 1m); CompactHashCheck=true in --feature-gates lowers it to --compact-hash-check-time"`
+	AtStart  bool   `flag:"initial-corrupt-check" help:"compare before serving; the same as InitialCorruptCheck in --feature-gates"`
+}
+
+// shownFlags returns the flags of c for output, which include corruptCheckFlags.
+func shownFlags(c *Config) *parser {
+	shown := corruptCheckFlags{AtStart: !c.CorruptCheck.SkipStart}
+	if every := c.CorruptCheck.Interval; every != 0 {
+		shown.Interval = max(every, 0).String()
+	}
+	p, specs := newParser(c), specsOf(reflect.ValueOf(&shown).Elem())[0]
+	for _, spec := range specs {
+		spec.define(p.set)
+	}
+	p.known = slices.Insert(p.known, slices.IndexFunc(p.known, func(spec flagSpec) bool { return !spec.inFile() }), specs...)
+	return p
+}
+
 // acceptCorruptCheck lets WITAN_ variables set those flags too. It runs after the command line is read.
 func (p *parser) acceptCorruptCheck() {
-	for _, name := range []string{"corrupt-check-time", "compact-hash-check-time", "feature-gates"} {
+	for _, name := range []string{"corrupt-check-time", "initial-corrupt-check", "compact-hash-check-time", "feature-gates"} {
 		p.lookupOrAccept(name)
 	}
 }
@@ -34,7 +57,11 @@ func (p *parser) corruptCheck() CorruptCheck {
 	p.obey("compact-hash-check-time", readInterval(&compactEvery))
 
 	c := CorruptCheck{Interval: max(every, 0), SkipStart: !atStart}
+	if gates := p.set.Lookup("feature-gates").Value.String(); strings.Contains(gates, "InitialCorruptCheck") {
+		p.sources["initial-corrupt-check"] = p.sources["feature-gates"]
+	}
 	if compact {
+		p.sources["corrupt-check-time"] = cmp.Or(p.sources["corrupt-check-time"], p.sources["compact-hash-check-enabled"], p.sources["feature-gates"])
 		compactEvery = cmp.Or(compactEvery, time.Minute)
 		c.Interval = min(cmp.Or(c.Interval, compactEvery), compactEvery)
 	} else if every == 0 {
@@ -44,18 +71,20 @@ func (p *parser) corruptCheck() CorruptCheck {
 }
 
 // obey passes the values of a flag and of its experimental form to read, the winning value last. It drops the
-// warning for a value that read understands.
+// warning for a value that read understands, and records the winner's source under name.
 func (p *parser) obey(name string, read func(string) bool) {
 	names := []string{"experimental-" + name, name}
 	if p.sources[names[0]] == fromFlag && p.sources[name] != fromFlag {
 		slices.Reverse(names)
 	}
+	source := ""
 	for _, name := range names {
 		i := slices.IndexFunc(p.known, func(spec flagSpec) bool { return spec.name == name })
 		if i >= 0 && read(p.set.Lookup(name).Value.String()) {
-			p.known[i].warning = ""
+			p.known[i].warning, source = "", p.sources[name]
 		}
 	}
+	p.sources[name] = cmp.Or(source, p.sources[name])
 }
 
 func readBool(into *bool) func(string) bool {

@@ -25,8 +25,12 @@ func TestCorruptCheck(t *testing.T) {
 		{"--corrupt-check-time=1h --compact-hash-check-time=5s --feature-gates=A=true,CompactHashCheck=true", "", CorruptCheck{5 * time.Second, false}, 1},
 		{"--corrupt-check-time --experimental-initial-corrupt-check=maybe --compact-hash-check-time=-1s", "", CorruptCheck{}, 3},
 	} {
-		if c, warnings := parse(t, strings.Fields(tc.args), strings.Fields(tc.env)); c.CorruptCheck != tc.want || len(warnings) != tc.warnings {
+		c, warnings := parse(t, strings.Fields(tc.args), strings.Fields(tc.env))
+		if c.CorruptCheck != tc.want || len(warnings) != tc.warnings {
 			t.Errorf("%s %s: %+v, warnings %q", tc.env, tc.args, c.CorruptCheck, warnings)
+		}
+		if got := readBack(t, "shown.yml", show(t, c)).CorruptCheck; got != tc.want {
+			t.Errorf("%s %s: --print-config shows %+v", tc.env, tc.args, got)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,7 +14,7 @@ import (
 func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 	values := ownVariables(env)
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
-		if name, isEtcd := strings.CutPrefix(variable, "ETCD_"); isEtcd && !p.hasVariable(variable) {
+		if name, isEtcd := strings.CutPrefix(variable, "ETCD_"); isEtcd && values[variable] != "" && !p.hasVariable(variable) {
 			p.acceptIgnored(strings.ReplaceAll(strings.ToLower(name), "_", "-"), false)
 		}
 	}
@@ -28,6 +29,7 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 			value, more := cleanValue("environment variable "+variable, spec, raw)
 			warnings = append(warnings, more...)
 			if value == "" {
+				p.empty[spec.setting()] = "environment variable " + variable
 				continue
 			}
 			if err := p.apply(spec.setting(), value, variable); err != nil {
@@ -36,7 +38,9 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 		}
 	}
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
-		warnings = append(warnings, "environment variable "+variable+" is not known and has no effect"+didYouMean(p.nearestVariable(variable)))
+		if values[variable] != "" {
+			warnings = append(warnings, "environment variable "+variable+" is not known and has no effect"+didYouMean(p.nearestVariable(variable)))
+		}
 	}
 	return warnings, errors.Join(errs...)
 }
@@ -70,14 +74,17 @@ func (p *parser) nearestVariable(unknown string) string {
 	return ""
 }
 
-// ownVariables returns the non-empty ETCD_* and WITAN_* variables. The first one of an environment
+// ownVariables returns the ETCD_* and WITAN_* variables. The first one of an environment
 // file may begin with its byte order mark.
 func ownVariables(env []string) map[string]string {
 	values := map[string]string{}
 	for _, assignment := range env {
 		name, value, _ := strings.Cut(strings.TrimPrefix(assignment, "\ufeff"), "=")
-		if value != "" && value != "\r" && (strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "WITAN_")) {
-			values[name] = value
+		if value == "\r" {
+			value = ""
+		}
+		if strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "WITAN_") {
+			values[name] = cmp.Or(value, values[name])
 		}
 	}
 	return values

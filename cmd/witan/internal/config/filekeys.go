@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -81,7 +82,7 @@ func (e fileEntry) winsOver(earlier fileEntry) bool {
 	return cmp.Or(cmp.Compare(e.rank, earlier.rank), spelling) >= 0
 }
 
-// collectTop gathers the entries of the whole file. As in etcd, an unknown key is not an error.
+// collectTop gathers the entries of the whole file.
 func (f *configFile) collectTop(root *yaml.Node) {
 	keys := f.parser.fileKeys()
 	for _, pair := range f.distinct(root) {
@@ -93,7 +94,7 @@ func (f *configFile) collectTop(root *yaml.Node) {
 		}
 		switch spec, ok := f.parser.lookupOrAccept(name); {
 		case !ok:
-			f.warnf(key, "no setting is called %q, so it has no effect%s", key.Value, didYouMean(nearest(name, append(f.parser.names(""), keys.names()...))))
+			f.unknownKey("", key, value, append(f.parser.names(""), keys.names()...))
 		case !spec.inFile():
 			f.warnf(key, "%s has no effect in a file", name)
 		case key.Value == "CORS" && value.Kind == yaml.MappingNode: // the field without a tag, to which etcd adds "*"
@@ -117,7 +118,7 @@ func (f *configFile) collect(target any, key, value *yaml.Node, r rank) {
 			if target := keys[strings.TrimPrefix(strings.ToLower(pair[0].Value), "peer-")]; target != nil {
 				f.collect(target, pair[0], pair[1], inBlock)
 			} else {
-				f.warnf(pair[0], "no setting of %s is called %q, so it has no effect%s", key.Value, pair[0].Value, didYouMean(nearest(pair[0].Value, keys.names())))
+				f.unknownKey(key.Value, pair[0], pair[1], keys.names())
 			}
 		}
 	case !isNull(value):
@@ -143,6 +144,9 @@ func (f *configFile) distinct(mapping *yaml.Node) (pairs [][2]*yaml.Node) {
 // add records an entry, unless it has no value or another entry wins over it. Templates write an
 // empty text for "not set", and etcd then uses its default.
 func (f *configFile) add(e fileEntry) {
+	if isNull(e.value) || e.value.Value == "" && len(e.value.Content) == 0 {
+		f.parser.empty[e.spec.setting()] = fmt.Sprintf("%s:%d: %s", f.path, e.key.Line, e.key.Value)
+	}
 	if isNull(e.value) || e.value.Kind == yaml.ScalarNode && e.value.Value == "" && e.spec.isEtcds() && e.spec.needsText() {
 		return
 	}

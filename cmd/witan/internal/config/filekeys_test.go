@@ -120,8 +120,8 @@ func TestFilesThatEtcdStartsWith(t *testing.T) {
 			"both names", "experimental-watch-progress-notify-interval: 5000000000\nwatch-progress-notify-interval: 1s",
 			"--watch-progress-notify-interval=1s", []string{"because line 2 sets it too"},
 		},
-		{"unknown", "listen-client-url: http://h:1\nshards: {a: [3]}\n\"experimental-\\e\": 1\nsocket-options: {reuseport: true}", "", []string{
-			`witan.yml:1: no setting is called "listen-client-url", so it has no effect; did you mean listen-client-urls?`,
+		{"unknown", "log-levl: warn\nshards: {a: [3]}\n\"experimental-\\e\": 1\nsocket-options: {reuseport: true}", "", []string{
+			`witan.yml:1: no setting is called "log-levl", so it has no effect; did you mean log-level?`,
 			`witan.yml:2: no setting is called "shards"`, `"experimental-\x1b"`,
 			`witan.yml:4: no setting of socket-options is called "reuseport", so it has no effect; did you mean reuse-port?`,
 		}},

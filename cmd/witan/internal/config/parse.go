@@ -55,7 +55,7 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 	c.sources = p.sources
 	warnings = append(warnings, p.tolerate(&c)...)
 	c.derive()
-	warnings = slices.Concat(warnings, c.tolerateBootstrap(), c.tolerateTLS())
+	warnings = slices.Concat(warnings, p.emptyWarnings(&c), c.tolerateBootstrap(), c.tolerateTLS())
 	return c, append(warnings, c.warnings()...), nil
 }
 
@@ -97,11 +97,12 @@ type parser struct {
 	set     *flag.FlagSet
 	known   []flagSpec        // the flags of Config, then the ignored flags that were set
 	sources map[string]string // where each flag was set: fromFlag, a variable's name, or FILE:LINE
+	empty   map[string]string // the variable or key that names a flag without a value
 }
 
 // newParser returns a parser that writes to c.
 func newParser(c *Config) *parser {
-	p := &parser{set: flag.NewFlagSet("witan", flag.ContinueOnError), known: c.specs(), sources: map[string]string{}}
+	p := &parser{set: flag.NewFlagSet("witan", flag.ContinueOnError), known: c.specs(), sources: map[string]string{}, empty: map[string]string{}}
 	p.set.SetOutput(io.Discard) // the caller of Parse prints the error
 	for _, spec := range p.known {
 		spec.define(p.set)

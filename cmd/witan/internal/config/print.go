@@ -15,7 +15,7 @@ import (
 // WriteYAML writes the settings as a configuration file, each with its source in a comment. It
 // omits hidden and ignored flags, and flags without a value.
 func (c *Config) WriteYAML(w io.Writer) error {
-	p := newParser(c)
+	p := shownFlags(c)
 	file := yaml.Node{Kind: yaml.MappingNode}
 	section := ""
 	for _, spec := range p.known {

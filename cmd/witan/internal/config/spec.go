@@ -162,7 +162,7 @@ type FlagDoc struct {
 // FlagDocs returns the flags that are not hidden, in the order of --help.
 func FlagDocs() []FlagDoc {
 	c := defaults()
-	p := newParser(&c)
+	p := shownFlags(&c)
 	var docs []FlagDoc
 	for _, spec := range p.known {
 		if spec.section == "" {

@@ -33,7 +33,7 @@ func TestFlagTable(t *testing.T) {
 // flagTable returns a Markdown table for each section of --help.
 func flagTable() string {
 	c := defaults()
-	p := newParser(&c)
+	p := shownFlags(&c)
 	escape := strings.NewReplacer("|", `\|`, "*", `\*`, "<", `\<`)
 	var b strings.Builder
 	section := ""
