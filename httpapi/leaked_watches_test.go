@@ -70,31 +70,31 @@ func TestLeakedWatchesLeaveRoomForOthers(t *testing.T) {
 			}
 		}
 
-		// Each of a stream, its connection and its address leaves something for its neighbours.
+		// A stream gets the whole limit. The stream, its connection and its address each leave some of the reserve to their neighbours.
 		address := apitest.Serve(t, node, twenty)
 		conn := dial(leaker, address)
-		mustStop(conn, "k", 15, "this stream has its share of the watches: --max-watches is 20")
-		mustWatch(conn, "k", 15)
+		mustStop(conn, "k", 20, "this stream has its share of the watches: --max-watches is 20")
+		mustWatch(conn, "k", 20)
 		mustWatch(conn, "k", 1)
 		mustStop(conn, "k", 0, "this connection has")
-		mustWatch(dial(leaker, address), "k", 2)
+		mustWatch(dial(leaker, address), "k", 3)
 		mustStop(dial(leaker, address), "k", 0, "this address has")
 		mustWatch(dial(other, address), "k", 2)
 		mustStop(dial(other, address), "k", 0, "too many watches are open")
 
 		// Parked polls count for their address, also where connections are scarcer than watches.
-		for _, config := range []httpapi.Config{twenty, {Admission: admission.Limits{Watches: 1000, Connections: 20}}} {
+		for _, config := range []httpapi.Config{twenty, {Admission: admission.Limits{Watches: 1000, Connections: 22}}} {
 			address := apitest.Serve(t, node, config)
 			n, hangUp := leakPolls(t, leaker, address, "/v2/keys/k?wait=true")
-			if n != 18 {
-				t.Fatalf("%+v: one address has %d polls, want 18", config.Admission, n)
+			if n != 20 {
+				t.Fatalf("%+v: one address has %d polls, want 20", config.Admission, n)
 			}
 			mustWatch(dial(other, address), "k", 1)
 			hangUp()
 			poll.Until(t, "the address has its share again", func() bool {
 				n, hangUp := leakPolls(t, leaker, address, "/v2/keys/k?wait=true")
 				hangUp()
-				return n >= 17
+				return n >= 19
 			})
 		}
 
@@ -113,7 +113,7 @@ func TestLeakedWatchesLeaveRoomForOthers(t *testing.T) {
 		// Streams without a watch.
 		address = apitest.Serve(t, node, twenty)
 		conn = dial(leaker, address)
-		for range 20 {
+		for range 21 {
 			mustWatch(conn, "k", 0)
 		}
 		time.Sleep(time.Second) // they arrive

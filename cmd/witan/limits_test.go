@@ -14,6 +14,24 @@ import (
 	"github.com/witan-kv/witan/internal/poll"
 )
 
+func TestOneClientGetsTheWholeLimit(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []string{"--max-watches=40", "--max-connections=40"} {
+		m := startProcess(t, t.TempDir(), append(urlFlags("a", freeURL(t), freeURL(t)), limit)...)
+		certClient{http.DefaultClient, t}.await("GET", m.url+"/v2/keys", "200 OK")
+		for i := 1; i <= 41; i++ {
+			resp, err := http.Get(m.url + "/v2/keys/w?wait=true&hidden=true")
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = resp.Body.Close() })
+			if (resp.StatusCode == http.StatusOK) != (i <= 40) {
+				t.Fatalf("%s: watch %d gets %s", limit, i, resp.Status)
+			}
+		}
+	}
+}
+
 // TestLimitFlags exceeds the limits of a member, and the lower limits of a gateway.
 func TestLimitFlags(t *testing.T) {
 	t.Parallel()

@@ -143,10 +143,13 @@ func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop fu
 }
 
 // clientSlots returns the slots for client connections: as many as there are file descriptors
-// available, but at most --max-connections. A listener holds a slot while it waits, so the flag is
-// raised to the number of listeners.
+// available, but at most --max-connections and a reserve. A listener holds a slot while it waits, so
+// the flag is raised to the number of listeners.
 func (s *service) clientSlots(available int, listeners []port) fdlimit.Slots {
-	if n := s.cfg.Limits.Connections; n > 0 {
+	if n := s.cfg.Limits.Connections; n > 0 && n < available {
+		if s.cfg.Limits.Watches > 0 {
+			n += n / 9 // the watches of one address get 90 % of the slots, which must be the whole flag
+		}
 		available = min(available, max(n, len(listeners)))
 	}
 	return make(fdlimit.Slots, available)

@@ -19,10 +19,10 @@ import (
 type Limits struct {
 	InFlight           int // requests being served, without watches
 	InFlightPerAddress int // the same, per IP address
-	Watches            int // open watches
+	Watches            int // open watches; a third more is in reserve for clients that hold few
 	Rate               int // requests per second of one user, or without a user of one IP address
 
-	// One client gets only a share of Watches, and while that is bounded, of these two. They are enforced elsewhere.
+	// While Watches is bounded, one client's watches get only a share of these two. They are enforced elsewhere.
 	Connections   int // open connections
 	WatchKeyBytes int // the memory that the long keys of watches can get
 }
@@ -48,7 +48,9 @@ func New(limits Limits, parked func() int) *Limiter {
 		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
 	if limits.Watches > 0 {
-		l.shares.size = tally{watches: limits.Watches, streams: limits.Watches, keyBytes: limits.WatchKeyBytes, connections: limits.Connections}
+		l.shares.limit = tally{watches: limits.Watches, streams: limits.Watches, keyBytes: limits.WatchKeyBytes, connections: limits.Connections}
+		l.shares.size = l.shares.limit
+		l.shares.size[watches], l.shares.size[streams] = withReserve(limits.Watches), withReserve(limits.Watches)
 	}
 	return l
 }

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"math"
 	"sync"
 
 	"github.com/witan-kv/witan/internal/apierror"
@@ -43,10 +44,14 @@ const (
 	addressFactor    = 9
 )
 
+// withReserve returns the size of a pool of which a lone stream gets exactly limit. The rest is for other clients.
+func withReserve(limit int) int { return limit + min(limit/streamFactor, math.MaxInt-limit) }
+
 // shares divides the pools among clients, by the dynamic thresholds with which a switch divides its buffer among ports
 // (Choudhury and Hahne, 1998). Unlike a fixed quota, that gives a lone client most of a pool and needs no setting.
 type shares struct {
-	size   tally      // 0 means no bound
+	limit  tally      // as configured; 0 means no bound
+	size   tally      // limit, and for watches and streams the reserve above it
 	others func() int // watches that are counted elsewhere; may be nil
 
 	mu    sync.Mutex // no other lock is taken under it
@@ -68,13 +73,17 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		if size == 0 || needs[p] == 0 {
 			continue
 		}
-		free := size - s.total[p]
+		limit, free := s.limit[p], size-s.total[p]
 		if pool(p) == watches && s.others != nil {
 			free -= s.others()
 		}
 		reason, who := poolTexts[p].empty, ""
 		switch {
 		case needs[p] > free:
+		case size > limit && size-free < limit: // the reserve is untouched
+			continue
+		case size > limit && remote != "" && address[connections] >= limit: // long polls, which have a connection each
+			who = "address"
 		case stream[p] >= streamFactor*free:
 			who = "stream"
 		case remote != "" && connection[p] >= connectionFactor*free:
@@ -87,7 +96,7 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		if who != "" {
 			reason = "too many watches are open, and this " + who + " has its share of " + poolTexts[p].share
 		}
-		rejected := exceeded(apierror.Unavailable, reason, size)
+		rejected := exceeded(apierror.Unavailable, reason, limit)
 		rejected.Disconnect = pool(p) == connections // or the connections of refused watches would take the rest
 		return rejected
 	}
