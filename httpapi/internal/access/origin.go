@@ -12,7 +12,7 @@ import (
 // isForeignOpenWrite is CORS.IsForeignWrite for a route that asks for no credentials. There "*" allows
 // a POST too, since nothing that a browser adds by itself gives the page more rights.
 func isForeignOpenWrite(r *http.Request, cors httpserver.CORS) bool {
-	return cors.IsForeignWrite(r) && !slices.Contains(cors, "*") && r.Header[route.HeaderPageAllowed] == nil
+	return cors.IsForeignWrite(r) && !slices.Contains(cors, "*") && r.Header[route.HeaderPageAllowed] == nil && !route.IsFromOwnPage(r)
 }
 
 // foreignWrite returns the rejection of a change by a page of another origin.

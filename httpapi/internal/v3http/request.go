@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
@@ -88,13 +89,15 @@ func parseTimeout(text string) (_ time.Duration, ok bool) {
 // which needs no preflight request, can delete all keys or remove a member.
 //
 // While auth is enabled, "*" does not allow a POST with a password or a certificate, which browsers add by themselves.
+// Nor does route.IsFromOwnPage count for a request with these.
 func CheckOrigin(r *http.Request, cors httpserver.CORS, authEnabled func() bool) error {
 	_, _, basic := r.BasicAuth()
 	ambient := basic || r.TLS != nil && len(r.TLS.VerifiedChains) > 0
+	allowed := slices.Contains(cors, "*") || route.IsFromOwnPage(r)
 	if IsWebSocket(r) { // a GET, to which browsers apply no rules of origin
 		r = &http.Request{Method: http.MethodPost, Host: r.Host, URL: r.URL, Header: r.Header}
 	}
-	if !cors.IsForeignWrite(r) || slices.Contains(cors, "*") && (!ambient || !authEnabled()) {
+	if !cors.IsForeignWrite(r) || allowed && (!ambient || !authEnabled()) {
 		return nil
 	}
 	return reply.V3(apierror.New(apierror.Forbidden, "a page of another origin may not call the v3 API; name the origin in --cors to allow it"))
