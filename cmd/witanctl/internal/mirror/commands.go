@@ -53,7 +53,8 @@ source is quiet.
 It is not safe while the destination lacks keys of the other API, users or
 roles. The verdict names those, and all else that clients will find changed.
 A run without --follow exits with 0 once its own copy is complete, so a script
-that switches should use --follow --until-quiet.
+that switches should use --follow --until-quiet. If you choose an API, as with
+--api, only losses in that API fail the run.
 
 To switch: stop the writers, wait for "Safe to switch", end this command, and
 start the clients on the destination. See docs/migrate.md.`,

@@ -67,7 +67,11 @@ func (c *copier) flushOrigin(ctx context.Context) {
 // stopped reports the end by a signal. A safe verdict is checked once more: a change that makes no event, or whose
 // event is still on its way, may have outdated it.
 func (c *copier) stopped(ctx context.Context) error {
-	if c.safe {
+	recheck := c.safe || c.app.APIChosen && c.reported != nil && c.state.Index > 0
+	if !c.safe {
+		c.reported = nil // namedAPIDone needs a fresh verdict
+	}
+	if recheck {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCheckSlack+checkPause*c.checkTook)
 		defer cancel()
 		c.safe, c.ending = false, true
@@ -78,7 +82,7 @@ func (c *copier) stopped(ctx context.Context) error {
 	switch {
 	case c.state.Index == 0:
 		return cli.Failf(cli.ExitInterrupted, "stopped before the copy was complete; run it again")
-	case c.migrate && !c.safe:
+	case c.migrate && !c.safe && !c.namedAPIDone():
 		return cli.Failf(cli.ExitInterrupted, "stopped at source %s %d, before the switch was safe; run it again", c.unit(), c.state.Index)
 	}
 	return c.report("stopped", "Stopped at source %s %d.", c.unit(), c.state.Index)
@@ -120,7 +124,7 @@ func (f *follower) followFeed(ctx context.Context) (err error) {
 	f.changed = time.Now()
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
-	for err == nil && (f.untilQuiet == 0 || !f.safe) {
+	for err == nil && (f.untilQuiet == 0 || !f.safe && !f.namedAPIDone()) {
 		select {
 		case e, open := <-f.feed.events:
 			if !open {
@@ -180,7 +184,7 @@ func (f *follower) onTick(ctx context.Context) error {
 	}
 	err := check(ctx)
 	if err == nil && f.hasLosses() {
-		if f.untilQuiet > 0 { // waiting does not help
+		if f.untilQuiet > 0 && !f.namedAPIDone() { // waiting does not help
 			return f.whyUnsafe()
 		}
 		quiet = lossPause

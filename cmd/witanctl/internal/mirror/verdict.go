@@ -175,3 +175,9 @@ func (c *copier) whyUnsafe() error {
 
 // hasLosses reports whether the last comparison found the copy equal, and the switch unsafe.
 func (c *copier) hasLosses() bool { return c.reported != nil && len(c.reported.losses) > 0 }
+
+// namedAPIDone reports whether the user has named an API, and the last comparison found losses only in the other API.
+// The run then succeeds although the switch is not safe, so that a script can move the other API next.
+func (c *copier) namedAPIDone() bool {
+	return c.app.APIChosen && c.hasLosses() && !slices.ContainsFunc(c.reported.losses, func(f finding) bool { return f.API == c.survey.copied })
+}

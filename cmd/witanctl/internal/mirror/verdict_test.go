@@ -53,6 +53,12 @@ func testVerdictOnKeys(p v3pair) {
 	p.run("migrate", 0, `Lost: The destination lacks 2 v3 keys, such as "one". To copy: witanctl migrate --from `+p.from.url+" --to "+p.to.url+" --api 3\n")
 	p.run("migrate -o json", 0, `"losses":[{"kind":"other-api","api":3,"count":2,`)
 	p.run("migrate --follow --until-quiet 1ms", 1, "--accept other-api allows that")
+	p.run("migrate --api 2 --follow --until-quiet 1ms", 0, "Lost: The destination lacks 2 v3 keys")
+	out, stop := p.start("migrate --api 2 --follow")
+	out.await(p.t, "Lost: The destination lacks 2 v3 keys")
+	if code := stop(); code != 0 {
+		p.t.Errorf("exit code %d although the named API is complete:\n%s", code, out)
+	}
 	busy := p.pair // a writer of the API that stays behind goes on during the comparison
 	busy.from.url = relay(p.t, p.from.url, `"enabled"`, func() { p.source.put("one", "1", 0) })
 	busy.run("migrate --accept other-api", 0, "Note: The destination lacks 1 lease of v3")
@@ -70,6 +76,7 @@ func testVerdictOnKeys(p v3pair) {
 	p.from.set("/b", "1", nil)
 	p.run("migrate --api 3", 0, `Lost: The destination lacks 1 v2 node, such as "/b".`)
 	p.run("migrate --api 3", 0, `Lost: The sides differ in 1 v2 node, such as "/app/a".`)
+	p.run("migrate --api 3 --follow --until-quiet 1ms", 0, "Not safe to switch")
 	p.run("migrate --api 3 o", 0, "Note: PREFIX leaves out 2 v2 keys.\nNote: PREFIX leaves out 1 v3 key.")
 	for range 10 {
 		p.from.set("/b", "1", nil)
@@ -97,6 +104,7 @@ func testVerdictOnUsers(p v3pair) {
 	p.source.check(nil, p.from.AddRole(ctx, "old"))
 	p.source.check(nil, p.from.GrantAccess(ctx, "old", client.Access{Read: []string{"/app/*"}}))
 	p.run("migrate --api 3", 0, `Lost: In v2 the destination lacks 1 role, such as "old".`)
+	p.run("migrate --api 2 --follow --until-quiet 1ms", 1, "--accept auth allows that")
 	p.source.check(nil, p.to.AddRole(ctx, "old"))
 	p.run("migrate --api 3", 0, `lacks 1 grant, such as "read /app/* for role old".`)
 	p.source.check(nil, p.from.RemoveRole(ctx, "old"))
