@@ -75,7 +75,8 @@ func addV3(root *cobra.Command, app *cli.App) {
 		Short:   "Run a command on the keys and users of v3",
 		Long: `Run a command on the keys and users of v3, as etcdctl v3 does. "witanctl v3 get",
 "witanctl --api 3 get" and WITANCTL_API=3 are the same. ETCDCTL_API chooses only
-if the program is called etcdctl, as through a link.
+if the program is called etcdctl, as through a link, and only for a command line
+that both APIs have.
 
 Commands that only v3 has, such as put and lease, need none of these. Tools such
 as tree, dump and template take them too. A command that only v2 has refuses them.`,

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 
@@ -52,12 +53,12 @@ func apiIn(variable string) (api API) {
 	return api
 }
 
-// EtcdctlAPI returns the API that ETCDCTL_API names if the program is called etcdctl, and otherwise 0.
+// EtcdctlAPI returns the API that the variables name if the program obeys ETCDCTL_API, and otherwise 0.
 func (a *App) EtcdctlAPI() API {
 	if !a.obeysEtcdctlVariable() {
 		return 0
 	}
-	return apiIn(etcdctlVariable)
+	return cmp.Or(apiIn(apiVariable), apiIn(etcdctlVariable))
 }
 
 // obeysEtcdctlVariable is false under witanctl's own name: scripts for v2's keys run it with the variable set to 3.

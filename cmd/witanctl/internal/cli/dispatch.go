@@ -20,6 +20,9 @@ func (a *App) dispatch(root *cobra.Command, args []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if source == etcdctlVariable && a.V3() && line.isOnlyV2(group, args) { // the variable is often set for a whole machine
+		a.API, a.APIChosen = 2, false
+	}
 	a.variableHint = a.hintOfVariable(line)
 	if !a.V3() || line.cmd.Hidden {
 		a.usageHint = line.v3FlagHint(group)
@@ -36,11 +39,11 @@ func (a *App) dispatch(root *cobra.Command, args []string) ([]string, error) {
 }
 
 // chooseAPI sets API and APIChosen, and returns the flag or the variable that has the say. Without a
-// choice a command is v2's if v2 has it. WITANCTL_API=2 does not hold for the commands that only v3 has.
+// choice a command is v2's if v2 has it. A variable with 2 does not hold for the commands that only v3 has.
 func (a *App) chooseAPI(line commandLine) (source string, _ error) {
-	source, value := "--api", line.api
+	source, value := "--api", line.values["api"]
 	if value == "" && !line.group {
-		if source = apiVariable; a.obeysEtcdctlVariable() {
+		if source = apiVariable; getenv(apiVariable) == "" && a.obeysEtcdctlVariable() {
 			source = etcdctlVariable
 		}
 		value = getenv(source)
@@ -53,26 +56,20 @@ func (a *App) chooseAPI(line commandLine) (source string, _ error) {
 	hasV2 := !line.group && apisOf(line.cmd) != onlyV3
 	switch {
 	case a.V3() || hasV2 && !slices.ContainsFunc(strings.Fields(line.cmd.Annotations[SelectsV3]), selects):
-	case line.api != "":
-		return "", Usagef("this command works on v3 only; leave out --api %s", line.api)
-	case source == etcdctlVariable && len(line.prefix) == 0:
-		code := ExitUnknownCommand
-		if hasV2 {
-			code = ExitFailure // etcdctl's for an unknown flag
-		}
-		return "", Failf(code, "this command works on v3 only; set %s=3", etcdctlVariable)
+	case line.values["api"] != "":
+		return "", Usagef("this command works on v3 only; leave out --api %s", value)
 	default:
 		a.API, a.APIChosen = 3, line.group
 	}
 	return source, nil
 }
 
-// ofNeitherAPI lists the commands that are about the whole cluster, or about witanctl itself.
-var ofNeitherAPI = strings.Fields("status doctor cluster-health backup version completion")
+// ofNeitherAPI lists the commands for which the choice of an API does not change what they work on.
+var ofNeitherAPI = strings.Fields("status doctor cluster-health backup version completion member queue publish subscribe barrier register discover weight")
 
 // hintOfVariable returns the hint for a command that does not use the API that a variable asks for, or "".
 func (a *App) hintOfVariable(line commandLine) string {
-	if a.APIChosen || len(line.prefix) > 0 || line.cmd.Hidden || !line.cmd.Runnable() || slices.Contains(ofNeitherAPI, strings.Join(line.words, " ")) {
+	if a.APIChosen || len(line.prefix) > 0 || line.cmd.Hidden || !line.cmd.Runnable() || len(line.words) == 0 || slices.Contains(ofNeitherAPI, line.words[0]) {
 		return ""
 	}
 	for _, variable := range []string{apiVariable, etcdctlVariable} {
@@ -109,8 +106,6 @@ func noV3Form(line commandLine, source string) error {
 		cure = "leave out v3"
 	case source == "--api":
 		cure = "leave out --api 3"
-	case source == etcdctlVariable:
-		cure = "set " + etcdctlVariable + "=2"
 	}
 	if nearest, known := nearestInV3[name]; known {
 		cure += ", or try 'witanctl " + nearest + "'"

@@ -17,8 +17,10 @@ type commandLine struct {
 	rest   []string       // flags and operands
 	cmd    *cobra.Command // what words name
 	group  bool           // the first word was v3
-	api    string         // the value of --api
 	flags  []string       // the names of the flags
+
+	values   map[string]string // of the flags, by name
+	operands int               // how many stand before "--"
 
 	v3Flags *pflag.FlagSet // global with --api 3
 }
@@ -26,10 +28,9 @@ type commandLine struct {
 // scan splits the arguments, and looks the names of commands up with find. It must not make cobra merge the flags of a command with
 // those of its parents, since showV3 may give it others.
 func scan(root, group *cobra.Command, args []string, find func(*cobra.Command, string) *cobra.Command) commandLine {
-	line := commandLine{cmd: root, v3Flags: group.PersistentFlags()}
-	operands := false
+	line := commandLine{cmd: root, values: map[string]string{}, v3Flags: group.PersistentFlags()}
 	for ; len(args) > 0 && args[0] != "--"; args = args[1:] {
-		arg := args[0]
+		arg, operands := args[0], line.operands > 0
 		switch sub := find(line.cmd, arg); {
 		case len(args) == 1 && line.completes():
 			line.rest = append(line.rest, arg) // it is still being typed
@@ -40,9 +41,7 @@ func scan(root, group *cobra.Command, args []string, find func(*cobra.Command, s
 				args = args[1:]
 				line.rest, value = append(line.rest, args[0]), args[0]
 			}
-			if name == "api" {
-				line.api = value
-			}
+			line.values[name] = value
 		case !operands && line.cmd == root && arg == v3Group && !line.group:
 			line.group = true
 		case !operands && line.cmd == root && (arg == "help" || strings.HasPrefix(arg, cobra.ShellCompRequestCmd)):
@@ -50,7 +49,7 @@ func scan(root, group *cobra.Command, args []string, find func(*cobra.Command, s
 		case !operands && sub != nil:
 			line.cmd, line.words = sub, append(line.words, sub.Name())
 		default:
-			operands, line.rest = true, append(line.rest, arg)
+			line.operands, line.rest = line.operands+1, append(line.rest, arg)
 		}
 	}
 	line.rest = append(line.rest, args...)

@@ -83,7 +83,10 @@ and then behave like lock. Without one, print the value of the leader.`,
 		Args: nameAnd(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, hasValue := cli.Directory(cli.ElectionsDir, args[0]), len(args)-len(h.command.Argv) == 2
-			defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Election(args[0], !hasValue))()
+			election := otherapi.Election(args[0], !hasValue)
+			if hasValue || watch {
+				defer otherapi.Meanwhile(cmd.Context(), app, election)()
+			}
 			switch {
 			case hasValue && watch:
 				return cli.Usagef("--watch only observes; leave out the value")
@@ -92,7 +95,11 @@ and then behave like lock. Without one, print the value of the leader.`,
 			case h.command.Given():
 				return cli.Usagef("a candidate needs a value: elect NAME VALUE -- COMMAND")
 			}
-			return showLeader(cmd.Context(), app, dir, watch)
+			err := showLeader(cmd.Context(), app, dir, watch)
+			if !watch {
+				otherapi.AfterRead(cmd.Context(), app, err == nil, election)
+			}
+			return err
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)

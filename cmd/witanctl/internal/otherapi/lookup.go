@@ -30,7 +30,7 @@ func lookUp(ctx context.Context, app *cli.App, subjects []Subject) string {
 			continue
 		}
 		// A command that has said that its only subject is missing needs no second look.
-		if !app.APIChosen || len(subjects) == 1 && !s.observed || c.guarded() || c.find(ctx, app.API, s) == nil && !c.failed {
+		if looksAlways(app, s) || len(subjects) == 1 && !s.observed || c.guarded() || c.find(ctx, app.API, s) == nil && !c.failed {
 			return m.hint(app, s.advice)
 		}
 	}

@@ -1,8 +1,8 @@
 // Package otherapi gives the hint that the API which a command has not used has a key, a user, a role
 // or a lock of the same name.
 //
-// If the user has not chosen the API, the look-up runs beside the command. After a choice, the hint is only
-// for what the chosen API lacks. A look-up is brief and has no credentials, and any failure means no hint.
+// The hint is mostly for what the used API lacks, so a script that finds its keys makes no extra request; see
+// looksAlways. A look-up is brief and has no credentials, and any failure means no hint.
 package otherapi
 
 import (
@@ -57,7 +57,8 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	var finish func(patient bool)
 	ctx, nothing := cmd.Context(), new(atomic.Bool)
 	begin := func() { finish = start(ctx, app, subjects, func(found string) { hint = found }) }
-	if !app.APIChosen {
+	beside := looksAlways(app, subjects[0])
+	if beside {
 		begin()
 		if subjects[0].kind == auth {
 			finish(true) // once auth is on, its requests would be denied
@@ -66,7 +67,7 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	cmd.SetContext(context.WithValue(ctx, nothingKey{}, nothing))
 	err := run()
 	missing := nothing.Load() || isMissing(err)
-	if app.APIChosen {
+	if !beside {
 		if !missing {
 			return err
 		}
@@ -78,6 +79,12 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	}
 	app.Hint(hint)
 	return nil
+}
+
+// looksAlways reports whether a command looks in the other API even if it finds its subject. That is worth the requests
+// only if the user has not chosen the API, and either reads along or may leave access open in the other API.
+func looksAlways(app *cli.App, s Subject) bool {
+	return !app.APIChosen && (cli.IsTerminal(app.Stderr) || s.kind == user || s.kind == role || s.kind == auth)
 }
 
 type nothingKey struct{}
@@ -117,12 +124,19 @@ func isMissing(err error) bool {
 // Meanwhile is for a command that may run for long. It prints the hint as soon as that is known.
 // The command calls stop before it returns.
 func Meanwhile(ctx context.Context, app *cli.App, subjects ...Subject) (stop func()) {
-	subjects = slices.DeleteFunc(subjects, func(s Subject) bool { return app.APIChosen && !s.observed })
+	subjects = slices.DeleteFunc(subjects, func(s Subject) bool { return !s.observed && !looksAlways(app, s) })
 	if len(subjects) == 0 {
 		return func() {}
 	}
 	finish := start(ctx, app, subjects, app.Hint)
 	return func() { finish(false) }
+}
+
+// AfterRead prints the hint for a command that has read its subjects once, and has found them or not.
+func AfterRead(ctx context.Context, app *cli.App, found bool, subjects ...Subject) {
+	if len(subjects) > 0 && (!found || looksAlways(app, subjects[0])) {
+		start(ctx, app, subjects, app.Hint)(!found)
+	}
 }
 
 // start begins a look-up, which passes a hint or "" to give. That has happened when finish returns.

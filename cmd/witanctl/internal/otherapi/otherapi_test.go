@@ -13,25 +13,20 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
-// runGet runs a get that does nothing but wait for the look-up's first request, and returns standard error.
+// runGet runs a get that finds nothing, and returns standard error.
 func runGet(t *testing.T, timeout time.Duration, serve http.HandlerFunc) string {
-	asked := make(chan struct{}, maxSubjects)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "" {
 			t.Errorf("%s has credentials", r.URL)
 		}
-		asked <- struct{}{}
 		serve(w, r)
 	}))
 	defer server.Close()
 	var stderr strings.Builder
 	app := &cli.App{Stderr: &stderr, API: 2, Connection: cli.Connection{Endpoints: []string{server.URL}, Username: "ann:secret", Timeout: timeout}}
 	root := &cobra.Command{Use: "witanctl"}
-	root.AddCommand(&cobra.Command{Use: "get", RunE: func(*cobra.Command, []string) error {
-		select {
-		case <-asked:
-		case <-time.After(timeout):
-		}
+	root.AddCommand(&cobra.Command{Use: "get", RunE: func(cmd *cobra.Command, _ []string) error {
+		Found(cmd.Context(), false)
 		return nil
 	}})
 	Attach(app, root)

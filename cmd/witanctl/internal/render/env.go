@@ -70,7 +70,6 @@ func (e *envRun) run(ctx context.Context) error {
 		return err
 	}
 	defer space.Close()
-	defer otherapi.Meanwhile(ctx, e.app, otherapi.Rendered(e.dir))()
 	keys := newSource(space, e.app.Warnf, e.dir, "")
 	s, err := keys.read(ctx)
 	if err != nil {
@@ -83,6 +82,7 @@ func (e *envRun) run(ctx context.Context) error {
 	if len(vars) == 0 {
 		e.app.Warnf("there are no keys below %s", e.dir)
 	}
+	otherapi.AfterRead(ctx, e.app, len(vars) > 0, otherapi.Rendered(e.dir))
 	if !e.command.Given() {
 		return e.app.Result(vars, "%s", vars.script(cli.IsTerminal(e.app.Stdout)))
 	}

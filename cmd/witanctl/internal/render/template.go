@@ -107,10 +107,12 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 			}
 		}
 	}
-	defer otherapi.Meanwhile(ctx, t.app, roots...)()
 	if t.once || t.dryRun {
-		return t.renderOnce(ctx, space, resources)
+		err := t.renderOnce(ctx, space, resources)
+		otherapi.AfterRead(ctx, t.app, err == nil, roots...)
+		return err
 	}
+	defer otherapi.Meanwhile(ctx, t.app, roots...)()
 	var running sync.WaitGroup
 	for _, r := range resources {
 		f := follower{

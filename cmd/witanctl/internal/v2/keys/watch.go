@@ -79,7 +79,9 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 	if err != nil {
 		return err
 	}
-	defer otherapi.Meanwhile(ctx, w.app, otherapi.Watched(key, cli.V3Range{}))()
+	if w.after == 0 { // whoever has an index knows the API
+		defer otherapi.Meanwhile(ctx, w.app, otherapi.Watched(key, cli.V3Range{}))()
+	}
 	warned := false // since the last change
 	opts := client.WatchOptions{Recursive: w.recursive, Hidden: w.hidden, Snapshot: w.resync, Retry: func(err error) bool {
 		_, unreachable := errors.AsType[*client.UnavailableError](err)

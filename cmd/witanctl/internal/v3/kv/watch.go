@@ -68,7 +68,7 @@ the watch ends.`,
 			if interactive {
 				return w.interact(cmd.Context())
 			}
-			if len(r.args) == 1 {
+			if len(r.args) == 1 && r.revision == 0 { // whoever has a revision knows the API
 				defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Watched(r.args[0], r.rangeFlags))()
 			}
 			return w.follow(cmd.Context(), &r, w.start(cmd.Context(), &r))

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// A command that succeeds in a script makes only the requests that its work needs. Without --no-sync,
+// a command of v2 also asks for the members.
+func TestRequestsOfSuccessfulCommands(t *testing.T) {
+	t.Parallel()
+	member, err := url.Parse(witantest.Start(t).URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var h2c, both http.Protocols
+	h2c.SetUnencryptedHTTP2(true)
+	both.SetUnencryptedHTTP2(true)
+	both.SetHTTP1(true)
+	requests := make(chan string, 1000)
+	counter := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.UserAgent() != client.ProbeUserAgent { // probes depend on timing
+			requests <- r.Method + " " + r.URL.Path
+		}
+		proxy := httputil.NewSingleHostReverseProxy(member)
+		if r.ProtoMajor == 2 {
+			proxy.Transport = &http.Transport{Protocols: &h2c}
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	counter.Config.Protocols = &both
+	counter.Start()
+	defer counter.Close()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "k.tmpl"), []byte(`{{getv "/k"}}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, tt := range []struct {
+		line string
+		most int
+	}{
+		{"put /d/k 3", 1}, {"set /d/k 2", 1}, {"get /d/k", 1}, {"v3 get /d/k", 1}, {"update /d/k 4", 1}, {"mk /d/new 1", 1},
+		{"mkdir /e", 1}, {"updatedir /e --ttl 9000", 1}, {"rmdir /e", 1}, {"setdir /e", 1},
+		{"ls /d", 1}, {"tree /d", 1}, {"dump /d", 1}, {"find k /d", 1}, {"history /d/k", 1}, {"cp /d/k /d/c", 3}, {"mv /d/c /d/m", 3},
+		{"env /d", 1}, {"v3 env /d", 2}, {"template k.tmpl --prefix /d", 1}, {"watch /d/new --after-index 1", 1},
+		{"queue push q job", 1}, {"member list", 2}, {"rm /d/k", 1}, {"del /d/k", 1},
+	} {
+		cmd := exec.CommandContext(t.Context(), witantest.Binary(t, "witanctl"), strings.Fields(tt.line)...)
+		cmd.Dir, cmd.Env = dir, append(testEnv(counter.URL), "WITANCTL_NO_SYNC=true", "PATH="+os.Getenv("PATH"))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", tt.line, err, out)
+		}
+		var got []string
+		for len(requests) > 0 {
+			got = append(got, <-requests)
+		}
+		if len(got) == 0 || len(got) > tt.most {
+			t.Errorf("%s makes %d requests, want at most %d: %q", tt.line, len(got), tt.most, got)
+		}
+	}
+}
