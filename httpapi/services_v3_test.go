@@ -171,6 +171,16 @@ func TestServicesLongPollMissesNoChangeOfV3(t *testing.T) {
 		time.Sleep(time.Second)
 		expect("v3:web/a v3:web/c", true)
 
+		// The same value gains a lease, and loses it.
+		if _, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 2, TTL: 600}); err != nil {
+			t.Fatal(err)
+		}
+		for _, lease := range []int64{0, 2, 0} {
+			putService(t, space, "/web/c", "web3", lease)
+			expect(map[int64]string{0: "v3:web/a !v3:/services/web/c", 2: "v3:web/a v3:web/c"}[lease], true)
+		}
+		putService(t, space, "/web/c", "c:1", 0)
+
 		m.SetUnified(false)
 		expect("", true)
 		m.SetUnified(true)

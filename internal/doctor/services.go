@@ -16,7 +16,13 @@ const maxNamed = 3
 // show in full. They stand apart from Diagnose because they depend on what the caller may read. f is not changed.
 func (f Findings) WithServices(l service.Listing) Findings {
 	f = slices.Clone(f)
-	skipped, rest := firstFew(l.Skipped)
+	mistakes := slices.DeleteFunc(slices.Clone(l.Skipped), service.Skipped.IsSetting)
+	if first := slices.IndexFunc(l.Skipped, service.Skipped.IsSetting); first >= 0 {
+		f.add(Note, fmt.Sprintf("v3 keys without a lease or a plain address (%d) are left out of the services, such as %s",
+			len(l.Skipped)-len(mistakes), shell.Printable(l.Skipped[first].Key)),
+			`Settings need no change. For an instance, attach a lease or write HOST:PORT. GET /v2/services lists them as "skipped".`)
+	}
+	skipped, rest := firstFew(mistakes)
 	for _, s := range skipped {
 		entry, advice := "entry", "Correct it, or delete it. docs/services.md has the format."
 		if s.API == service.V3 {

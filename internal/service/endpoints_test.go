@@ -19,7 +19,7 @@ func TestParseV3(t *testing.T) {
 		`{"Addr":"","Metadata":1}`:                                  `"Addr" must be a string that is not empty`,
 		`{"Addr":5}`:                                                `"Addr" must be a string that is not empty`,
 	} {
-		in, err := ParseV3("id", value)
+		in, err := ParseV3("id", value, true)
 		got := fmt.Sprintf("%s %d %d %v %v", in.Host, in.Port, in.Weight, in.Tags, in.Meta)
 		if err != nil {
 			got = err.Error()

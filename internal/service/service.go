@@ -57,12 +57,15 @@ type Service struct {
 	Instances []Instance `json:"instances"`
 }
 
-// Skipped is a key below Dir that is not understood.
+// Skipped is a key below Dir that is no instance.
 type Skipped struct {
 	Key    string `json:"key"`
 	Reason string `json:"reason"`
 	API    string `json:"api,omitempty"` // as in Instance
 }
+
+// IsSetting reports whether the key is taken for a setting, which is usually no mistake.
+func (s Skipped) IsSetting() bool { return s.Reason == ErrSetting.Error() }
 
 // Listing is services in the order of their names. It has every change up to Index.
 type Listing struct {

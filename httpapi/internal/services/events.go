@@ -23,7 +23,8 @@ func (q Query) isChangedBy(e *store.Event) bool {
 
 // changedByV3 returns the service in the key of an event, and whether the event changes the result of q.
 func (q Query) changedByV3(e *mvccpb.Event) (name string, changed bool) {
-	same := e.Type == mvccpb.PUT && e.PrevKv != nil && bytes.Equal(e.PrevKv.Value, e.Kv.Value)
+	same := e.Type == mvccpb.PUT && e.PrevKv != nil && bytes.Equal(e.PrevKv.Value, e.Kv.Value) &&
+		(e.PrevKv.Lease == 0) == (e.Kv.Lease == 0) // a lease can make a key an instance
 	name, _, shown := q.splitV3(string(e.Kv.Key))
 	return name, shown && !same
 }

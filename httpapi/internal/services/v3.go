@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -103,6 +104,11 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 	case id == "" && !isDir || service.CheckName(name) != nil:
 		return c.skip(key, "an instance is "+v3Root+"NAME/ID")
 	}
+	text, leased := string(value), at.KeyValue().Lease != 0
+	in, err := service.ParseV3(id, text, leased)
+	if !isDir && errors.Is(err, service.ErrSetting) { // settings alone make no service
+		return c.skip(key, err.Error())
+	}
 	if len(c.Services) == 0 || c.Services[len(c.Services)-1].Name != name {
 		if err := c.addService(v3Root+name, name); err != nil {
 			return err
@@ -111,12 +117,10 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 	if isDir {
 		return nil
 	}
-	text := string(value)
-	in, err := service.ParseV3(id, text)
 	if err != nil {
 		return c.skip(key, err.Error())
 	}
-	if at.KeyValue().Lease != 0 {
+	if leased {
 		ttl, err := at.TTL()
 		if err != nil {
 			return err

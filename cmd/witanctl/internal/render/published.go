@@ -80,9 +80,16 @@ func (src *source) covers(dir string) bool {
 // published returns the instances of a directory, given those among the snapshot's own keys. It reads each list
 // once, and awaitChange then follows that list too.
 func (s *snapshot) published(ctx context.Context, dir string, own []service.Instance) (_ []service.Instance, err error) {
-	dir = strings.TrimSuffix(s.prefix, "/") + dir
-	name, ok := servicelist.NameOf(dir)
-	if !ok || !s.covers(dir) {
+	absolute := strings.TrimSuffix(s.prefix, "/") + dir
+	name, ok := servicelist.NameOf(absolute)
+	if ok && s.registry.app.V3() {
+		own = slices.DeleteFunc(own, func(in service.Instance) bool {
+			key := dir + "/" + in.ID
+			_, err := service.ParseV3(in.ID, s.values[key], s.leased[key])
+			return err != nil
+		})
+	}
+	if !ok || !s.covers(absolute) {
 		return own, nil
 	}
 	asked := name

@@ -51,6 +51,7 @@ type snapshot struct {
 	*source
 	values  map[string]string // by name
 	keys    map[string]string // by name: whose value it is
+	leased  map[string]bool   // by name: the key has a lease
 	indexes map[string]uint64 // by root: every change up to this index is in values
 	found   bool              // at least one root exists; "/" does if it has a child
 	clash   string            // a warning about two keys with one name
@@ -82,7 +83,7 @@ func (src *source) read(ctx context.Context) (*snapshot, error) {
 // readAt reads each root, which need not exist, at an index or now.
 func (src *source) readAt(ctx context.Context, at uint64) (*snapshot, error) {
 	s := &snapshot{source: src, values: map[string]string{}, keys: map[string]string{}, indexes: map[string]uint64{}}
-	s.lists = map[string]servicelist.List{}
+	s.lists, s.leased = map[string]servicelist.List{}, map[string]bool{}
 	for _, root := range src.roots {
 		index, err := src.space.Walk(ctx, root, kvclient.WalkOptions{At: at, Reached: true}, s.add)
 		if kvclient.IsDenied(err) {
@@ -113,7 +114,7 @@ func (s *snapshot) add(n treefile.Node) error {
 			return nil
 		}
 	}
-	s.keys[name], s.values[name] = n.Key, n.Value
+	s.keys[name], s.values[name], s.leased[name] = n.Key, n.Value, n.Lease != 0
 	return nil
 }
 
