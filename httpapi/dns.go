@@ -54,7 +54,7 @@ func ListenDNS(ctx context.Context, c DNSConfig) (*DNS, error) {
 
 // FollowMember responds from the member's own copy of the keys and users. s must have been started.
 func (d *DNS) FollowMember(s *Server) {
-	d.follow(nameserver.NewMemberSource(s.backend, s.guard, d.config.User))
+	d.follow(nameserver.NewMemberSource(s.services, s.guard, d.config.User))
 }
 
 // FollowGateway responds from long polls that it sends through a gateway's Transport, with the user's password.

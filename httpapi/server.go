@@ -160,9 +160,9 @@ type Server struct {
 	withoutV3 atomic.Bool                        // the Backend has no v3 key space
 
 	// Set by Start, for DNS and metrics.
-	backend Backend
-	uses    *uses.Server
-	guard   *access.Guard
+	uses     *uses.Server
+	guard    *access.Guard
+	services *services.Policy
 
 	drainer httpserver.Drainer
 
@@ -173,7 +173,7 @@ type Server struct {
 
 	longPolls     *longpoll.Pool
 	serveHandoffs sync.Once
-	serving       sync.WaitGroup // the goroutine that serves longPolls.Listener
+	serving       sync.WaitGroup // the goroutines that serve longPolls.Listener and run the services' Policy
 
 	// cancelRequests cancels the context of every request.
 	cancelRequests context.CancelFunc
@@ -243,7 +243,7 @@ func (s *Server) Start(b Backend) {
 	clusterID := []string{strconv.FormatUint(b.Status().ClusterID, 16)}
 	failures, passwords := reply.NewReporter(s.log, classify), password.NewChecker(c.BcryptCost)
 	guard := s.newGuard(b, clusterID, failures, passwords)
-	s.backend, s.guard = b, guard
+	s.guard = guard
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
 	keys := v2api.New(b, v2api.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
@@ -251,8 +251,10 @@ func (s *Server) Start(b Backend) {
 		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
+	s.services = services.NewPolicy(b, guard)
+	s.serving.Go(func() { s.services.Run(s.closing, s.log) })
 	registry := services.New(b, services.Config{
-		Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing,
+		Failures: failures, ClusterID: clusterID, Guard: guard, Policy: s.services, Memory: s.memory, Closing: s.closing,
 		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
 	s.uses = uses.New(keys.Backend(), uses.Config{
@@ -265,7 +267,7 @@ func (s *Server) Start(b Backend) {
 		Backups:      s.backups,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
+	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Services: s.services, Local: s.local(guard)})
 	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()

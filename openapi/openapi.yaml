@@ -3844,6 +3844,7 @@ components:
         meta: { type: object, additionalProperties: { type: string } }
         ttl: { type: integer, format: int64, description: The seconds left. Absent if the key does not expire. }
         key: { type: string, description: Absent in a list. }
+        warning: { type: string, description: "After a PUT or PATCH, why lists leave the instance out. Absent if they show it." }
     InstanceFields:
       type: object
       properties:
@@ -3854,7 +3855,7 @@ components:
       example: { address: '10.0.0.5:8080', weight: 3, tags: [canary], meta: { zone: eu } }
     SkippedKey:
       type: object
-      description: A key below `/services` that is not understood.
+      description: A key below `/services` that is no instance.
       required: [key, reason]
       properties:
         api: { type: string, enum: [v2, v3], description: The API that has the key. Absent unless the cluster is unified. }

@@ -37,6 +37,10 @@ func TestRestore(t *testing.T) { runScripts(t, "restore", "--snapshot-format", "
 
 func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
 
+func TestUnprotectedV2(t *testing.T) {
+	runScripts(t, "unprotectedv2", "--bcrypt-cost", "4", "--unprotected-api", "v2")
+}
+
 func TestUnprotectedV3(t *testing.T) {
 	runScripts(t, "unprotected", "--bcrypt-cost", "4", "--unprotected-api", "v3")
 }

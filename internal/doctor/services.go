@@ -29,7 +29,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			entry = "v3 entry"
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
-			advice = `docs/services.md, "Both APIs", says which keys count.`
+			advice = `docs/services.md, "When one API is open", says which keys count.`
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Reason)), advice)
 	}

@@ -64,6 +64,18 @@ type Skipped struct {
 	API    string `json:"api,omitempty"` // as in Instance
 }
 
+// The reasons for leaving out keys that anybody may write. One Skipped stands for all such keys.
+const (
+	OpenV2       = "the cluster keeps services in v3, and --unprotected-api=v2 lets everybody write v2's keys; register in v3, or remove that flag"
+	OpenV3       = "the cluster keeps services in v2, and --unprotected-api=v3 lets everybody write v3's keys; register in v2, or remove that flag"
+	OpenToGuests = "the cluster keeps services in v3, and the role guest may write v2's keys below /services; revoke that permission"
+)
+
+// IsOpen reports whether s stands for the keys that anybody may write.
+func (s Skipped) IsOpen() bool {
+	return s.Reason == OpenV2 || s.Reason == OpenV3 || s.Reason == OpenToGuests
+}
+
 // IsSetting reports whether the key is taken for a setting, which is usually no mistake.
 func (s Skipped) IsSetting() bool { return s.Reason == ErrSetting.Error() }
 

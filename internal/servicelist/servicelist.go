@@ -5,6 +5,7 @@ package servicelist
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -34,6 +35,14 @@ func target(name string, query url.Values) string {
 	return strings.TrimSuffix("/v2/services/"+url.PathEscape(name), "/") + "?" + query.Encode()
 }
 
+type observerKey struct{}
+
+// WithObserver returns a context under which Get shows each list to observe. So witanctl learns which keys are
+// skipped from the requests that recipe.Registry makes anyway.
+func WithObserver(ctx context.Context, observe func(List)) context.Context {
+	return context.WithValue(ctx, observerKey{}, observe)
+}
+
 // Get reads a service, or all if name is "", with a quorum.
 func Get(ctx context.Context, c *client.Client, name string) (List, error) {
 	var response struct {
@@ -47,7 +56,24 @@ func Get(ctx context.Context, c *client.Client, name string) (List, error) {
 	if name != "" {
 		response.Services = []service.Service{{Name: name, Instances: response.Instances}}
 	}
-	return List{response.Listing, name}, err
+	l := List{response.Listing, name}
+	if observe, ok := ctx.Value(observerKey{}).(func(List)); ok && err == nil {
+		observe(l)
+	}
+	return l, err
+}
+
+// Warning says why instances may be missing from the list, or is "". Settings beside instances are normal, so it
+// mentions a skipped v3 key only for a service without instances.
+func (l List) Warning() string {
+	if i := slices.IndexFunc(l.Skipped, service.Skipped.IsOpen); i >= 0 {
+		return fmt.Sprintf("instances of %s are left out: %s", l.Skipped[i].API, l.Skipped[i].Reason)
+	}
+	i := slices.IndexFunc(l.Skipped, func(s service.Skipped) bool { return s.API == service.V3 })
+	if i >= 0 && l.name != "" && len(l.Instances(l.name)) == 0 {
+		return fmt.Sprintf("the v3 key %q is left out: %s", l.Skipped[i].Key, l.Skipped[i].Reason)
+	}
+	return ""
 }
 
 // Served reports whether the server has the route.

@@ -67,6 +67,9 @@ func New(c Config) *Guard {
 	return g
 }
 
+// V3Users returns Config.V3Users, which is not nil in a unified cluster.
+func (g *Guard) V3Users() V3Users { return g.config.V3Users }
+
 // OnChange calls f after each change of users or roles, until stop is called. f must not block. It
 // is never called on a member without V3Users.
 func (g *Guard) OnChange(f func()) (stop func()) {

@@ -27,6 +27,8 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, t tables) (*Cal
 	switch {
 	case need == route.Root && errors.Is(err, password.ErrWrong):
 		return nil, notV3Root()
+	case need != route.Root && !g.v3GuardsV2(t) && login.user == "" && (err == nil || errors.Is(err, password.ErrWrong)):
+		return g.guest, nil // as for v2's open keys; the route rejects a guest if the cluster keeps services in v3
 	case err != nil:
 		return nil, err
 	case need == route.ByKey && login.user == "":

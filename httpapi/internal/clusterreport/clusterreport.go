@@ -37,7 +37,6 @@ const (
 
 // Backend is the member that reports.
 type Backend interface {
-	services.Source
 	Members() []cluster.Member
 	Status() cluster.Status
 }
@@ -52,6 +51,7 @@ type peers interface {
 type Config struct {
 	ClusterID []string // the value of X-Etcd-Cluster-Id
 	Guard     *access.Guard
+	Services  *services.Policy
 	// Local serves the member's routes with their checks of access, but does not count, limit or audit.
 	Local http.Handler
 }

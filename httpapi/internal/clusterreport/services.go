@@ -17,7 +17,7 @@ const loginPatience = 500 * time.Millisecond
 func (s *Server) surveyServices() service.Listing {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	found, _ := services.Survey(ctx, s.backend, s.config.Guard) // a read that is cut short has found a part
+	found, _ := services.Survey(ctx, s.config.Services) // a read that is cut short has found a part
 	return found
 }
 
@@ -32,7 +32,7 @@ func (s *Server) readableBy(r *http.Request, all service.Listing) (readable serv
 	guard := s.config.Guard
 	check := guard.Authorize(route.ByKey, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if grant, err := guard.CallerOf(r.Context()).Grant(r.Context()); err == nil {
-			readable = services.Readable(services.RightsOf(guard, grant), all)
+			readable = services.Readable(s.config.Services.RightsOf(r.Context(), grant), all)
 		}
 	}))
 	if r.Header.Get("Authorization") != "" { // no password is tried without an entry in the audit log

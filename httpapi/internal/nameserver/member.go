@@ -18,9 +18,9 @@ type memberSource struct {
 }
 
 // NewMemberSource returns the Source of a member. An empty user means guests.
-func NewMemberSource(keys services.Source, guard *access.Guard, user string) Source {
+func NewMemberSource(policy *services.Policy, guard *access.Guard, user string) Source {
 	grant := func() access.Grant { return guard.LastKnownGrant(user) }
-	return &memberSource{follower: services.NewFollower(keys, guard, grant), guard: guard, user: user}
+	return &memberSource{follower: services.NewFollower(policy, grant), guard: guard, user: user}
 }
 
 // Next implements Source.

@@ -54,10 +54,11 @@ func TestMemberReadsWhatHasChanged(t *testing.T) {
 			return name
 		}
 
-		source, update, written := nameserver.NewMemberSource(node, guard, ""), nameserver.Updated(), []string{""}
+		policy := services.NewPolicy(node, guard)
+		source, update, written := nameserver.NewMemberSource(policy, guard, ""), nameserver.Updated(), []string{""}
 		for step := range 200 {
 			s, err := source.Next(t.Context(), time.Millisecond)
-			all, errAll := services.Read(t.Context(), node, services.Query{Rights: services.RightsOf(guard, guard.LastKnownGrant(""))})
+			all, errAll := services.Read(t.Context(), node, services.Query{Rights: policy.RightsOf(t.Context(), guard.LastKnownGrant(""))})
 			if err := errors.Join(err, errAll); err != nil || len(all.APIs) != 2 {
 				t.Fatal(err, all.APIs)
 			}

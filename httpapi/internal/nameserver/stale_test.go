@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/nameserver"
+	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -51,8 +52,8 @@ func (o oneMember) RoundTrip(r *http.Request) (*http.Response, error) {
 func follow(t *testing.T, c *clustertest.Cluster, i int) *member {
 	m := &member{Node: c.Nodes[i], host: c.Host(i), address: apitest.ServeMember(t, c, i, httpapi.Config{})}
 	guard, strict := access.New(access.Config{Users: m.Node, V3Users: m.Node}), nameserver.Config{Domain: "witan", MaxStale: maxStale}
-	m.dns = nameserver.FollowWithoutPort(t, strict, zerolog.New(&m.log), nameserver.NewMemberSource(m.Node, guard, ""))
-	m.lenient = nameserver.FollowWithoutPort(t, nameserver.Config{Domain: "witan"}, zerolog.Nop(), nameserver.NewMemberSource(m.Node, guard, ""))
+	m.dns = nameserver.FollowWithoutPort(t, strict, zerolog.New(&m.log), nameserver.NewMemberSource(services.NewPolicy(m.Node, guard), guard, ""))
+	m.lenient = nameserver.FollowWithoutPort(t, nameserver.Config{Domain: "witan"}, zerolog.Nop(), nameserver.NewMemberSource(services.NewPolicy(m.Node, guard), guard, ""))
 	transport := oneMember{simtest.Transport(t, simtest.NetworkOf(t)), m.address}
 	m.polled = nameserver.FollowWithoutPort(t, strict, zerolog.Nop(), nameserver.NewPollSource(transport, "", ""))
 	return m
@@ -157,8 +158,9 @@ func TestMaxStale(t *testing.T) {
 		apitest.Expect(t, front, "GET "+targets, "", http.StatusOK, "10.0.0.3")
 
 		t.Log("DNS that begins without a quorum has nothing to answer")
+		guard := access.New(access.Config{Users: cut.Node})
 		late := nameserver.FollowWithoutPort(t, nameserver.Config{Domain: "witan", MaxStale: time.Hour}, zerolog.Nop(),
-			nameserver.NewMemberSource(cut.Node, access.New(access.Config{Users: cut.Node}), ""))
+			nameserver.NewMemberSource(services.NewPolicy(cut.Node, guard), guard, ""))
 		if time.Sleep(time.Second); late() != "SERVFAIL" {
 			t.Errorf("it answers %s", late())
 		}

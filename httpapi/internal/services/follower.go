@@ -19,8 +19,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// v3Retry is the time between two looks for a v3 key space that the cluster does not have yet.
-const v3Retry = time.Second
+// recheckInterval is the time between two looks for a change that wakes no watcher.
+const recheckInterval = time.Second
 
 // Follower knows in which services a reader's copy differs from the member's keys, so that only those are read
 // again. The copy comes from its own Read, or from the response that a long poll continues. One goroutine uses it.
@@ -28,7 +28,7 @@ const v3Retry = time.Second
 // Invariant: its watchers begin no later than the copy, so they name every service that differs.
 type Follower struct {
 	source Source
-	guard  *access.Guard
+	policy *Policy
 	grant  func() access.Grant
 	wake   wakeup.Signal
 
@@ -47,8 +47,8 @@ type Follower struct {
 
 // NewFollower returns a Follower, which the caller must reset when it is done. grant returns the reader's
 // permissions without waiting.
-func NewFollower(src Source, guard *access.Guard, grant func() access.Grant) *Follower {
-	return &Follower{source: src, guard: guard, grant: grant, wake: wakeup.New(), changed: map[string]bool{}}
+func NewFollower(p *Policy, grant func() access.Grant) *Follower {
+	return &Follower{source: p.source, policy: p, grant: grant, wake: wakeup.New(), changed: map[string]bool{}}
 }
 
 // Reset closes the watchers. The next Read returns all services.
@@ -66,13 +66,16 @@ func (f *Follower) Reset() {
 // Await returns when Read may have something new, or when ctx ends. It needs no quorum. A change of the reader's
 // permissions counts, and so does a history that no longer reaches back to the copy.
 func (f *Follower) Await(ctx context.Context) {
-	defer f.guard.OnChange(f.wake.Wake)()
+	defer f.policy.guard.OnChange(f.wake.Wake)()
 	for ctx.Err() == nil {
 		var retry <-chan time.Time
 		if member, ok := f.source.(v3Source); ok {
 			if _, err := member.Flat(); err != nil { // a new cluster becomes unified just before it has the space, and OnChange does not tell
-				retry = time.After(v3Retry)
+				retry = time.After(recheckInterval)
 			}
+		}
+		if f.query.Name != "" && f.policy.guard.OpenAPI() == access.V3 { // the directory of any service changes the rights
+			retry = time.After(recheckInterval)
 		}
 		if f.catchUp(ctx, 1); f.v2 == nil || len(f.changed) > 0 {
 			return
@@ -98,7 +101,7 @@ func (f *Follower) Read(ctx context.Context, quorum bool) (service.Listing, erro
 		return l, err
 	}
 	f.Reset()
-	f.query = Query{Rights: RightsOf(f.guard, f.grant())}
+	f.query = Query{Rights: f.policy.RightsOf(ctx, f.grant())}
 	if _, err := f.watch(ctx, 0, 0); err != nil {
 		return service.Listing{}, err
 	}
@@ -180,7 +183,7 @@ func (f *Follower) catchUp(ctx context.Context, enough int) {
 		case <-f.wake:
 		default:
 		}
-		if !f.hasRights(RightsOf(f.guard, f.grant())) || f.pollV2(enough) != nil || f.pollV3() != nil {
+		if !f.hasRights(f.policy.RightsOf(ctx, f.grant())) || f.pollV2(enough) != nil || f.pollV3() != nil {
 			f.Reset()
 		}
 	}

@@ -46,10 +46,12 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c := instanceCall{instanceRequest: req, server: s, rights: RightsOf(s.config.Guard, grant)}
+	c := instanceCall{instanceRequest: req, server: s, rights: s.config.Policy.RightsOf(ctx, grant)}
 	var in service.Instance
 	status, h := http.StatusOK, w.Header()
 	switch {
+	case c.rights.open == access.V2 && access.UserOf(ctx) == "":
+		err = c.rights.denied()
 	case isRead(r):
 		h.Set("Cache-Control", "no-store")
 		in, err = c.get(ctx)
@@ -69,10 +71,15 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 		h.Set("Location", (&url.URL{Path: location}).EscapedPath())
 	}
 	h[reply.HeaderIndex] = []string{strconv.FormatUint(c.index, 10)}
+	var warning string
+	if r.Method != http.MethodDelete && in.API == service.V2 && c.rights.unguarded(c.key) {
+		warning = "the instance is left out: " + c.rights.whyExcluded()
+	}
 	reply.JSON(w, status, struct {
 		service.Instance
-		Key string `json:"key"`
-	}{in, c.key.String()}, "\n")
+		Key     string `json:"key"`
+		Warning string `json:"warning,omitempty"`
+	}{in, c.key.String(), warning}, "\n")
 	return nil
 }
 
@@ -87,7 +94,7 @@ func (c *instanceCall) get(ctx context.Context) (service.Instance, error) {
 		case n == nil:
 			missing = c.notFound(nil)
 		case c.rights.unguarded(c.key):
-			missing = c.notFound(errors.New("guests may write it, so it does not count while v3 has auth enabled"))
+			missing = c.notFound(errors.New(c.rights.whyExcluded()))
 		default:
 			in, err := c.instanceOf(n)
 			if err == nil {

@@ -152,6 +152,9 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 	case e.Skipped || !c.query.Rights.shows(n.Key) || level == 0 && n.Dir:
 		return nil
 	case c.query.Rights.unguarded(n.Key):
+		if n.Dir { // it stays when its instances have moved to v3
+			return nil
+		}
 		return c.skipUnguarded()
 	case level < 2 && !n.Dir:
 		return c.skip(key, "it is a value, and must be a directory: an instance is "+service.Dir+"/NAME/ID")
@@ -222,10 +225,7 @@ func (c *collector) skipUnguarded() error {
 		return nil
 	}
 	c.hasUnguarded = true
-	if c.query.Rights.open == service.V2 {
-		return c.skip(service.Dir, "--unprotected-api=v2 lets everybody write these keys, while v3 has auth enabled")
-	}
-	return c.skip(service.Dir, "the role guest may write keys there, and those do not count while v3 has auth enabled")
+	return c.skip(service.Dir, c.query.Rights.whyExcluded())
 }
 
 // dropUnmatched removes the last service if the tags have left it no instance.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3auth"
@@ -17,26 +18,25 @@ import (
 
 // Rights say which keys are instances for one reader. The zero Rights show none.
 //
-// Invariant: a key that needs no user is no instance while the other API's keys need a user. Otherwise
-// anybody could draw the traffic of a protected service to an address of their own.
+// Invariant: while Policy protects the services, a key that needs no user is no instance. Otherwise
+// anybody could draw the traffic of a service to an address of their own.
 type Rights struct {
 	v2      auth.Grant
 	v3      v3auth.Grant // nothing unless unified
 	unified bool
 
+	// Both are zero unless the services are protected.
 	open   string     // the API that --unprotected-api opens, or ""
 	guests auth.Grant // what guests may do in v2, if they may write nothing in v3
 }
 
-// RightsOf returns the rights of a reader who has the grant.
-func RightsOf(guard *access.Guard, g access.Grant) Rights { return rightsOf(guard, g.Grant, g.V3()) }
-
-// allRights returns the rights of a reader who may read every key.
+// allRights returns the strict rights of a reader who may read every key.
 func allRights(guard *access.Guard) Rights {
-	return rightsOf(guard, new(auth.Table).Grant(auth.Caller{}), v3auth.RootGrant()) // as with auth disabled
+	return strictRights(guard, new(auth.Table).Grant(auth.Caller{}), v3auth.RootGrant()) // as with auth disabled
 }
 
-func rightsOf(guard *access.Guard, v2 auth.Grant, v3 v3auth.Grant) Rights {
+// strictRights returns the rights for protected services. Policy relaxes them.
+func strictRights(guard *access.Guard, v2 auth.Grant, v3 v3auth.Grant) Rights {
 	if !guard.Unified() {
 		return Rights{v2: v2}
 	}
@@ -45,6 +45,33 @@ func rightsOf(guard *access.Guard, v2 auth.Grant, v3 v3auth.Grant) Rights {
 		r.guests = guests.Grant
 	}
 	return r
+}
+
+// excludedAPI returns the API of which some keys are left out because anybody may write them, or "".
+func (r Rights) excludedAPI() string {
+	if r.open == "" && len(r.guestPatterns()) > 0 {
+		return service.V2
+	}
+	return r.open
+}
+
+// whyExcluded returns the reason for excludedAPI, with the remedy.
+func (r Rights) whyExcluded() string {
+	switch r.open {
+	case service.V2:
+		return service.OpenV2
+	case service.V3:
+		return service.OpenV3
+	}
+	return service.OpenToGuests
+}
+
+// denied returns the rejection of a caller who may read no instance. A client of the open API learns why.
+func (r Rights) denied() error {
+	if r.open == "" {
+		return access.Denied()
+	}
+	return apierror.New(apierror.Denied, access.Denied().Cause+": "+r.whyExcluded())
 }
 
 // shows reports whether the v2 key k belongs to a service that may be read. A key above the services may be

@@ -32,6 +32,7 @@ var errWaitOver = errors.New("the wait is over")
 type Config struct {
 	Failures  *reply.Reporter
 	Guard     *access.Guard
+	Policy    *Policy
 	Memory    *budget.Budget  // for listings
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
 	Closing   context.Context // ends long polls
@@ -96,7 +97,7 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 			limit := max(req.maxStale, time.Second)
 			req.timeout = min(cmp.Or(req.timeout, limit), limit)
 		}
-		f := NewFollower(s.source, s.config.Guard, s.config.Guard.CallerOf(r.Context()).LocalGrant)
+		f := NewFollower(s.config.Policy, s.config.Guard.CallerOf(r.Context()).LocalGrant)
 		defer f.Reset()
 		if err := s.await(r, req, f); err != nil {
 			return err
@@ -141,9 +142,9 @@ func (s *Server) rights(ctx context.Context, q Query) (Rights, error) {
 	if err != nil {
 		return Rights{}, err
 	}
-	r := RightsOf(s.config.Guard, g)
+	r := s.config.Policy.RightsOf(ctx, g)
 	if inV2 := r.showsV2() && (q.Name == "" || r.shows(q.key())); !inV2 && !r.showsV3(q.v3Prefix()) {
-		return Rights{}, access.Denied()
+		return Rights{}, r.denied()
 	}
 	return r, nil
 }

@@ -4,15 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
 
 // Survey returns what doctor judges, from the member's own copy: every key that is not understood, and every
 // service with one instance of each API and service.HostKind. A client may see only what Readable leaves of it.
-func Survey(ctx context.Context, src Source, guard *access.Guard) (service.Listing, error) {
-	return Read(ctx, src, Query{Rights: allRights(guard), examples: true})
+func Survey(ctx context.Context, p *Policy) (service.Listing, error) {
+	return Read(ctx, p.source, Query{Rights: p.relax(ctx, allRights(p.guard)), examples: true})
 }
 
 // Readable returns the instances and the skipped keys of l that a reader with r may see. It does not change l.

@@ -83,8 +83,10 @@ func (c *collector) addV3(ctx context.Context, space v3kv.Space) (int64, error) 
 		case !shown:
 			return true
 		case c.query.Rights.open == access.V3:
-			failed = c.skip(v3Root, "--unprotected-api=v3 lets everybody write these keys, while v2 has auth enabled")
-			return false
+			if name, failed = v3ServiceAt(at); name != "" {
+				failed = c.skip(v3Root, service.OpenV3)
+			}
+			return name == "" && failed == nil
 		}
 		failed = c.addV3Key(at, name, id)
 		return failed == nil
@@ -97,7 +99,7 @@ func (c *collector) addV3(ctx context.Context, space v3kv.Space) (int64, error) 
 func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 	key := at.Key()
 	value, err := at.Value()
-	isDir := len(value) == 0 && strings.HasSuffix(key, "/") // as for templates
+	isDir := isV3Dir(key, value)
 	switch {
 	case err != nil || isDir && key == v3Root:
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
@@ -26,6 +27,7 @@ type discovery struct {
 	tags        []string
 	watch, long bool
 	printed     []string // the last addresses; nil before the first
+	warned      string   // the last warning, which is not repeated
 }
 
 func discoverCommand(app *cli.App) *cobra.Command {
@@ -55,6 +57,7 @@ func (d *discovery) run(ctx context.Context, name string) error {
 			return cli.Usagef("%v", err)
 		}
 	}
+	ctx = servicelist.WithObserver(ctx, d.warn)
 	show := d.printAddresses
 	if d.long {
 		show = d.printInstances
@@ -71,6 +74,14 @@ func (d *discovery) run(ctx context.Context, name string) error {
 		}
 		return show(instances)
 	})
+}
+
+func (d *discovery) warn(l servicelist.List) {
+	warning := l.Warning()
+	if warning != "" && warning != d.warned {
+		d.app.Warnf("Warning: %s.", cli.Printable(warning))
+	}
+	d.warned = warning
 }
 
 func (d *discovery) printAddresses(instances []recipe.Instance) error {

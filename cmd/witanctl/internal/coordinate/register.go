@@ -134,10 +134,13 @@ func (in *instance) warnOfGuests(ctx context.Context) {
 	}
 	// Without a user of v3, the list is denied where --unprotected-api=v2 allows the write.
 	switch l, err := servicelist.Get(ctx, in.registry.Client, name); {
+	case err != nil && strings.Contains(err.Error(), service.OpenV2):
+		in.app.Warnf("Warning: the instance is left out: %s.", service.OpenV2)
 	case errors.Is(err, client.ErrUnauthorized):
 		in.app.Warnf("Warning: cannot check that the instance is listed: %s", cli.Message(err))
 	case err == nil && l.Unified() && !l.Counts(service.V2):
-		in.app.Warnf(`Warning: register writes a key of v2. Keys that can be written there without a user are no instances while v3 has auth enabled; see docs/services.md, "Both APIs".`)
+		in.app.Warnf(`Warning: register writes a key of v2. The cluster keeps services in v3, so the instance is left out if anybody may write that key. ` +
+			`Remove --unprotected-api=v2, or restrict the role guest; see docs/services.md, "When one API is open".`)
 	}
 }
 

@@ -23,6 +23,8 @@ type registry struct {
 	app    *cli.App
 	client func() (*client.Client, error)
 
+	warned []string // the lists that have had their one warning
+
 	answered bool // it has given a list
 	denied   bool // it is not asked again, since each attempt would count as a wrong password
 	ownUsers bool // at the last list, both APIs had auth enabled: v3's keys are guarded, and no list has them
@@ -62,6 +64,10 @@ func (r *registry) get(ctx context.Context, name string) (l servicelist.List, er
 	if err != nil && r.app.V3() && !r.answered && !errors.Is(err, client.ErrRaftInternal) {
 		r.denied = kvclient.IsDenied(err)
 		return servicelist.List{}, nil
+	}
+	if warning := l.Warning(); warning != "" && !slices.Contains(r.warned, name) {
+		r.warned = append(r.warned, name)
+		r.app.Warnf("Warning: %s.", cli.Printable(warning))
 	}
 	r.answered = r.answered || l.Served()
 	var v3 struct{ Enabled bool }

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 func doctorCommand(app *cli.App) *cobra.Command {
@@ -70,16 +72,24 @@ func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*doctor.Membe
 }
 
 // readableServices returns the entries below /services that the user may read.
-// It asks the given endpoints, because a password must not go to an advertised URL. Of a
-// failure nothing is said: the user may read none, the release has no such route, or there are other findings.
+// It asks the given endpoints, because a password must not go to an advertised URL. Of most
+// failures nothing is said: the user may read none, the release has no such route, or there are other findings.
 func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members []*doctor.Member) service.Listing {
 	var listing service.Listing
 	if slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
 		ctx, cancel := app.Bounded(ctx)
 		defer cancel()
-		_ = c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
+		err := c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
+		if err != nil && strings.Contains(err.Error(), service.OpenV2) && hasV2Instance(ctx, c) { // the list needs a user, but v2's keys do not
+			listing.Skipped = []service.Skipped{{Key: service.Dir, Reason: service.OpenV2, API: service.V2}}
+		}
 	}
 	return listing
+}
+
+func hasV2Instance(ctx context.Context, c *cli.Cluster) bool {
+	r, err := c.Get(ctx, service.Dir, &client.GetOptions{Recursive: true})
+	return err == nil && slices.ContainsFunc(r.Node.Nodes, func(dir *client.Node) bool { return len(dir.Nodes) > 0 })
 }
 
 // unpublishedKeys counts the v3 keys below /services/ of a cluster that is not unified. It is 0 if the user may not ask.

@@ -102,15 +102,15 @@ func (s *setting) describe(off, preview bool) string {
 		lines = append(lines, "Authentication is on in both APIs, so each keeps its own users either way.")
 	}
 	if s.Unprotected == "v2" || len(s.AuthEnabled) == 2 {
-		lines = append(lines, "While the cluster is unified, v2's keys that can be written without a user are not published as services.")
+		lines = append(lines, "While the cluster is unified and keeps services in v3, v2's keys that can be written without a user are not published as services.")
 	}
 	switch {
 	case s.ServiceKeyCount == 0:
 		return strings.Join(append(lines, "v3 has no keys below /services/."), "\n")
 	case s.Unprotected == "v3":
-		published = "are not published while everybody may write them"
+		published += " as services if they have a lease or an address, unless the cluster keeps services in v2"
 	default:
-		published += " as services, to callers who may read them"
+		published += " as services if they have a lease or an address, to callers who may read them"
 	}
 	lines = append(lines, "These keys of v3 "+published+":")
 	for _, key := range s.ServiceKeys {
