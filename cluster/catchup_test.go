@@ -37,6 +37,8 @@ func startLaggard(t *testing.T, groups int, learner bool) laggard {
 	}
 	nodetest.V3Get(t, nodetest.Space(t, c.Nodes[2]), "k")
 	letLeadAll(t, c.Nodes[1])
+	// Member 0's vote is enough to win. A leader keeps its log only for a member that has responded to it.
+	time.Sleep(time.Second)
 	return laggard{c, t, log}
 }
 
