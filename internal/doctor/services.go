@@ -22,6 +22,9 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			len(l.Skipped)-len(mistakes), shell.Printable(l.Skipped[first].Key)),
 			`Settings need no change. For an instance, attach a lease or write HOST:PORT. GET /v2/services lists them as "skipped".`)
 	}
+	if l.HidesV3() {
+		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/services.md, "Both APIs".`)
+	}
 	skipped, rest := firstFew(mistakes)
 	for _, s := range skipped {
 		entry, advice := "entry", "Correct it, or delete it. docs/services.md has the format."
@@ -30,6 +33,9 @@ func (f Findings) WithServices(l service.Listing) Findings {
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
 			advice = `docs/services.md, "When one API is open", says which keys count.`
+		}
+		if s.IsOpen() && s.API == service.V2 {
+			advice = "If a v3 setting below /services/ was taken for an instance, move it and delete the v3 role witan-services. " + advice
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Reason)), advice)
 	}

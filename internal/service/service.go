@@ -71,6 +71,14 @@ const (
 	OpenToGuests = "the cluster keeps services in v3, and the role guest may write v2's keys below /services; revoke that permission"
 )
 
+// HiddenV3 says why a reader of a unified cluster may see no instance of v3. The reader may not learn whether there are any.
+const HiddenV3 = "instances in v3 are not listed for this user; with auth in both APIs, only a member's DNS and v3's clients see them"
+
+// HidesV3 reports whether l would lack v3's instances, and has no Skipped that says so.
+func (l Listing) HidesV3() bool {
+	return l.APIs != nil && !slices.Contains(l.APIs, V3) && !slices.ContainsFunc(l.Skipped, func(s Skipped) bool { return s.Reason == OpenV3 })
+}
+
 // IsOpen reports whether s stands for the keys that anybody may write.
 func (s Skipped) IsOpen() bool {
 	return s.Reason == OpenV2 || s.Reason == OpenV3 || s.Reason == OpenToGuests

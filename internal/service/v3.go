@@ -16,7 +16,7 @@ import (
 var ErrSetting = errors.New("it has no lease, and its value is not plainly an address; if it is an instance, attach a lease or write HOST:PORT")
 
 // topLevelDomains end the names that pass for a host without a port. To accept any ending would let in app.log and john.doe.
-var topLevelDomains = []string{"com", "net", "org", "io", "internal", "local", "localhost", "lan", "svc", "example", "test"}
+var topLevelDomains = []string{"com", "net", "org", "io", "internal", "local", "localhost", "lan", "svc", "consul", "example", "test"}
 
 // ParseV3 is Parse for a key of v3, whose value may also be an endpoint of etcd. Without a lease, the value must
 // plainly be an address or an instance's JSON.
@@ -76,8 +76,8 @@ func isSocket(address string) bool {
 	return (strings.HasPrefix(address, "unix:/") || strings.HasPrefix(address, "/") && strings.HasSuffix(address, ".sock")) && !mayHoldSecret(address)
 }
 
-// mayHoldSecret reports whether address is a URL with a user or a query, where passwords and tokens go.
+// mayHoldSecret reports whether address is a URL with a user, a query, parameters or a fragment, where passwords and tokens go.
 func mayHoldSecret(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && (u.User != nil || u.RawQuery != "")
+	return err == nil && (u.User != nil || strings.ContainsAny(address, "?;#"))
 }

@@ -20,6 +20,7 @@ func TestV3KeyWithoutALease(t *testing.T) {
 	}
 	for value := range strings.FieldsSeq(`hunter2 30s 1.5 1.5s v1.2.3 true 8080 12:30 user:password john.doe app.log run.sh eyJh.eyJz.SflK
 		a@example.com /var/log 0.0.0.0:80 :80 10.0.0.0/8 s3://bucket/a postgres://u:pw@db:5432/a https://token@a.example https://a.example?key=k
+		https://a.example/#token=t http://db/app;password=x
 		{} [1] {broken {"password":"x"} {"host":"db","port":5432} {"Addr":"db:6379","Password":"x"}
 		{"address":"a@example.com"} {"address":"redis://:pw@db:6379"}`) {
 		expect("a", value, ErrSetting)

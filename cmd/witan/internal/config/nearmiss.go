@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -38,13 +39,15 @@ func (f *configFile) unknownKey(block string, key, value *yaml.Node, known []str
 }
 
 // searchUnknownBlock reports critical settings below an invented key, such as tls. It skips a block with an anchor,
-// which is used elsewhere, or with Compose's prefix x-. Single words such as name are too common to count there.
+// which is used elsewhere, or with Compose's prefix x-. Single words such as name are too common to count there,
+// unless they complete the name of the block, as dir does below data.
 func (f *configFile) searchUnknownBlock(name, block *yaml.Node) {
 	if block.Kind != yaml.MappingNode || block.Anchor != "" || strings.HasPrefix(name.Value, "x-") {
 		return
 	}
 	for pair := range slices.Chunk(block.Content, 2) {
-		if meant := f.parser.nearMiss("", pair[0].Value); strings.Contains(meant, "-") && pair[1].Anchor == "" {
+		meant := cmp.Or(f.parser.nearMiss("", name.Value+"-"+pair[0].Value), f.parser.nearMiss("", pair[0].Value))
+		if strings.Contains(meant, "-") && pair[1].Anchor == "" {
 			f.errorf(pair[0], "%q has no effect below %q%s", pair[0].Value, name.Value, didYouMean(meant+atTopLevel))
 		} else {
 			f.searchUnknownBlock(pair[0], pair[1])

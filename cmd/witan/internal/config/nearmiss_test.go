@@ -34,7 +34,9 @@ func TestNearMissIsAnError(t *testing.T) {
 		"client-transport-security: {data-dir: d}":      "data-dir at the top level",
 		"socket-options: {name: a}":                     "name at the top level",
 		"client-transport-securty: {auto-tls: true}":    "client-transport-security",
-		"etcd: {tls: {trusted-ca-file: c}}":             "trusted-ca-file at the top level",
+		"data: {dir: d}":                    "data-dir at the top level",
+		"backup: {recipient: k}":            "backup-recipient at the top level",
+		"etcd: {tls: {trusted-ca-file: c}}": "trusted-ca-file at the top level",
 	} {
 		writeFile(t, content)
 		_, _, err := Parse([]string{"--config-file=witan.yml"}, nil)

@@ -78,6 +78,9 @@ func (d *discovery) run(ctx context.Context, name string) error {
 
 func (d *discovery) warn(l servicelist.List) {
 	warning := l.Warning()
+	if warning == "" && l.HidesV3() && !slices.ContainsFunc(l.Services, func(s service.Service) bool { return len(s.Instances) > 0 }) {
+		warning = service.HiddenV3
+	}
 	if warning != "" && warning != d.warned {
 		d.app.Warnf("Warning: %s.", cli.Printable(warning))
 	}
