@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -86,6 +87,30 @@ func TestSilenceBelowTheElectionTimeoutKeepsTheLeader(t *testing.T) {
 				t.Fatalf("in trial %d the term went from %d to %d", trial, before, now)
 			}
 			simtest.Of(t).Heal()
+		}
+	})
+}
+
+// Member 1 responds first, and is stopped while it collects its votes.
+func TestSuccessorThatStopsHandsOverAgain(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 5})
+		letLeadAll(t, c.Nodes[0])
+		time.Sleep(5 * time.Second)
+		for far := 2; far < 5; far++ {
+			for near := range 2 {
+				c.Host(near).SetLink(c.Host(far), simtest.Link{Delay: 10 * time.Millisecond})
+			}
+		}
+		var stopping sync.WaitGroup
+		stopping.Go(func() { c.Stop(0) })
+		time.Sleep(5 * time.Millisecond)
+		c.Stop(1)
+		stopping.Wait()
+		began := time.Now()
+		if mustPut(t, c.Nodes[2], "/k", "v"); time.Since(began) > c.Config(0).ElectionTimeout/2 {
+			t.Errorf("the next write took %v", time.Since(began))
 		}
 	})
 }

@@ -19,6 +19,9 @@ const movePause = 20 * time.Millisecond
 // handOverTimeout limits the transfers at a stop. Waiting longer would only delay the election.
 const handOverTimeout = time.Second
 
+// offerTime is how long a member stays after it has told a peer that it can lead. A transfer to it may be under way.
+const offerTime = 500 * time.Millisecond
+
 // restTime is how long balancers give no group to a member after Move, unless it restarts.
 const restTime = time.Hour
 
@@ -36,6 +39,7 @@ type Mover struct {
 	Members  *membership.Manager
 
 	movedAway atomic.Pointer[time.Time] // when Move last began; nil if it has failed
+	offered   atomic.Pointer[time.Time] // when Resting was last asked
 	stopping  atomic.Bool
 }
 
@@ -70,6 +74,9 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 // HandOver transfers the groups of a member that stops, so that clients need not wait for an election.
 func (m *Mover) HandOver() {
 	m.stopping.Store(true)
+	if offered := m.offered.Load(); offered != nil {
+		time.Sleep(offerTime - time.Since(*offered))
+	}
 	led := slices.DeleteFunc(m.Replicas(), func(r *replica.Replica) bool { return !r.IsLeader() })
 	if len(led) == 0 {
 		return
@@ -90,6 +97,7 @@ func (m *Mover) HandOver() {
 // Resting reports whether this member would rather be given no group, after HandOver or Move. The rest after
 // Move ends early when the member leads the main group again.
 func (m *Mover) Resting() bool {
+	m.offered.Store(new(time.Now())) // first, so that HandOver sees it unless this call sees the stop
 	if m.stopping.Load() {
 		return true
 	}
