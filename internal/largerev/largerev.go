@@ -12,23 +12,25 @@ import (
 // PartBytes is the size from which a part of a revision takes no further event.
 const PartBytes = 64 << 10
 
-// Revision stands for the events of a key range in a large revision. The store and a watcher return it as an error
+// RevisionError stands for the events of a key range in a large revision. The store and a watcher return it as an error
 // in place of those events, but only to a caller that has asked for that. It pins nothing, and may be shared.
-type Revision struct {
+type RevisionError struct {
 	Number int64
 	// Open pins the history until the Reader is closed, so that no compaction can break a response off. It fails
 	// if the revision is compacted already.
 	Open func(Filter) (Reader, error)
-	// Filter is what the watcher that has returned the Revision wants.
+	// Filter is what the watcher that has returned the RevisionError wants.
 	Filter Filter
 }
 
-func (r *Revision) Error() string { return fmt.Sprintf("revision %d must be read in parts", r.Number) }
+func (r *RevisionError) Error() string {
+	return fmt.Sprintf("revision %d must be read in parts", r.Number)
+}
 
 // Filter has the options of a watch that select events and their form.
 type Filter struct{ NoPut, NoDelete, PrevKV bool }
 
-// Reader reads the events of a Revision in their order. It is not safe for concurrent use.
+// Reader reads the events of a large revision in their order. It is not safe for concurrent use.
 type Reader interface {
 	// Measure calls each with the size of every event's protocol buffer. It loads no large value.
 	Measure(each func(size int)) error
@@ -37,7 +39,7 @@ type Reader interface {
 	Close()
 }
 
-// Accept makes the Poll and Next of a v3kv.Watcher return a *Revision for each large revision. That error does not
+// Accept makes the Poll and Next of a v3kv.Watcher return a *RevisionError for each large revision. That error does not
 // end the watcher, whose position is then past the revision.
 func Accept(watcher any) {
 	if w, ok := watcher.(Acceptor); ok {

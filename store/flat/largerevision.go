@@ -62,7 +62,7 @@ func (p *eventPage) endAtLargeRevision() ([]*mvccpb.Event, int64, error) {
 		r.next, r.stop = iter.Pull2(r.changes)
 		return r, nil
 	}
-	return nil, int64(revision) + 1, &largerev.Revision{Number: int64(revision), Open: open}
+	return nil, int64(revision) + 1, &largerev.RevisionError{Number: int64(revision), Open: open}
 }
 
 // revisionReader implements largerev.Reader.

@@ -106,7 +106,7 @@ func (h history) read(f *filter, q hub.Query) (*page, error) {
 	}
 	stored, next, err := h.store.Events(query)
 	p := &page{events: make([]event, len(stored)), from: q.From, next: uint64(next), previous: f.previous}
-	if large, ok := errors.AsType[*largerev.Revision](err); ok {
+	if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
 		p.events, p.large = []event{{bare: &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: large.Number}}, large: large}}, true
 	} else if err != nil {
 		return nil, h.explain(err)

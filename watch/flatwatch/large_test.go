@@ -15,14 +15,14 @@ import (
 )
 
 // drainInParts is drain for a watcher that accepts large revisions. It checks their measured sizes.
-func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisions []*largerev.Revision) {
+func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisions []*largerev.RevisionError) {
 	t.Helper()
 	for {
 		more, err := drain(w)
 		if events = append(events, more...); err == nil {
 			return events, revisions
 		}
-		large, ok := errors.AsType[*largerev.Revision](err)
+		large, ok := errors.AsType[*largerev.RevisionError](err)
 		if !ok || w.Position() < large.Number {
 			t.Fatalf("at %d: %v", w.Position(), err)
 		}
@@ -49,7 +49,7 @@ func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisio
 func TestLargeRevisions(t *testing.T) {
 	r := newReplica(t, 64<<20)
 	r.mustWatch(t, prefix("/")) // fills the tail, without previous values
-	var last *largerev.Revision
+	var last *largerev.RevisionError
 	compare := func(request *pb.WatchCreateRequest, wantLarge int) {
 		t.Helper()
 		request.Key, request.RangeEnd, request.StartRevision = []byte("/a/"), []byte("/a0"), 1

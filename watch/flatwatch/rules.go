@@ -16,7 +16,7 @@ type event struct {
 	full *mvccpb.Event // with PrevKv if the key existed; nil if the store has not loaded that
 
 	// If large is set, the event stands for that whole revision, and bare has only its number.
-	large *largerev.Revision
+	large *largerev.RevisionError
 }
 
 func newEvent(e *mvccpb.Event) event {

@@ -111,10 +111,10 @@ func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker v3kv.Waker) ([]*mv
 }
 
 // takeLarge moves the watcher past the large revision of w.ahead, and returns that revision.
-func (w *watcher) takeLarge() *largerev.Revision {
+func (w *watcher) takeLarge() *largerev.RevisionError {
 	f, shared := w.inner.Filter(), w.ahead.large
 	w.ahead = event{}
-	return &largerev.Revision{
+	return &largerev.RevisionError{
 		Number: shared.Number,
 		Filter: largerev.Filter{NoPut: f.noPut, NoDelete: f.noDelete, PrevKV: f.previous},
 		Open: func(wanted largerev.Filter) (largerev.Reader, error) {

@@ -22,7 +22,7 @@ func newPartSlots(memory *budget.Budget) chan struct{} {
 
 // OpenRevision returns a reader, which the caller closes, for a large revision that a watcher has returned. Its
 // Next takes turns with the other readers, and waits no longer than ctx lasts.
-func (s *Services) OpenRevision(ctx context.Context, r *largerev.Revision) (largerev.Reader, error) {
+func (s *Services) OpenRevision(ctx context.Context, r *largerev.RevisionError) (largerev.Reader, error) {
 	reader, err := r.Open(r.Filter)
 	if err != nil {
 		return nil, err

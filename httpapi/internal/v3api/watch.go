@@ -229,7 +229,7 @@ func (s *watchStream) serveLagging(began time.Time) error {
 func (s *watchStream) serve(w *watch) error {
 	upTo := s.progress.limit()
 	events, err := w.poll(s.events, upTo)
-	large, isLarge := errors.AsType[*largerev.Revision](err)
+	large, isLarge := errors.AsType[*largerev.RevisionError](err)
 	if err != nil && !isLarge {
 		s.watches.remove(w)
 		return s.fail(w.id, err)
@@ -281,7 +281,7 @@ func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int6
 }
 
 // sendLarge is sendEvents for a revision that is read while it is sent. The client gets the same responses.
-func (s *watchStream) sendLarge(w *watch, large *largerev.Revision, revision int64) error {
+func (s *watchStream) sendLarge(w *watch, large *largerev.RevisionError, revision int64) error {
 	reader, err := s.services.OpenRevision(s.call.ctx, large)
 	if err != nil {
 		s.watches.remove(w)

@@ -95,7 +95,7 @@ func isOver(ctx context.Context) bool { return errors.Is(context.Cause(ctx), err
 func (t *waiter) next(ctx context.Context) (err error) {
 	t.release()
 	t.events, err = t.watcher.Next(ctx)
-	if large, ok := errors.AsType[*largerev.Revision](err); ok {
+	if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
 		t.large, err = t.services.OpenRevision(t.stream.Context(), large) // a timeout must not cut the revision short
 	}
 	if err != nil {
