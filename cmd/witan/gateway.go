@@ -116,6 +116,9 @@ func (s *service) gatewayPeers(ctx context.Context) ([]string, error) {
 		s.log.Info().Strs("peer-urls", urls).Msgf("the members are those in %s, not what flags say", s.gatewayFile())
 		return urls, nil
 	}
+	if len(s.cfg.Join) > 0 {
+		return s.cfg.JoinURLs(), nil
+	}
 	peers, err := s.findMembers(ctx)
 	if err != nil {
 		return nil, err

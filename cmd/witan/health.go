@@ -2,16 +2,15 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +24,8 @@ const healthHelp = `witan health asks members or gateways whether they are ready
 usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
 
   --endpoints                    URLs to ask (default the local member)
+  --address                      ask the member that has this --address
+  --cluster-key                  verify members with this cluster key
   --live                         ask /livez instead of /readyz: only whether the process answers
   --timeout                      limit for one request (default 3s)
   --wait                         keep asking for this long, such as 1m (default ask once)
@@ -35,7 +36,10 @@ usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
 It prints one line for each endpoint, and ends with status 1 unless all are healthy.
 The local member is found by the WITAN_* and ETCD_* variables and the configuration
 file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
-If that is https or unixs, the member's own certificate files are used.
+If that is https or unixs, the member's own certificate files or cluster key are used.
+Without such variables it asks the https member of /etc/witan/witan.conf, or else the
+https URLs in WITANCTL_ENDPOINTS. For those URLs and for --endpoints it also reads
+WITANCTL_CA_FILE, WITANCTL_CERT_FILE and WITANCTL_KEY_FILE.
 `
 
 const (
@@ -49,11 +53,15 @@ type healthOptions struct {
 	live                      bool
 	timeout, wait             time.Duration
 	caFile, certFile, keyFile string
+	clusterKey                string
+	settings                  []string          // flags of the local member
 	own                       *x509.Certificate // of certFile; set by client
 
-	// Taken from the local member's settings.
-	roots      []*x509.Certificate
-	serverName string // expected in the certificate; "" = the endpoint's host
+	// Set by complete.
+	roots       []*x509.Certificate
+	systemRoots bool             // they count beside roots
+	cert        *tls.Certificate // presented unless certFile is set
+	serverName  string           // expected in the certificate; "" = the endpoint's host
 }
 
 // runHealth is `witan health`.
@@ -99,6 +107,11 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	s.StringVar(&o.caFile, "ca-file", "", "")
 	s.StringVar(&o.certFile, "cert-file", "", "")
 	s.StringVar(&o.keyFile, "key-file", "", "")
+	s.StringVar(&o.clusterKey, "cluster-key", "", "")
+	s.Func("address", "", func(host string) error {
+		o.settings = []string{"--address", host}
+		return nil
+	})
 	switch err := s.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return nil, err
@@ -114,15 +127,7 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 			return nil, &config.UsageError{Err: fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT or unix:///PATH", endpoint)}
 		}
 	}
-	if len(o.endpoints) > 0 {
-		return o, nil
-	}
-	local, err := localEndpoint(env)
-	o.endpoints = config.List{local}
-	if config.IsHTTPS(local) {
-		err = o.useLocalTLS(env)
-	}
-	return o, err
+	return o, o.complete(env, serviceFiles)
 }
 
 func isEndpoint(u *url.URL) bool {
@@ -130,27 +135,6 @@ func isEndpoint(u *url.URL) bool {
 		return unixsocket.Check(u) == nil
 	}
 	return u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
-}
-
-// localEndpoint returns where a member started with env serves health checks.
-// A container's health check has the environment of its main process.
-func localEndpoint(env []string) (string, error) {
-	c, _, err := config.Parse(nil, env)
-	if err != nil {
-		return "", err
-	}
-	urls := slices.DeleteFunc(slices.Concat(c.ListenMetrics, c.ListenClient), config.HasPortZero)
-	if len(urls) == 0 {
-		return "", errors.New("the settings name no URL to listen on, other than with port 0; use --endpoints")
-	}
-	u, err := url.Parse(urls[0])
-	if err != nil {
-		return "", err
-	}
-	if host := u.Hostname(); !unixsocket.Is(u) && (host == "" || net.ParseIP(host).IsUnspecified()) {
-		u.Host = net.JoinHostPort("127.0.0.1", u.Port())
-	}
-	return u.String(), nil
 }
 
 // check asks an endpoint until it is healthy or --wait has passed, and returns the last result.

@@ -3,14 +3,17 @@ package main
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/clusterkey"
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/internal/unixsocket"
@@ -19,25 +22,64 @@ import (
 // client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
 func (o *healthOptions) client() (_ *http.Client, err error) {
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
-	if o.caFile != "" {
-		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
-			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", o.caFile, err)
-		}
+	if err := o.useClusterKey(); err != nil {
+		return nil, err
 	}
-	if o.roots != nil {
-		tlsConfig.RootCAs = pemfile.Pool(o.roots)
+	if tlsConfig.RootCAs, err = o.pool(); err != nil {
+		return nil, err
 	}
 	if o.certFile != "" || o.keyFile != "" {
-		cert, err := pemfile.KeyPair(o.certFile, o.keyFile)
-		if err != nil {
+		if o.cert, err = pemfile.KeyPair(o.certFile, o.keyFile); err != nil {
 			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
 		}
+	}
+	if o.cert != nil {
 		// Sent even if the server asks for another CA, so that the error names the real fault.
-		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
-		o.own = cert.Leaf
+		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return o.cert, nil }
+		o.own = o.cert.Leaf
 	}
 	transport := unixsocket.NewTransport(&http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true})
 	return &http.Client{Timeout: o.timeout, Transport: transport}, nil
+}
+
+// pool returns the CAs that verify the endpoints; nil means the system's.
+func (o *healthOptions) pool() (pool *x509.CertPool, err error) {
+	switch {
+	case o.caFile != "":
+		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
+			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", o.caFile, err)
+		}
+	case o.systemRoots:
+		pool, _ = x509.SystemCertPool() // a container may have none
+	}
+	for _, ca := range o.roots {
+		pool = cmp.Or(pool, x509.NewCertPool())
+		pool.AddCert(ca)
+	}
+	return pool, nil
+}
+
+// useClusterKey trusts the CAs of the cluster key, if there is one. For members that require a
+// certificate, it signs one that names no user.
+func (o *healthOptions) useClusterKey() error {
+	if err := config.CheckKeyPath(o.clusterKey); err != nil || o.clusterKey == "" {
+		return err
+	}
+	key, err := readClusterKey(o.clusterKey)
+	if err != nil {
+		return err
+	}
+	o.roots = append(o.roots, key.Clients.Trusted()...)
+	o.cert, err = key.Clients.Issue(clusterkey.User(""), time.Now(), clusterkey.Skew)
+	return err
+}
+
+// useClientVariables adds the TLS files that witanctl would use. They may be meant for another
+// cluster, so they take away no trust, and a file that cannot be read is no error.
+func (o *healthOptions) useClientVariables(env []string) {
+	o.roots, _, _ = pemfile.Authorities(variable(env, "WITANCTL_CA_FILE"))
+	o.cert, _ = pemfile.KeyPair(variable(env, "WITANCTL_CERT_FILE"), variable(env, "WITANCTL_KEY_FILE"))
+	o.systemRoots = o.roots != nil
 }
 
 // explain adds the certificate to an error of TLS, and what to do if ours was rejected.
@@ -52,10 +94,9 @@ func (o *healthOptions) explain(err error) error {
 // useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
 // expects a name taken from that member's certificate, which is rarely valid for the loopback
 // address.
-func (o *healthOptions) useLocalTLS(env []string) error {
-	c, _, err := config.Parse(nil, env)
-	if err != nil {
-		return err
+func (o *healthOptions) useLocalTLS(c *config.Config) (err error) {
+	if o.caFile == "" || c.TLS.Client.CertAuth { // otherwise the caller need not be able to read the key
+		o.clusterKey = cmp.Or(o.clusterKey, c.ClusterKey)
 	}
 	side := c.TLS.Client
 	if side.SelfSigned() {

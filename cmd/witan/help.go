@@ -14,6 +14,9 @@ func writeHelp(w io.Writer) {
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 and v3 APIs.
 
 usage: witan [--name=value …]
+       witan init --address HOST                     create a cluster with TLS and users
+       witan cert NAME --cluster-key FILE            a certificate for a user or a gateway
+       witan rotate-key --cluster-key FILE           replace the cluster key
        witan health [--endpoints URL,URL]            ask whether members are ready
        witan completion bash|zsh|fish                print a completion script
        witan man                                     print the manual page

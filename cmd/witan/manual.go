@@ -23,6 +23,8 @@ type subcommand struct {
 
 func subcommands() []subcommand {
 	return []subcommand{
+		{name: "cert", help: certHelp},
+		{name: "rotate-key", help: rotateKeyHelp},
 		{name: "health", help: healthHelp},
 		{name: "restore", help: restoreHelp, settings: true},
 		{name: "export", help: exportHelp},

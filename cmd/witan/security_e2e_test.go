@@ -29,7 +29,8 @@ func TestE2ESecurityPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, script, _ := strings.Cut(string(text), "```sh\n")
+	_, script, _ := strings.Cut(string(text), "# Mutual TLS in ten lines")
+	_, script, _ = strings.Cut(script, "```sh\n")
 	script, _, _ = strings.Cut(script, "```")
 	if n := strings.Count(script, "\n"); n != 10 {
 		t.Errorf("the script has %d lines", n)

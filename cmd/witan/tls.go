@@ -47,6 +47,11 @@ func (s *service) openTLS(memory memlimit.Limit) (err error) {
 	clients := s.cfg.ClientTLS(s.log)
 	clients.MaxHandshakes = int(min(memory.Bytes/memoryPerHandshake, maxHandshakes))
 
+	if s.cfg.ClusterKey != "" { // its errors belong to neither side
+		if _, err := readClusterKey(s.cfg.ClusterKey); err != nil {
+			return err
+		}
+	}
 	cr := new(credentials)
 	if cr.clients, err = tlsconn.Load(clients); err != nil {
 		return fmt.Errorf("TLS for clients: %w", err)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/clusterkey"
 )
 
 // Config describes one side of a process: its client ports or its peer ports.
@@ -25,6 +27,12 @@ type Config struct {
 	AutoDir      string
 	AutoHosts    []string
 	AutoValidity time.Duration
+
+	// ClusterKey is the file of a cluster key. Unless CertFile is set, it signs and renews a certificate
+	// for AutoHosts. Unless CAFile is set, its CAs verify the other side. A client may then come
+	// without a certificate, unless RequireCert or an allowed name is set.
+	ClusterKey  string
+	RequireCert bool
 
 	// CAFile has the CAs that verify the other side. With it, every incoming
 	// connection needs a certificate. CRLFile has revocation lists.
@@ -65,7 +73,7 @@ type Credentials struct {
 	current    atomic.Pointer[material]
 	rejected   atomic.Bool
 	lastServer atomic.Pointer[[]*x509.Certificate] // the chain that a server has shown last
-	open       sync.Map                            // set of *Conn, if there is a CRL file
+	open       sync.Map                            // set of *Conn, whose certificates can be revoked
 	failures   failureFilter
 	closings   zerolog.Logger // sampled: one list can revoke many connections
 
@@ -76,7 +84,8 @@ type Credentials struct {
 
 // material is a snapshot of the parsed files. It is immutable once in use.
 type material struct {
-	server, client *keyPair // nil if not configured
+	server, client *keyPair       // nil if not configured
+	issuer         *clusterkey.CA // nil without a cluster key
 	authorities    []*x509.Certificate
 	pool           *x509.CertPool // of authorities; nil if there are none
 	skipped        []error        // entries of the CA file
@@ -120,6 +129,5 @@ func Load(config Config) (*Credentials, error) {
 
 func (c *Credentials) use(m *material) {
 	m.serverConfig, m.expiries = c.newServerConfig(m), m.listExpiries()
-	c.current.Store(m)
-	c.closeRevoked(m.revoked)
+	c.closeRevoked(c.current.Swap(m), m)
 }

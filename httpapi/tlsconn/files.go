@@ -32,6 +32,7 @@ func (c *Config) sources() []*source {
 		{paths: []string{c.CertFile, c.KeyFile}, read: c.readServer},
 		{paths: []string{c.ClientCertFile, c.ClientKeyFile}, read: c.readClient},
 		{paths: []string{c.AutoDir}, read: c.readSelfSigned, due: c.needsRenewal},
+		{paths: []string{c.ClusterKey}, read: c.readClusterKey},
 		{paths: []string{c.CAFile}, read: c.readAuthorities},
 		{paths: []string{c.CRLFile}, read: c.readRevocations},
 	}
@@ -110,9 +111,19 @@ func (c *Config) readPair(certFile, keyFile string, old *keyPair, now time.Time)
 	if err := checkDates(cert.Leaf, now); err != nil && old != nil {
 		return nil, err
 	}
-	if info, err := os.Stat(keyFile); old == nil && err == nil && info.Mode().Perm()&0o004 != 0 {
+	if old == nil {
+		c.warnIfPublic(keyFile)
+	}
+	return newKeyPair(cert), nil
+}
+
+func (c *Config) warnIfPublic(keyFile string) {
+	if info, err := os.Stat(keyFile); err == nil && info.Mode().Perm()&0o004 != 0 {
 		c.Logger.Warn().Str("file", keyFile).Msg("all users of this machine may read a private key; chmod 0600 keeps them out")
 	}
+}
+
+func newKeyPair(cert *tls.Certificate) *keyPair {
 	pair := &keyPair{Certificate: cert}
 	for i, der := range cert.Certificate {
 		if parsed, err := x509.ParseCertificate(der); err != nil {
@@ -121,7 +132,7 @@ func (c *Config) readPair(certFile, keyFile string, old *keyPair, now time.Time)
 			pair.chain = append(pair.chain, parsed)
 		}
 	}
-	return pair, nil
+	return pair
 }
 
 func checkDates(cert *x509.Certificate, now time.Time) error {

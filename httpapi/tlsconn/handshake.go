@@ -34,7 +34,7 @@ func (c *Credentials) client(ctx context.Context, conn net.Conn, host string, pr
 	config.ServerName, config.NextProtos = host, protocols
 	ctx, cancel := context.WithTimeout(ctx, c.config.HandshakeTimeout)
 	defer cancel()
-	secure, err := c.handshake(ctx, tls.Client(s, config), s, m.explainAtClient)
+	secure, err := c.handshake(ctx, tls.Client(s, config), s, m, m.explainAtClient)
 	if err != nil {
 		if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(failed.UnverifiedCertificates) > 0 {
 			c.lastServer.Store(&failed.UnverifiedCertificates)
@@ -56,11 +56,11 @@ func (m *material) explainAtClient(err error) error {
 func (c *Credentials) server(ctx context.Context, s *socket) (*Conn, error) {
 	m := c.current.Load()
 	// The handshake needs no context, which would cost a goroutine: the listener closes the connection.
-	return c.handshake(context.WithoutCancel(ctx), tls.Server(s, c.serverConfig(ctx, m, s.RemoteAddr())), s,
+	return c.handshake(context.WithoutCancel(ctx), tls.Server(s, c.serverConfig(ctx, m, s.RemoteAddr())), s, m,
 		func(err error) error { return tlserror.AtServer(err, m.server.leaf()) })
 }
 
-func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket, explain func(error) error) (*Conn, error) {
+func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket, m *material, explain func(error) error) (*Conn, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		if err = explain(err); !isDisconnect(err) && ctx.Err() == nil {
 			c.logFailure(err, s.RemoteAddr())
@@ -69,7 +69,7 @@ func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket, 
 	}
 	s.established = true
 	secure := &Conn{Conn: conn, socket: s, owner: c}
-	if err := c.track(secure); err != nil {
+	if err := c.track(secure, m); err != nil {
 		return nil, err
 	}
 	return secure, nil
@@ -96,6 +96,9 @@ func (c *Credentials) clientConfig(m *material) *tls.Config {
 	config.RootCAs = m.pool
 	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" // self-signed peers cannot be verified
 	config.VerifyConnection = func(state tls.ConnectionState) error { return rejection(state, m.revoked.check(state)) }
+	if c.config.Peers && c.config.trustsClusterKey() {
+		config.InsecureSkipVerify, config.VerifyConnection = true, m.verifyMember
+	}
 	if own := m.outgoing(); own != nil {
 		// Sent even if the server asks for another CA, so that its log names the real fault.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own.Certificate, nil }
@@ -136,7 +139,14 @@ func (c *Credentials) newServerConfig(m *material) *tls.Config {
 	}
 	if m.pool != nil {
 		config.ClientCAs, config.ClientAuth = m.pool, tls.RequireAndVerifyClientCert
+		if c.config.trustsClusterKey() && !c.config.Peers && !c.config.RequireCert && !c.config.restrictsNames() {
+			// The request names the CAs, so a browser that has no certificate from them does not prompt.
+			config.ClientAuth = tls.VerifyClientCertIfGiven
+		}
 		config.VerifyConnection = func(state tls.ConnectionState) error {
+			if len(state.PeerCertificates) == 0 {
+				return nil // ClientAuth has allowed it
+			}
 			return rejection(state, cmp.Or(m.revoked.check(state), c.config.checkName(state.PeerCertificates[0])))
 		}
 	}
@@ -146,7 +156,7 @@ func (c *Credentials) newServerConfig(m *material) *tls.Config {
 // serverConfig returns the settings for a connection from remote.
 func (c *Credentials) serverConfig(ctx context.Context, m *material, remote net.Addr) *tls.Config {
 	shared := m.serverConfig
-	if !c.config.Peers || shared.ClientCAs == nil || c.config.restrictsNames() {
+	if !c.config.Peers || c.config.CAFile == "" || c.config.restrictsNames() {
 		return shared
 	}
 	config := shared.Clone()

@@ -146,7 +146,7 @@ func (c *Config) checkSameHosts(r role, was, is *keyPair) error {
 func (c *Credentials) checkLastServer(current, next *material, now time.Time) error {
 	chain := c.lastServer.Load()
 	isKept := func(ca *x509.Certificate) bool { return slices.ContainsFunc(next.authorities, ca.Equal) }
-	if chain == nil || !c.config.dials() || next.pool == nil || slices.ContainsFunc(current.authorities, isKept) {
+	if chain == nil || !c.config.dials() || c.config.CAFile == "" || slices.ContainsFunc(current.authorities, isKept) {
 		return nil
 	}
 	if slices.ContainsFunc(c.config.roles(), func(r role) bool {

@@ -15,10 +15,11 @@ type update struct {
 }
 
 // Reload reads the files that have changed, or all of them if force is set, and renews a
-// self-signed certificate that is due at now. A file that cannot be read, or with which the other
+// generated certificate that is due at now. A file that cannot be read, or with which the other
 // side would reject this process, is logged once and tried again at each call; what it held before
 // stays in use.
 func (c *Credentials) Reload(now time.Time, force bool) {
+	c.renewIssued(now)
 	var pending []update
 	for _, s := range c.sources {
 		if !force && !s.isStale(c.current.Load(), now) {
@@ -61,7 +62,7 @@ func (c *Credentials) with(updates ...update) *material {
 	return &next
 }
 
-// acceptable returns a largest set of the updates, which are four at most, that can be used, or
+// acceptable returns a largest set of the updates, which are five at most, that can be used, or
 // nil. A certificate and its new CA may work only together, while a bad certificate must not hold
 // up a revocation list.
 func (c *Credentials) acceptable(pending []update, now time.Time) (best []update) {

@@ -109,13 +109,13 @@ func (c *Credentials) revokeOthers(rejected *material) {
 }
 
 // track remembers a connection for closeRevoked. It checks once more, because
-// the list may have changed during the handshake.
-func (c *Credentials) track(conn *Conn) error {
-	if c.config.CRLFile == "" {
+// the files may have changed since the handshake began with used.
+func (c *Credentials) track(conn *Conn, used *material) error {
+	if c.config.CRLFile == "" && !c.config.trustsClusterKey() || len(conn.ConnectionState().PeerCertificates) == 0 {
 		return nil
 	}
 	c.open.Store(conn, nil)
-	err := c.current.Load().revoked.check(conn.ConnectionState())
+	err := c.recheck(conn, used, c.current.Load())
 	if err != nil {
 		c.untrack(conn)
 	}
@@ -124,12 +124,22 @@ func (c *Credentials) track(conn *Conn) error {
 
 func (c *Credentials) untrack(conn *Conn) { c.open.Delete(conn) }
 
+// recheck returns why m revokes a connection that old has accepted: by a list, or by the end of a
+// rotation of the cluster key. An expiry ends no connection.
+func (c *Credentials) recheck(conn *Conn, old, m *material) error {
+	state := conn.ConnectionState()
+	if chain := state.PeerCertificates; c.config.trustsClusterKey() && old.issuer != m.issuer && m.checkIssued(chain, chain[0].NotAfter) != nil {
+		return fmt.Errorf("the cluster key no longer trusts %q", chain[0].Issuer)
+	}
+	return m.revoked.check(state)
+}
+
 // closeRevoked ends the connections whose certificates are revoked now. Those of
 // watches and of raft would otherwise stay forever.
-func (c *Credentials) closeRevoked(revoked revocations) {
+func (c *Credentials) closeRevoked(old, m *material) {
 	for key := range c.open.Range {
 		conn := key.(*Conn)
-		if err := revoked.check(conn.ConnectionState()); err != nil {
+		if err := c.recheck(conn, old, m); err != nil {
 			c.closings.Info().Err(err).Stringer("remote", conn.RemoteAddr()).Msg("a connection is closed")
 			_ = conn.Close()
 		}

@@ -18,13 +18,14 @@ func (p *parser) emptyWarnings(c *Config) (warnings []string) {
 	}
 	check("backup-recipient backup-recipients-file", (c.BackupDir != "" || c.BackupTo != "") && c.recipientFlags() == "", "backups are not encrypted")
 	check("auth-guest", !c.IsSet("auth-guest"), "guests may read and write when auth is first enabled")
+	check("cluster-key", true, "no cluster key protects this member")
 	check("audit-log", true, "no request is recorded")
 	for _, side := range []struct {
 		*TLSSide
 		name, prefix string
 		urls         List
 	}{{&c.TLS.Client, "client", "", c.ListenClient}, {c.TLS.Peer(), "peer", "peer-", c.ListenPeer}} {
-		if !hasHTTPS(side.urls) {
+		if !hasHTTPS(side.urls) || c.ClusterKey != "" && side.name == "peer" {
 			continue
 		}
 		hasCA, anyName := side.CAFile != "", len(side.AllowedCNs)+len(side.AllowedHosts) == 0

@@ -30,6 +30,13 @@ import (
 // snapshots are cheap here and a restart replays the log since the last one. --cors allows no
 // origin, so that web pages cannot reach a store that has no users.
 type Config struct {
+	_ section `title:"Secure cluster" env:"WITAN"`
+
+	ClusterKey string `flag:"cluster-key" path:"true" help:"the key file that witan init has written; the member signs its own certificates with it"`
+	Address    string `flag:"address" help:"IP address or host name of this machine; gives the member's name and its https URLs, on ports 2379 and 2380"`
+	Join       List   `flag:"join" help:"addresses of members through which to join the cluster: HOST[:PORT],HOST[:PORT]"`
+	TLSSAN     List   `flag:"tls-san" help:"more addresses and names for the member's certificate, such as a load balancer's: HOST,HOST"`
+
 	_ section `title:"Member" env:"WITAN ETCD"`
 
 	Name            string `flag:"name" default:"default" validate:"required,excludesall=0x2C=" help:"the member's name in the cluster"`

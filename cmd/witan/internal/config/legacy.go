@@ -41,7 +41,6 @@ func (c *Config) applyLegacy() {
 	}
 	c.TLS.Client.applyLegacy()
 	c.TLS.Peer().applyLegacy()
-	c.ListenClient = append(c.ListenClient, c.Legacy.ListenClientHTTP...)
 }
 
 // allAddresses turns HOST:PORT into :PORT.

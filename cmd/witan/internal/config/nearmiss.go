@@ -12,7 +12,7 @@ import (
 )
 
 // criticalNames has patterns as in ignoredGroup. The flags of the TLS blocks are critical too.
-const criticalNames = "name data-dir groups proxy listen- advertise- initial- discovery discovery-srv discovery-srv-name " +
+const criticalNames = "cluster-key name data-dir groups proxy listen- advertise- initial- discovery discovery-srv discovery-srv-name " +
 	"force-new-cluster strict-reconfig-check max-cluster-version auto-compaction- quota-backend-bytes backup- " +
 	"auth- unprotected-api host-whitelist cors console audit-log metrics-user dns-user dns-password-file tls- cipher-suites"
 
@@ -33,24 +33,25 @@ func (f *configFile) unknownKey(block string, key, value *yaml.Node, known []str
 			f.errorf(key, "%s is called %q%s", noSetting(block), key.Value, didYouMean(meant))
 			return
 		}
-		f.searchUnknownBlock(key, value)
+		f.searchUnknownBlock(key, key, value)
 	}
 	f.warnf(key, "%s is called %q, so it has no effect%s", noSetting(block), key.Value, didYouMean(nearest(key.Value, known)))
 }
 
 // searchUnknownBlock reports critical settings below an invented key, such as tls. It skips a block with an anchor,
 // which is used elsewhere, or with Compose's prefix x-. Single words such as name are too common to count there,
-// unless they complete the name of the block, as dir does below data.
-func (f *configFile) searchUnknownBlock(name, block *yaml.Node) {
+// unless they complete the name of the block or of the outermost block, as dir does below data.
+func (f *configFile) searchUnknownBlock(outermost, name, block *yaml.Node) {
 	if block.Kind != yaml.MappingNode || block.Anchor != "" || strings.HasPrefix(name.Value, "x-") {
 		return
 	}
 	for pair := range slices.Chunk(block.Content, 2) {
-		meant := cmp.Or(f.parser.nearMiss("", name.Value+"-"+pair[0].Value), f.parser.nearMiss("", pair[0].Value))
+		meant := cmp.Or(f.parser.nearMiss("", name.Value+"-"+pair[0].Value), f.parser.nearMiss("", outermost.Value+"-"+pair[0].Value),
+			f.parser.nearMiss("", pair[0].Value))
 		if strings.Contains(meant, "-") && pair[1].Anchor == "" {
 			f.errorf(pair[0], "%q has no effect below %q%s", pair[0].Value, name.Value, didYouMean(meant+atTopLevel))
 		} else {
-			f.searchUnknownBlock(pair[0], pair[1])
+			f.searchUnknownBlock(outermost, pair[0], pair[1])
 		}
 	}
 }

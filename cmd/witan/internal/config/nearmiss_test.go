@@ -15,6 +15,7 @@ func TestNearMissIsAnError(t *testing.T) {
 		"data–dir: d":               "data-dir",
 		"date-dir: d":               "data-dir",
 		"data-directory: d":         "data-dir",
+		"cluster_key: k":            "cluster-key",
 		"naem: a":                   "name",
 		"TrustedCAFile: c":          "trusted-ca-file",
 		"trustd-ca-fiel: c":         "trusted-ca-file",
@@ -37,6 +38,8 @@ func TestNearMissIsAnError(t *testing.T) {
 		"data: {dir: d}":                    "data-dir at the top level",
 		"backup: {recipient: k}":            "backup-recipient at the top level",
 		"etcd: {tls: {trusted-ca-file: c}}": "trusted-ca-file at the top level",
+
+		"backup: {encryption: {recipient: k}}": "backup-recipient at the top level",
 	} {
 		writeFile(t, content)
 		_, _, err := Parse([]string{"--config-file=witan.yml"}, nil)

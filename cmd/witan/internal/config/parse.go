@@ -47,6 +47,9 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		more, fileErr := p.applyFile(c.ConfigFile)
 		warnings, err = append(warnings, more...), errors.Join(err, fileErr)
 	}
+	if err := CheckKeyPath(c.ClusterKey); err != nil {
+		return c, nil, err // a warning may quote the value
+	}
 	c.CorruptCheck = p.corruptCheck()
 	warnings = append(p.ignoredWarnings(), warnings...)
 	if err != nil {
@@ -62,6 +65,8 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 // derive fills in the settings that follow from others.
 func (c *Config) derive() {
 	c.applyLegacy()
+	c.applyAddress()
+	c.ListenClient = append(c.ListenClient, c.Legacy.ListenClientHTTP...)
 	for _, urls := range []*List{&c.ListenPeer, &c.ListenClient, &c.ListenMetrics, &c.AdvertisePeer, &c.AdvertiseClient, &c.InitialCluster} {
 		*urls = unique(*urls)
 	}

@@ -21,6 +21,9 @@ func (c *Config) ValidateStart() error {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
 	errs := []error{c.readRecipients()}
+	if !c.PrintConfig { // which may run on another machine
+		errs = append(errs, c.CheckOwnAddress())
+	}
 	if err := RejectEtcdData(c.DataDir); err != nil { // an empty member next to it would look like an upgrade that lost all keys
 		errs = append(errs, fmt.Errorf("--data-dir: %w", err))
 	}

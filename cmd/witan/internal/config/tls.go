@@ -68,7 +68,10 @@ func (c *Config) tlsConfig(d *TLSSide, side string, listen, advertise []string, 
 		Listens: hasHTTPS(listen), Hosts: hostsOf(slices.DeleteFunc(slices.Clone(advertise), func(u string) bool { return !IsHTTPS(u) })),
 		Logger: log.With().Str("component", "tls").Str("side", side).Logger(),
 	}
-	if d.SelfSigned() {
+	if c.ClusterKey != "" {
+		cfg.ClusterKey, cfg.RequireCert = c.ClusterKey, d.CertAuth
+		cfg.AutoHosts = unique(slices.Concat(ownHosts(slices.Concat(listen, advertise)), strings.Fields(strings.TrimSuffix(c.Address, ".")), c.TLSSAN))
+	} else if d.SelfSigned() {
 		cfg.AutoDir = c.SelfSignedDir(side)
 		cfg.AutoHosts = ownHosts(slices.Concat(listen, advertise))
 		cfg.AutoValidity = time.Duration(c.TLS.AutoYears) * 365 * 24 * time.Hour
@@ -118,7 +121,7 @@ func (d *TLSSide) verifies() bool {
 }
 
 // check returns the errors of a side that listens on urls. prefix is "" or "peer-".
-func (d *TLSSide) check(prefix string, urls []string) []error {
+func (d *TLSSide) check(prefix string, urls []string, hasClusterKey bool) []error {
 	var errs []error
 	failIf := func(wrong bool, text string) {
 		if wrong {
@@ -127,7 +130,7 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 	}
 	failIf((d.CertFile == "") != (d.KeyFile == ""), "--cert-file and --key-file belong together; set both")
 	failIf((d.ClientCertFile == "") != (d.ClientKeyFile == ""), "--client-cert-file and --client-key-file belong together; set both")
-	if hasHTTPS(urls) {
+	if hasHTTPS(urls) && !hasClusterKey {
 		failIf(d.CertFile == "" && !d.Auto, "listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls")
 		failIf(d.verifies() && d.CAFile == "",
 			"--client-cert-auth, allowed names and revocation lists need a CA to verify certificates with; set --trusted-ca-file")
@@ -137,8 +140,8 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 
 // tlsErrors reports the TLS settings that cannot work. It reads no file.
 func (c *Config) tlsErrors() []error {
-	f := &c.TLS
-	errs := append(c.clientSide(c.Proxy != "off").check("", slices.Concat(c.ListenClient, c.ListenMetrics)), f.Peer().check("peer-", c.ListenPeer)...)
+	f, hasKey := &c.TLS, c.ClusterKey != ""
+	errs := append(c.clientSide(c.Proxy != "off").check("", slices.Concat(c.ListenClient, c.ListenMetrics), hasKey), f.Peer().check("peer-", c.ListenPeer, hasKey)...)
 	if f.MinVersion == "TLS1.3" && f.MaxVersion == "TLS1.2" {
 		errs = append(errs, errors.New("--tls-min-version is above --tls-max-version"))
 	}
@@ -163,6 +166,8 @@ func (c *Config) tlsWarnings() []string {
 	for _, u := range c.ListenClient {
 		if c.TLS.Client.CAFile != "" && hasHTTPS(c.ListenClient) && !IsHTTPS(u) && !isLoopback(u) {
 			warnings = append(warnings, "--listen-client-urls: "+u+" admits clients without a certificate")
+		} else if c.ClusterKey != "" && !IsHTTPS(u) && !isLoopback(u) {
+			warnings = append(warnings, "--listen-client-urls: "+u+" takes passwords without encryption")
 		}
 	}
 	for _, weak := range tls.InsecureCipherSuites() {
@@ -176,7 +181,7 @@ func (c *Config) tlsWarnings() []string {
 // UnprotectedPeerURLs returns the peer URLs at which other machines need no certificate.
 func (c *Config) UnprotectedPeerURLs() []string {
 	return slices.DeleteFunc(slices.Clone(c.ListenPeer), func(u string) bool {
-		return isLoopback(u) || IsHTTPS(u) && c.TLS.Peer().CAFile != ""
+		return isLoopback(u) || IsHTTPS(u) && cmp.Or(c.TLS.Peer().CAFile, c.ClusterKey) != ""
 	})
 }
 

@@ -114,6 +114,9 @@ func (c *Config) mayLackAdvertiseClient() bool {
 
 // tolerateTLS is like tolerate for the TLS settings that etcd does not use. It runs after derive.
 func (c *Config) tolerateTLS() (warnings []string) {
+	if c.ClusterKey != "" {
+		return nil // it has a CA for each side
+	}
 	client, peer := &c.TLS.Client, c.TLS.Peer()
 	if peer.SelfSigned() && peer.CAFile != "" {
 		peer.CAFile = ""

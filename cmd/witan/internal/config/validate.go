@@ -43,7 +43,7 @@ func (c *Config) Validate() error {
 	}
 	errs = append(errs, checkURLs("initial-advertise-peer-urls", c.AdvertisePeer, c.peerURLUse())...)
 	errs = append(errs, checkURLs("advertise-client-urls", c.AdvertiseClient, toAdvertise)...)
-	errs = append(errs, c.tlsErrors()...)
+	errs = slices.Concat(errs, c.addressErrors(), c.clusterKeyErrors(), c.tlsErrors())
 	errs = append(errs, c.legacyErrors()...)
 	if len(c.InitialCluster) > 0 && (c.Discovery != "" || c.DiscoverySRV != "") || c.Discovery != "" && c.DiscoverySRV != "" {
 		errs = append(errs, errors.New("--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them"))

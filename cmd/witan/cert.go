@@ -1,0 +1,99 @@
+package main
+
+import (
+	"crypto/x509"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/clusterkey"
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+const certHelp = `witan cert signs a certificate for a user or a gateway. It needs no running member.
+
+usage: witan cert USER --cluster-key FILE
+       witan cert NAME --cluster-key FILE --tls-san HOST,HOST
+
+  --cluster-key                  the cluster's key file
+  --tls-san                      sign for a gateway with these addresses and names; its certificate is no user
+  --days                         how long the certificate is valid (default 3650)
+
+It writes USER.crt and USER.key here, and ca.crt if that is missing. It overwrites nothing.
+A user's certificate replaces the password of a user that exists.
+`
+
+const (
+	maxCertDays   = 36500
+	maxCommonName = 64 // characters (RFC 5280, appendix A)
+)
+
+// runCert is `witan cert`.
+func runCert(args, env []string, stdout, stderr io.Writer) int {
+	flags := flag.NewFlagSet("cert", flag.ContinueOnError)
+	days := flags.Int("days", 3650, "")
+	var hosts config.List // not the member's setting, whose variable would turn a user into a gateway
+	flags.Func("tls-san", "", func(value string) error {
+		for host := range strings.SplitSeq(value, ",") { // an empty value is an error, not a user's certificate
+			hosts = append(hosts, strings.TrimSpace(host))
+		}
+		return nil
+	})
+	return keyCommand{flags: flags, help: certHelp, operands: 1, do: func(c *config.Config, names []string) error {
+		subject, err := certSubject(names[0], hosts)
+		if err != nil {
+			return err
+		}
+		if *days < 1 || *days > maxCertDays {
+			return fmt.Errorf("--days: %d is not between 1 and %d", *days, maxCertDays)
+		}
+		key, err := readClusterKey(c.ClusterKey)
+		if err != nil {
+			return err
+		}
+		return writeCert(key, names[0], subject, time.Duration(*days)*24*time.Hour, stdout)
+	}}.run(args, env, stdout, stderr)
+}
+
+func certSubject(name string, hosts []string) (s clusterkey.Subject, err error) {
+	if name == "" || utf8.RuneCountInString(name) > maxCommonName || strings.Contains(name, "/") || shell.Printable(name) != name {
+		return s, fmt.Errorf("%.80q cannot name a certificate; write 1 to %d printable characters without a slash", name, maxCommonName)
+	}
+	if len(hosts) == 0 {
+		return clusterkey.User(name), nil
+	}
+	for _, host := range hosts {
+		if err := config.CheckSAN(host); err != nil {
+			return s, err
+		}
+	}
+	return clusterkey.Server(hosts), nil
+}
+
+func writeCert(key *clusterkey.Key, name string, subject clusterkey.Subject, validity time.Duration, stdout io.Writer) error {
+	cert, err := key.Clients.Issue(subject, time.Now(), validity)
+	if err != nil {
+		return err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
+	if err != nil {
+		return err
+	}
+	files := []outputFile{
+		{name + ".key", encodePEM("PRIVATE KEY", private), secretMode},
+		{name + ".crt", encodePEM("CERTIFICATE", cert.Certificate...), publicMode},
+	}
+	if _, err := os.Lstat(caFileName); err != nil {
+		files = append(files, caFile(caFileName, key))
+	}
+	if err := createFiles(files...); err != nil {
+		return err
+	}
+	fmt.Fprintf(stdout, "Wrote %s.crt and %[1]s.key, valid until %s.\n", name, cert.Leaf.NotAfter.Format(time.DateOnly))
+	return nil
+}

@@ -1,0 +1,61 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// CertUsers reports whether the common name of a client's certificate is a user. As in etcd, the CAs
+// of --trusted-ca-file name users only with --client-cert-auth.
+func (c *Config) CertUsers() bool {
+	return c.TLS.Client.CertAuth || c.ClusterKey != "" && c.TLS.Client.CAFile == ""
+}
+
+// CheckKeyPath rejects the content of a key file in place of its name, which errors and logs would quote.
+func CheckKeyPath(path string) error {
+	const longest = 1024 // less than any key, also in base64
+	if strings.Contains(path, "-----BEGIN") || len(path) > longest {
+		return errors.New("--cluster-key takes the name of the key file, not its content")
+	}
+	return nil
+}
+
+// clusterKeyErrors reports the settings that need a cluster key, and those that would undo its protection.
+func (c *Config) clusterKeyErrors() (errs []error) {
+	failIf := func(wrong bool, text string) {
+		if wrong {
+			errs = append(errs, errors.New(text))
+		}
+	}
+	peer := c.TLS.Peer()
+	if c.ClusterKey == "" {
+		failIf(c.Address != "" && !c.IsGateway() && !peer.IsSet() && hasHTTPS(c.ListenPeer),
+			"--address serves https; set --cluster-key to the file that witan init has written")
+		failIf(len(c.Join) > 0 && !c.IsGateway(), "--join needs --cluster-key")
+		failIf(len(c.TLSSAN) > 0, "--tls-san needs --cluster-key")
+		return errs
+	}
+	if c.IsGateway() {
+		return []error{errors.New("--cluster-key is for members only; give a gateway --join and --peer-trusted-ca-file ca.crt, and see witan cert --help for its certificate")}
+	}
+	failIf(peer.Auto || cmp.Or(peer.CertFile, peer.ClientCertFile, peer.CAFile, peer.CRLFile) != "" || len(peer.AllowedCNs)+len(peer.AllowedHosts) > 0,
+		"--cluster-key alone decides who is a peer; leave out --peer-auto-tls and the certificates, CAs, revocation lists and allowed names for peers")
+	failIf(c.TLS.Client.Auto, "--cluster-key signs the certificates; leave out --auto-tls")
+	failIf(c.Discovery != "" || c.DiscoverySRV != "", "with --cluster-key, members find each other by --join; leave out --discovery and --discovery-srv")
+	type setting struct {
+		name string
+		urls List
+	}
+	failIf(c.Address == "" && (!c.IsSet("listen-peer-urls") || !c.IsSet("initial-advertise-peer-urls") || !c.IsSet("listen-client-urls") || !c.IsSet("advertise-client-urls")),
+		"a member with a cluster key needs --address, the IP address or name by which other machines reach it")
+	for _, f := range []setting{{"listen-peer-urls", c.ListenPeer}, {"initial-advertise-peer-urls", c.AdvertisePeer}} {
+		failIf(c.IsSet(f.name) && slices.ContainsFunc(f.urls, func(u string) bool { return !IsHTTPS(u) }),
+			"--"+f.name+" ("+c.source(f.name)+") has a URL without TLS, where a peer would need no cluster key; write https, or leave the setting out")
+	}
+	for _, f := range []setting{{"listen-client-urls", c.ListenClient}, {"advertise-client-urls", c.AdvertiseClient}} {
+		failIf(c.IsSet(f.name) && !hasHTTPS(f.urls), "--"+f.name+" ("+c.source(f.name)+") has no URL with TLS, which --cluster-key needs; write https, or leave the setting out")
+	}
+	return errs
+}

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+const rotateKeyHelp = `witan rotate-key replaces the cluster key in two steps, while the cluster serves.
+
+usage: witan rotate-key --cluster-key FILE [--finish]
+
+  --cluster-key                  the key file, which is changed in place
+  --finish                       the second step: stop trusting the previous key
+
+Run each step on one machine only, and then copy the file to all members. The first step
+writes new-ca.crt beside the key, for the clients. The second step replaces ca.crt there.
+`
+
+const rotationBegun = `%s now has generation %d, and still trusts the previous key. Next:
+1. Copy it to every member. No restart is needed.
+2. Check that all members answer: witanctl status --ca-file %s
+3. Give %[3]s to clients and gateways as their ca.crt, and repeat each witan cert.
+4. Run: witan rotate-key --cluster-key %[1]s --finish
+`
+
+const rotationFinished = `%s now trusts only generation %d, and so does %s.
+Copy the key to every member; until then the previous key still works there.
+`
+
+// runRotateKey is `witan rotate-key`.
+func runRotateKey(args, env []string, stdout, stderr io.Writer) int {
+	flags := flag.NewFlagSet("rotate-key", flag.ContinueOnError)
+	finish := flags.Bool("finish", false, "")
+	return keyCommand{flags: flags, help: rotateKeyHelp, do: func(c *config.Config, _ []string) error {
+		return rotateKey(c.ClusterKey, *finish, stdout)
+	}}.run(args, env, stdout, stderr)
+}
+
+func rotateKey(path string, finish bool, stdout io.Writer) error {
+	key, err := readClusterKey(path)
+	if err != nil {
+		return err
+	}
+	step, caName, report := key.Rotate, newCAFileName, rotationBegun
+	if finish {
+		step, caName, report = key.Finish, caFileName, rotationFinished
+	}
+	next, err := step()
+	if err != nil {
+		return fmt.Errorf("%s: %w; see witan rotate-key --help", path, err)
+	}
+	encoded, err := next.Encode()
+	if err != nil {
+		return err
+	}
+	// The key comes last, so that a step that has failed can be repeated.
+	ca := caFile(filepath.Join(filepath.Dir(path), caName), next)
+	for _, file := range []outputFile{ca, {path, encoded, secretMode}} {
+		if err := file.replace(); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(stdout, report, shell.Quote(path), next.Generation, shell.Quote(ca.path))
+	return nil
+}
