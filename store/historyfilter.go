@@ -12,14 +12,22 @@ import (
 )
 
 // historyFilter lets a scan of the history skip blocks of events that cannot match its scope, so
-// that a watcher of a quiet key does not read the events of other keys. The first scan of a block
-// records fingerprints (32-bit hashes) of its keys, and later scans consult them.
+// that a watcher of a quiet key does not read the events of other keys. A block has fingerprints
+// (32-bit hashes) of its keys.
 //
-// The filter is built on demand and is kept only in memory, about 6 bytes per scanned event.
+// The filter is kept only in memory, about 6 bytes per event. Blocks are built as events are applied. Those of
+// events from before Open or Restore are built by their first scan.
 type historyFilter struct {
 	slots chan struct{} // semaphore that limits concurrent scans
 	seed  maphash.Seed  // random, so that clients cannot make fingerprints collide
 	size  int           // events per block
+
+	// The block of the newest events, which is not full yet. Only the apply goroutine uses it.
+	open struct {
+		block
+		dir    string // of its database
+		events int
+	}
 
 	mu     sync.Mutex
 	dir    string   // directory of the database that the blocks describe
@@ -99,6 +107,27 @@ func (f *historyFilter) insert(db *mvcc.DB, b *block, begin uint64) {
 	f.blocks = slices.Delete(f.blocks, 0, f.searchLocked(begin))
 }
 
+// record adds events that were just applied, and ignores nil. It must see every event of db from its first call on.
+func (f *historyFilter) record(db *mvcc.DB, begin uint64, events ...*Event) {
+	o := &f.open
+	for _, e := range events {
+		if e == nil {
+			continue
+		}
+		if o.dir != db.Guard.Dir() {
+			o.block, o.dir, o.events = block{from: e.Index}, db.Guard.Dir(), 0
+		}
+		o.add(f.seed, &eventRef{action: e.Action, refresh: e.Refresh, key: e.Node.Key})
+		if o.events++; o.events >= f.size {
+			full := o.block
+			full.to = e.Index
+			full.finish() // copies the lists
+			f.insert(db, &full, begin)
+			o.block, o.events = block{from: e.Index + 1, keys: o.keys[:0], dirs: o.dirs[:0], removed: o.removed[:0]}, 0
+		}
+	}
+}
+
 // add records the fingerprints of an event. It must agree with Scope.relevance.
 func (b *block) add(seed maphash.Seed, ref *eventRef) {
 	if ref.refresh || b.matchAll {
@@ -110,7 +139,7 @@ func (b *block) add(seed maphash.Seed, ref *eventRef) {
 	}
 	hidden := strings.LastIndex(ref.key.path, "/_") // directories up to this length do not see the key
 	key := fingerprintPath(seed, ref.key, func(dir int, m uint32) {
-		if dir > hidden {
+		if dir > hidden && !slices.Contains(b.dirs[max(len(b.dirs)-8, 0):], m) { // neighbours share most of their directories
 			b.dirs = append(b.dirs, m)
 		}
 	})

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestQuietKeysSkipTheHistory checks that a second scan for a quiet key skips nearly all events of
+// TestQuietKeysSkipTheHistory checks that even the first scan for a quiet key skips nearly all events of
 // other keys.
 func TestQuietKeysSkipTheHistory(t *testing.T) {
 	const events = 20_000
@@ -35,15 +35,18 @@ func TestQuietKeysSkipTheHistory(t *testing.T) {
 		{Scope{Key: ParseKey("/quiet"), Recursive: true}, 1},
 		{Scope{Key: ParseKey("/quiet/a/b"), Recursive: false}, 1},
 	} {
-		if _, _, err := scanHistory(s, c.scope, last); err != nil { // builds the filter
-			t.Fatal(err)
-		}
 		found, scanned, err := scanHistory(s, c.scope, last)
 		if err != nil || found != c.want {
 			t.Errorf("%v: %d events, %v; want %d", c.scope, found, err, c.want)
 		}
 		if most := 3 * s.filter.size; scanned > most && c.scope.Key.String() != "/busy/1/below" {
 			t.Errorf("%v: looked at %d events of %d, want at most %d", c.scope, scanned, events, most)
+		}
+	}
+	s.filter = newHistoryFilter() // as after a restart: the first scan builds it
+	for _, most := range []int{2 * events, 3 * s.filter.size} {
+		if found, scanned, err := scanHistory(s, Scope{Key: ParseKey("/quiet/a/b")}, last); found != 1 || scanned > most {
+			t.Errorf("%d events, %v; looked at %d, want at most %d", found, err, scanned, most)
 		}
 	}
 }
