@@ -24,7 +24,9 @@ func testUsePermissions(u *usesCluster) {
 	producer.expect("POST /v2/queues/own/jobs", 201)
 	producer.expect("POST /v2/queues/own/jobs?delay=1h", 201)
 	u.expectNoChange(func() {
-		producer.expect("POST /v2/queues/own/claims", 401)
+		producer.expect("POST /v2/queues/own/claims", 401, "the user producer is logged in, but has no permission to read /queues/own/")
+		app.expect("POST /v2/queues/other/jobs", 401, "no permission to write /queues/other/jobs/*")
+		u.m0.with(apitest.Basic("app:wrong")).expect("POST /v2/locks/own", 401, `"Insufficient credentials"`)
 		for _, line := range []string{"POST /v2/locks/other", "GET /v2/locks", "POST /v2/queues/other/jobs", "GET /v2/topics/t/messages"} {
 			app.expect(line, 401)
 		}

@@ -87,8 +87,12 @@ func ask(t *testing.T, m *procs.Member, user, target string) string {
 	t.Helper()
 	status, answer := request(t, m, user, "GET", target, "")
 	answer = currentIndex.ReplaceAllString(remainingTTL.ReplaceAllString(answer, `"ttl":…`), "")
+	answer = missingPermission.ReplaceAllString(answer, "")
 	return fmt.Sprintf("%s GET %.60s: %d %s\n", user, target, status, strings.TrimSpace(answer))
 }
+
+// missingPermission is the part of a cause that earlier releases lack.
+var missingPermission = regexp.MustCompile(`: the user \w+ is logged in, [^"]*`)
 
 // keys returns the answers that show all keys.
 func keys(t *testing.T, r release, m *procs.Member) (lines string) {

@@ -11,10 +11,21 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/store"
 )
 
 // Denied returns the rejection of a caller who lacks a permission.
 func Denied() *apierror.Error { return apierror.New(apierror.Denied, "Insufficient credentials") }
+
+// Lacks is Denied for an action on a key, such as "read". It tells a user that the password was right. A guest
+// gets etcd's words, which ask for a login.
+func Lacks(ctx context.Context, action string, key store.Key) *apierror.Error {
+	user := UserOf(ctx)
+	if user == "" {
+		return Denied()
+	}
+	return apierror.Newf(apierror.Denied, "%s: the user %s is logged in, but has no permission to %s %s", Denied().Cause, user, action, key)
+}
 
 // throttleRetry is the RetryAfter of a login that is throttled.
 const throttleRetry = 5 * time.Second

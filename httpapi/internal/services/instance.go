@@ -56,7 +56,7 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 		h.Set("Cache-Control", "no-store")
 		in, err = c.get(ctx)
 	case !grant.Writes(c.key).Node: // Config.Keys would not be asked about a write that changes nothing
-		err = access.Denied()
+		err = access.Lacks(ctx, "write", c.key)
 	default:
 		in, status, err = c.write(ctx)
 	}
@@ -85,7 +85,7 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 
 // get returns the instance of v2, or else that of v3.
 func (c *instanceCall) get(ctx context.Context) (service.Instance, error) {
-	missing := error(access.Denied())
+	missing := error(access.Lacks(ctx, "read", c.key))
 	if c.rights.v2.Reads(c.key).Node {
 		n, err := c.read(ctx, true)
 		switch {

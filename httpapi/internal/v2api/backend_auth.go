@@ -35,7 +35,7 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 	}
 	reads := grant.Reads(r.Key)
 	if !access.MayRead(reads, r.Recursive) || r.History != nil && !reads.Node {
-		return cluster.Answer{}, denied()
+		return cluster.Answer{}, denied(ctx, "read", r.Key, r.Recursive)
 	}
 	a, err := b.Backend.Get(ctx, r)
 	if err != nil || r.History != nil {
@@ -43,7 +43,7 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 	}
 	if dir := a.Event.Node.Dir; dir && !reads.Below || !dir && !reads.Node {
 		closeTree(a)
-		return cluster.Answer{}, denied()
+		return cluster.Answer{}, denied(ctx, "read", r.Key, dir)
 	}
 	return a, nil
 }
@@ -55,7 +55,7 @@ func (b *authBackend) WaitIndex(ctx context.Context, key store.Key, index uint64
 		return err
 	}
 	if !access.MayRead(grant.Reads(key), false) {
-		return denied()
+		return denied(ctx, "read", key, false)
 	}
 	return b.Backend.WaitIndex(ctx, key, index, timeout)
 }
@@ -69,13 +69,13 @@ func (b *authBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watc
 		return nil, cluster.Answer{}, err
 	}
 	if !access.MayRead(grant.Reads(req.Key), req.Recursive) {
-		return nil, cluster.Answer{}, denied()
+		return nil, cluster.Answer{}, denied(ctx, "read", req.Key, req.Recursive)
 	}
 	req.Guard = c
 	w, a, err := b.Backend.Watch(ctx, req)
 	if err == nil && c.Check(store.Scope{Key: req.Key, Recursive: req.Recursive}) == watch.Denied {
 		w.Close() // revoked just now, perhaps before the hub knew the watcher
-		return nil, cluster.Answer{}, denied()
+		return nil, cluster.Answer{}, denied(ctx, "read", req.Key, req.Recursive)
 	}
 	return w, a, err
 }
@@ -115,7 +115,7 @@ func (b *authBackend) refreshFile(ctx context.Context, cmd store.Command, seen u
 	cmd.Op = store.OpCompareAndSwap
 	a, err := b.Backend.Do(ctx, cmd, seen)
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeNotFile {
-		return cluster.Answer{}, denied()
+		return cluster.Answer{}, denied(ctx, "write", cmd.Key, true)
 	}
 	if e := a.Event; e != nil { // the store shares it
 		a.Event = &store.Event{Action: store.ActionUpdate, Node: e.Node, Prev: e.Prev, Index: e.Index, Refresh: e.Refresh}
@@ -132,8 +132,11 @@ func whileGranted(ctx context.Context, c *access.Caller, before access.Grant, ke
 			had, has := before.Writes(k), now.Writes(k)
 			return had.Node && !has.Node || had.Below && !has.Below
 		}
-		if len(batch) == 0 && lost(key) || slices.ContainsFunc(batch, func(op store.Command) bool { return lost(op.Key) }) {
-			return denied()
+		if len(batch) == 0 && lost(key) {
+			return denied(ctx, "write", key, false)
+		}
+		if i := slices.IndexFunc(batch, func(op store.Command) bool { return lost(op.Key) }); i >= 0 {
+			return denied(ctx, "write", batch[i].Key, false)
 		}
 		return nil
 	})
@@ -163,21 +166,21 @@ func (b *authBackend) checkCommand(ctx context.Context, grant access.Grant, cmd 
 // earlier operations of its batch.
 func (b *authBackend) checkWrite(ctx context.Context, grant access.Grant, cmd *store.Command, earlier []store.Command) error {
 	writes := grant.Writes(cmd.Key)
-	allowed := writes.Node
+	allowed, action, below := writes.Node, "write", false
 	switch {
 	case cmd.Op == store.OpCheck:
-		allowed = grant.Reads(cmd.Key).Node
+		allowed, action = grant.Reads(cmd.Key).Node, "read"
 	case (cmd.PrevValue != "" || cmd.PrevEmpty) && !grant.Reads(cmd.Key).Node: // a comparison reveals the value
-		allowed = false
+		allowed, action = false, "read"
 	case cmd.Op == store.OpCreateInOrder:
-		allowed = grant.Appends(cmd.Key)
+		allowed, below = grant.Appends(cmd.Key), true
 	case cmd.Recursive, cmd.Dir && cmd.HasTTL: // a directory expires with all that is in it
-		allowed = writes.Node && writes.Below
+		allowed, below = writes.Node && writes.Below, writes.Node
 	case cmd.Op == store.OpUpdate && cmd.HasTTL && cmd.Value == "" && writes.Node && !writes.Below:
 		return b.denyDirectory(ctx, cmd.Key, earlier) // for the same reason
 	}
 	if !allowed {
-		return denied()
+		return denied(ctx, action, cmd.Key, below)
 	}
 	return nil
 }
@@ -189,7 +192,7 @@ func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier 
 		op := &earlier[i]
 		creates := op.Op == store.OpSet || op.Op == store.OpCreate || op.Op == store.OpCreateInOrder
 		if creates && key.Contains(op.Key) && (op.Key != key || op.Dir || op.Op == store.OpCreateInOrder) {
-			return denied()
+			return denied(ctx, "write", key, true)
 		}
 	}
 	a, err := b.Backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
@@ -201,7 +204,7 @@ func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier 
 	}
 	closeTree(a)
 	if a.Event.Node.Dir {
-		return denied()
+		return denied(ctx, "write", key, true)
 	}
 	return nil
 }
@@ -219,5 +222,10 @@ func redact(grant access.Grant, e *store.Event) *store.Event {
 	return shown
 }
 
-// denied returns the error for a caller who lacks a permission.
-func denied() *reply.V2Error { return reply.V2(access.Denied()) }
+// denied returns the error for a caller who lacks a permission on key, or on all that is below it.
+func denied(ctx context.Context, action string, key store.Key, below bool) *reply.V2Error {
+	if below {
+		key = key.Child("*")
+	}
+	return reply.V2(access.Lacks(ctx, action, key))
+}
