@@ -42,7 +42,7 @@ var (
 	ErrIndexTooHigh = v2groups.ErrIndexTooHigh
 	// ErrIndexNotReached means that WaitIndex has timed out.
 	ErrIndexNotReached = v2groups.ErrIndexNotReached
-	// ErrReadOnly rejects writes other than deletes, because the disk is nearly full.
+	// ErrReadOnly rejects writes that add data, because the disk is nearly full.
 	ErrReadOnly = v2groups.ErrReadOnly
 )
 
@@ -60,7 +60,7 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	return n.answer(r), err
 }
 
-// ReadOnly reports whether writes other than deletes are rejected with ErrReadOnly.
+// ReadOnly reports whether writes that add data are rejected with ErrReadOnly.
 func (n *Node) ReadOnly() bool { return n.groups.Disk.Low() }
 
 // Read is a request for Get.

@@ -43,7 +43,7 @@ func LowWater(groups int, size uint64) uint64 {
 // DiskSpace monitors the free space of a data directory. It is safe for concurrent use.
 //
 // A store or a raft log that runs out of space crashes the process (docs/internals/libraries.md §0.3). DiskSpace prevents
-// that in three stages. Below the low-water mark the member rejects writes, except deletes. Below a
+// that in three stages. Below the low-water mark the member rejects writes that add data. Below a
 // quarter of the mark it deletes a reserve file. If that is not enough, it stops.
 //
 // The check runs periodically and before every write to the log or a store. Its result is not
@@ -54,6 +54,7 @@ type DiskSpace struct {
 	halt   func(error)
 	log    zerolog.Logger
 	low    atomic.Bool
+	near   atomic.Bool
 
 	mu       sync.Mutex // taken under locks of the raft log and the stores; takes no other lock
 	reserved bool       // the reserve file exists, or the file system cannot allocate it
@@ -71,6 +72,9 @@ func NewDiskSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) 
 
 // Low reports whether the free space is below the low-water mark, or has just been.
 func (s *DiskSpace) Low() bool { return s.low.Load() }
+
+// NearReserve reports whether the free space is below 1.5 times that at which the reserve is given back.
+func (s *DiskSpace) NearReserve() bool { return s.near.Load() }
 
 // CheckBackupDir returns an error if the disk of dir has less than twice the low-water mark free.
 func (s *DiskSpace) CheckBackupDir(dir string) error {
@@ -134,6 +138,7 @@ func (s *DiskSpace) Check() error {
 	if !s.reserved && free >= low+low/reserveDivisor+low/ampleDivisor {
 		s.reserveLocked(low / reserveDivisor)
 	}
+	s.near.Store(free < low/criticalDivisor*3/2)
 	if free < low {
 		s.lastLow = time.Now()
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/sweeper"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 )
 
@@ -26,6 +27,8 @@ type Group struct {
 	begin datadir.Replica
 	store groupstore.Store
 	usage datadir.Usage
+
+	sweeper *sweeper.Sweeper // nil in the v3 group
 
 	replayEnd uint64 // the raft index of the store once it has replayed its log; set before running
 

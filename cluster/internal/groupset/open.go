@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/sweeper"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/store"
 )
@@ -18,7 +19,7 @@ import (
 // OpenStores opens the store of every group, and sets up Disk and Keys.
 func (s *Set) OpenStores(ctx context.Context) (err error) {
 	s.Disk = datadir.NewDiskSpace(s.Dir.Lock, s.storeCount(), s.halt, s.Log)
-	s.Keys.ReadOnly = s.Disk.Low
+	s.Keys.Disk = s.Disk
 	if err := s.Disk.Check(); err != nil {
 		return err
 	}
@@ -49,7 +50,7 @@ func (s *Set) openKeyGroup(ctx context.Context, r datadir.Replica) error {
 		return err
 	}
 	g := s.Keys.AddGroup(s.groupConfig(r), st, s.tailBytes(s.Dir.Identity.Groups))
-	s.add(&Group{Group: g.Group, begin: r, store: st, CheckEntry: s.Keys.CheckEntry})
+	s.add(&Group{Group: g.Group, begin: r, store: st, CheckEntry: s.Keys.CheckEntry, sweeper: sweeper.New(s.Keys, g)})
 	return nil
 }
 

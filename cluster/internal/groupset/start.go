@@ -105,6 +105,8 @@ func (s *Set) runGroup(ctx context.Context, g *Group) {
 	if g.V3 != nil {
 		s.v3.Store(g.V3)
 		s.wg.Go(func() { g.V3.Run(ctx) })
+	} else {
+		s.wg.Go(func() { g.sweeper.Run(ctx) })
 	}
 }
 

@@ -18,8 +18,12 @@ type Group struct {
 
 	Unapplied Unapplied
 
-	merger *merger // nil with one group
+	merger  *merger // nil with one group
+	observe func([]*store.Event)
 }
+
+// Observe has the apply goroutine pass all events to f, which must not block. Call it before the replica starts.
+func (g *Group) Observe(f func([]*store.Event)) { g.observe = f }
 
 func (k *Keyspace) newGroup(c raftgroup.Config, st *store.Store, tailBytes int) *Group {
 	g := &Group{ID: len(k.Groups), Store: st, Hub: watch.NewHub(st, st.Frontier(), tailBytes)}
@@ -63,6 +67,9 @@ func (g *Group) publish(results []store.Result) {
 	}
 	frontier := g.Store.Frontier()
 	g.Hub.Publish(frontier, events...)
+	if g.observe != nil {
+		g.observe(events)
+	}
 	if g.merger != nil {
 		g.merger.publish(g.ID, frontier, events)
 	}

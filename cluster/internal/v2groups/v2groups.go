@@ -19,8 +19,7 @@ import (
 // group and then MergeGroups, before any replica starts. After that it is safe for concurrent use.
 type Keyspace struct {
 	Groups []*Group // by ID; read-only
-	// ReadOnly reports whether the disk is too full for writes other than deletes. Do needs it.
-	ReadOnly func() bool
+	Disk   Disk     // Do needs it
 
 	merger      *merger       // nil with one group
 	nextInOrder atomic.Uint64 // round-robin counter for in-order keys of the root

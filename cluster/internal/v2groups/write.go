@@ -2,15 +2,10 @@ package v2groups
 
 import (
 	"context"
-	"errors"
-	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 )
-
-// ErrReadOnly rejects writes other than deletes, because the disk is nearly full.
-var ErrReadOnly = errors.New("etcdserver: the member is read-only: its disk is nearly full; delete keys or free some space")
 
 // Do checks cmd, which it may change, and takes it through the log of its group. The change gets an index
 // above seen.
@@ -21,12 +16,12 @@ func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Res
 	if err := k.WaitSeen(ctx, seen); err != nil {
 		return Response{}, err
 	}
-	if k.ReadOnly() && !onlyDeletes(cmd) {
-		return Response{}, ErrReadOnly
-	}
 	g, rejected := k.RouteCommand(cmd)
 	if rejected != nil {
 		return k.reject(rejected)
+	}
+	if !g.fitsDisk(k.Disk, cmd) {
+		return Response{}, ErrReadOnly
 	}
 	if k.Sharded() {
 		cmd.Floor = max(k.Acknowledged(), seen)
@@ -47,13 +42,4 @@ func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Res
 		return a, replica.ErrTimeout // an earlier attempt was applied, and its result is no longer known
 	}
 	return a, nil
-}
-
-// onlyDeletes reports whether cmd stores no value. Such a command is accepted on a disk that is nearly
-// full, because it is the way to make room.
-func onlyDeletes(cmd *store.Command) bool {
-	if cmd.Op == store.OpBatch {
-		return !slices.ContainsFunc(cmd.Batch, func(c store.Command) bool { return !onlyDeletes(&c) })
-	}
-	return cmd.Op == store.OpDelete || cmd.Op == store.OpCompareAndDelete || cmd.Op == store.OpCheck
 }

@@ -80,11 +80,11 @@ func listNames[T any](c *call, field string, counter *coord.Counter, describe fu
 		if counter.Work++; !n.Dir || !strings.Contains(last, part) {
 			continue
 		}
-		counter.Work += nameWork
 		if row, err := describe(last, n.Key); err != nil {
 			return err
 		} else if row != nil {
 			list = append(list, row)
+			counter.Work += nameWork // not for unused names, or those of earlier releases would fill the page
 		}
 	}
 	return c.respondPage(field, list, "")
@@ -118,13 +118,23 @@ func listElections(c *call) error {
 
 func listQueues(c *call) error {
 	counter := c.counter()
-	return listNames(c, "queues", counter, func(name, dir string) (*queueCounts, error) { return c.countQueue(counter, name, dir) })
+	return listNames(c, "queues", counter, func(name, dir string) (*queueCounts, error) {
+		before := counter.Work
+		counts, err := c.countQueue(counter, name, dir)
+		if counter.Work == before { // no key was counted
+			return nil, err
+		}
+		return counts, err
+	})
 }
 
 func listTopics(c *call) error {
 	counter := c.counter()
 	return listNames(c, "topics", counter, func(name, dir string) (*topicCounts, error) {
 		counts, _, err := c.countTopic(counter, name, dir)
-		return counts, err
+		if err != nil || counts.MessageCount+counts.SubscriberCount == 0 {
+			return nil, err
+		}
+		return counts, nil
 	})
 }

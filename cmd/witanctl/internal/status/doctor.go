@@ -41,6 +41,9 @@ The exit code is 5 if there is a problem; warnings and notes give 0.`,
 			listing := readableServices(cmd.Context(), app, c, members)
 			found := doctor.Diagnose(cmd.Context(), outside{c}, members, gatewayMetrics(cmd.Context(), c, members)).
 				WithServices(listing).WithUnpublished(unpublishedKeys(cmd.Context(), app, c, listing))
+			if anyReady(members) {
+				found = withUnusedNames(cmd.Context(), app, c, found)
+			}
 			if err := printFindings(app, found); err != nil {
 				return err
 			}
@@ -76,7 +79,7 @@ func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*doctor.Membe
 // failures nothing is said: the user may read none, the release has no such route, or there are other findings.
 func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members []*doctor.Member) service.Listing {
 	var listing service.Listing
-	if slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
+	if anyReady(members) {
 		ctx, cancel := app.Bounded(ctx)
 		defer cancel()
 		err := c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
@@ -85,6 +88,10 @@ func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members
 		}
 	}
 	return listing
+}
+
+func anyReady(members []*doctor.Member) bool {
+	return slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady })
 }
 
 func hasV2Instance(ctx context.Context, c *cli.Cluster) bool {

@@ -1,0 +1,77 @@
+package coord
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// This file says which keys make up a name, and which of them are needed. Members remove the names that
+// hold nothing needed (docs/limits.md).
+
+// SweepName is a key that asks for that removal where nothing else shows that the rules have used a
+// directory. In one of the Collections it stands for all names that are older than the key.
+const SweepName = "_sweep"
+
+// Collections are the directories below which names are kept.
+var Collections = []string{LocksDir, ElectionsDir, BarriersDir, QueuesDir, TopicsDir}
+
+var queueDirs = []string{jobsDir, claimsDir, triesDir, failedDir, failedDir + "/_reasons", delayedDir}
+
+// Name is the directory of a lock, an election, a barrier, a queue or a topic.
+type Name struct{ Collection, Dir string }
+
+// NameOf returns the name to which a key would belong. A client's name may have several parts. For a key
+// that stands directly in a collection, Dir is the collection.
+func NameOf(key string) (_ Name, ok bool) {
+	for _, c := range Collections {
+		if len(key) <= len(c) || key[len(c)] != '/' || key[:len(c)] != c {
+			continue
+		}
+		for end := len(c); ; {
+			part, _, more := strings.Cut(key[end+1:], "/")
+			if !more || end > len(c) && isOwnDir(c, part) {
+				return Name{c, key[:end]}, true
+			}
+			end += 1 + len(part)
+		}
+	}
+	return Name{}, false
+}
+
+// isOwnDir reports whether a path in a name is a directory of the rules, and not another name.
+func isOwnDir(collection, inName string) bool {
+	return strings.HasPrefix(inName, "_") || collection == QueuesDir && slices.Contains(queueDirs, inName)
+}
+
+// IsContender reports whether Join has chosen the name of a key.
+func IsContender(key string) bool { return ttlIn(nameOf(key)) > 0 }
+
+// Needs reports whether a node below n.Dir keeps the name. The others mean nothing once they are all that is
+// left. A key that the rules do not know is needed.
+func (n Name) Needs(node Node) bool {
+	switch inName := node.Key[len(n.Dir)+1:]; {
+	case node.Expires:
+		return true
+	case node.Dir:
+		return !isOwnDir(n.Collection, inName)
+	case inName == SweepName:
+		return false
+	case n.Collection == BarriersDir:
+		return inName != PassedName
+	case n.Collection == TopicsDir:
+		return inName != "_last"
+	case n.Collection == QueuesDir:
+		return inName != delayedDir+"/_id" && path.Dir(inName) != triesDir && path.Dir(inName) != failedDir+"/_reasons"
+	}
+	return true
+}
+
+// ShowsUse reports whether a key below n.Dir is a trace of the rules. Locks and elections may leave none.
+func (n Name) ShowsUse(key string) bool {
+	switch key[len(n.Dir)+1:] {
+	case SweepName, "_requests", "_links", subscribersDir, claimsDir, delayedDir + "/_id":
+		return true
+	}
+	return false
+}
