@@ -259,7 +259,7 @@ func (s *Server) Start(b Backend) {
 	})
 	s.uses = uses.New(keys.Backend(), uses.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
-		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
+		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,

@@ -88,6 +88,7 @@ type Op struct {
 	Key, Value string
 	TTL        time.Duration // 0 makes the key permanent
 	Refresh    bool          // Update: keep the value, and notify no watcher
+	Recursive  bool          // Delete, in a batch: a directory with all that is in it
 
 	// The conditions of Check, Update and Delete.
 	PrevValue *string // only a Check compares with ""

@@ -124,6 +124,9 @@ func commandOf(op *coord.Op, now time.Time) store.Command {
 	if op.Kind == coord.Delete && (c.PrevValue != "" || c.PrevIndex != 0) {
 		c.Op = store.OpCompareAndDelete
 	}
+	if op.Recursive {
+		c.Dir, c.Recursive = true, true
+	}
 	if op.TTL > 0 {
 		c.HasTTL, c.TTL = true, coord.Seconds(op.TTL)
 		c.Expiration = now.Add(time.Duration(c.TTL) * time.Second).UnixNano()

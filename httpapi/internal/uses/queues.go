@@ -7,6 +7,19 @@ import (
 	"github.com/witan-kv/witan/internal/coord"
 )
 
+func queueRoutes() map[string]methods {
+	return map[string]methods{
+		"":                          {get: listQueues},
+		"/{name}":                   {get: showQueue},
+		"/{name}/jobs":              {post: addJob},
+		"/{name}/claims":            {post: claimJob},
+		"/{name}/claims/{id}":       {get: showClaim, put: renewClaim, del: endClaim},
+		"/{name}/failed":            {get: listFailed},
+		"/{name}/failed/{id}":       {del: dropFailed},
+		"/{name}/failed/{id}/retry": {post: retryFailed},
+	}
+}
+
 // claim is the JSON of a claim. Only the response that makes it has the job's value.
 type claim struct {
 	held

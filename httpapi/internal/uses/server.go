@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
@@ -28,10 +29,12 @@ type Config struct {
 	// Unchecked is the keys without permissions, for metrics and for removing a waiter that has lost its own.
 	Unchecked v2api.Backend
 
+	Guard         *access.Guard
 	Failures      *reply.Reporter
 	Memory        *budget.Budget // for large responses
 	ClusterID     []string       // the value of X-Etcd-Cluster-Id, shared by all responses
 	MaxValueBytes int
+	MaxBatchBytes int
 
 	// WriteTimeout is how long a client may take to read one chunk of a stream.
 	WriteTimeout time.Duration
@@ -62,9 +65,10 @@ func New(b v2api.Backend, c Config) *Server {
 // methods has the handler of each method of a route. That of GET serves HEAD too.
 type methods map[string]func(*call) error
 
+const get, post, put, del = http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete
+
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
-	const get, post, put, del = http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete
 	handlers := route.Handlers{}
 	for _, use := range []struct {
 		collection, dir string
@@ -83,16 +87,7 @@ func (s *Server) Handlers() route.Handlers {
 		{route.Barriers, coord.BarriersDir, map[string]methods{
 			"/{name}": {post: awaitBarrier},
 		}},
-		{route.Queues, coord.QueuesDir, map[string]methods{
-			"":                          {get: listQueues},
-			"/{name}":                   {get: showQueue},
-			"/{name}/jobs":              {post: addJob},
-			"/{name}/claims":            {post: claimJob},
-			"/{name}/claims/{id}":       {get: showClaim, put: renewClaim, del: endClaim},
-			"/{name}/failed":            {get: listFailed},
-			"/{name}/failed/{id}":       {del: dropFailed},
-			"/{name}/failed/{id}/retry": {post: retryFailed},
-		}},
+		{route.Queues, coord.QueuesDir, queueRoutes()},
 		{route.Topics, coord.TopicsDir, map[string]methods{
 			"":                                 {get: listTopics},
 			"/{name}":                          {get: showTopic},

@@ -116,6 +116,9 @@ func batchOp(op coord.Op) client.Op {
 	if b.PrevValue != nil || b.PrevIndex != 0 {
 		b.Op = opNames[op.Kind][1]
 	}
+	if op.Recursive {
+		b.Dir, b.Recursive = true, true
+	}
 	if op.Absent {
 		b.PrevExist = new(false)
 	}
