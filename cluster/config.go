@@ -40,6 +40,7 @@ const (
 	JoinNew      JoinMode = "new"      // bootstrap the cluster of InitialCluster with the others
 	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
 	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or bootstrap one when all of them are empty
+	JoinOnly     JoinMode = "only"     // join by way of any URL of InitialCluster, or of a member that calls; never bootstrap
 )
 
 // Retention says how much history the v3 key space keeps. A revision is compacted when it is older
@@ -59,9 +60,13 @@ type Config struct {
 	// InitialCluster and Join are used only while the data directory is empty.
 	InitialCluster []Peer
 	Join           JoinMode // "" is JoinNew
-	// ReplaceLostSelf applies to JoinAuto. If the cluster knows this member but its data is gone,
+	// ReplaceLostSelf applies to JoinAuto and JoinOnly. If the cluster knows this member but its data is gone,
 	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
+
+	// RequireAuth keeps auth on. If neither API has it, Open enables v3's for both, and adds a root without a valid
+	// password if there is none. The member then rejects a change that would leave both APIs without auth.
+	RequireAuth bool
 
 	// StrictReconfig rejects membership changes after which the started
 	// members would not be a quorum.
@@ -169,7 +174,7 @@ func (c *Config) validate() error {
 	fault(c.MaxClusterVersion < 0, "a highest cluster version of %d: must be at least 0", c.MaxClusterVersion)
 	fault(c.MaxLearners != nil && *c.MaxLearners < 0, "a limit on learners below 0")
 	fault(c.SnapshotCount < 1, "a snapshot count of %d: must be at least 1", c.SnapshotCount)
-	fault(!slices.Contains([]JoinMode{"", JoinNew, JoinExisting, JoinAuto}, c.Join), "a join mode of %q: must be new, existing or auto", c.Join)
+	fault(!slices.Contains([]JoinMode{"", JoinNew, JoinExisting, JoinAuto, JoinOnly}, c.Join), "a join mode of %q: must be new, existing, auto or only", c.Join)
 	fault(c.Heartbeat <= 0, "a heartbeat interval of %v: must be positive", c.Heartbeat)
 	fault(c.ElectionTimeout < 5*c.Heartbeat, "an election timeout of %v: must be at least five heartbeat intervals (%v)",
 		c.ElectionTimeout, 5*c.Heartbeat)
@@ -210,7 +215,7 @@ func (c *Config) startup() *startup.Config {
 			V3Config: v3group.Config{Retention: v3group.Retention(c.Retention), QuotaBytes: c.QuotaBytes, MaxTxnOps: c.MaxTxnOps, WallClock: c.WallClock},
 		},
 		Join: startup.JoinMode(c.Join), TokenGiven: c.Token != DefaultConfig().Token && c.Token != "",
-		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners,
+		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
 
 		HashCheck:      hashcheck.Config{Interval: c.CorruptCheckInterval, SkipStart: c.SkipInitialCorruptCheck},

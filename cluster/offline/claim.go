@@ -25,13 +25,13 @@ func splitMissing(dir string) (existing string, missing []string) {
 	return dir, missing
 }
 
-// claimEmpty creates and locks an empty data directory, and marks it as an unfinished restore.
-func claimEmpty(dir string) (_ *datadir.Lock, err error) {
+// lockUnused creates and locks an empty data directory for a command.
+func lockUnused(dir, command string) (*datadir.Lock, error) {
 	if err := datadir.Create(dir); err != nil {
 		return nil, err
 	}
 	if err := datadir.CheckUnused(dir); err != nil { // before the lock adds a file
-		return nil, fmt.Errorf("cluster: restore: %w", err)
+		return nil, fmt.Errorf("cluster: %s: %w", command, err)
 	}
 	lock, err := datadir.Borrow(dir)
 	if errors.Is(err, durable.ErrLocked) {
@@ -40,18 +40,25 @@ func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err != nil {
-			lock.Close()
-		}
-	}()
 	if err := datadir.CheckUnused(dir); err != nil { // and under it, since undoRestore deletes stores
-		return nil, fmt.Errorf("cluster: restore: %w", err)
+		return nil, errors.Join(fmt.Errorf("cluster: %s: %w", command, err), lock.Close())
+	}
+	if err := datadir.ForgetInstance(dir); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
+}
+
+// claimEmpty is lockUnused, and marks the directory as an unfinished restore.
+func claimEmpty(dir string) (*datadir.Lock, error) {
+	lock, err := lockUnused(dir, "restore")
+	if err != nil {
+		return nil, err
 	}
 	if err := durable.WriteFile(filepath.Join(dir, datadir.RestoringFile), []byte("witan restore has not finished here\n")); err != nil {
-		return nil, fmt.Errorf("cluster: restore: %w", err)
+		return nil, errors.Join(fmt.Errorf("cluster: restore: %w", err), lock.Close())
 	}
-	return lock, datadir.ForgetInstance(dir)
+	return lock, nil
 }
 
 // undoRestore removes the files of a failed restore. It removes the marker last.

@@ -25,7 +25,7 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
-// Config names a data directory and says how to open it. Only Restore needs more than DataDir.
+// Config names a data directory and says how to open it. Only Restore and Found need more than DataDir.
 type Config struct {
 	DataDir      string
 	EventHistory int   // events kept per group; 0 keeps all that the stores have
@@ -37,7 +37,7 @@ type Config struct {
 	// Damage. Without it, they reject a directory of which something may be missing.
 	Salvage bool
 
-	// The member and the cluster that Restore creates.
+	// The member and the cluster that Restore and Found create.
 	Name           string
 	PeerURLs       []string         // as advertised by this member
 	InitialCluster []bootstrap.Peer // the type is cluster.Peer

@@ -63,7 +63,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if c.Groups == 0 {
 		c.Groups = info.Groups
 	}
-	if err := c.validateRestore(); err != nil {
+	if err := c.validate("restore"); err != nil {
 		return Restored{}, err
 	}
 	v3Users, err := v3auth.Decode(info.FlatAuth)
@@ -142,17 +142,17 @@ func (c *Config) bootstrap() *bootstrap.Config {
 	return &bootstrap.Config{Name: c.Name, PeerURLs: c.PeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups}
 }
 
-// validateRestore checks the settings before the long work begins.
-func (c *Config) validateRestore() error {
+// validate checks the settings of a command before the long work begins.
+func (c *Config) validate(command string) error {
 	if c.Groups < 1 || c.Groups > v2groups.MaxGroups {
-		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, v2groups.MaxGroups)
+		return fmt.Errorf("cluster: %s: %d groups: must be 1 to %d", command, c.Groups, v2groups.MaxGroups)
 	}
 	id, err := c.bootstrap().InitialMemberIdentity()
 	if err != nil {
 		return err
 	}
 	if err := c.bootstrap().CheckOwnURLs(id); err != nil {
-		return fmt.Errorf("cluster: restore: %w", err)
+		return fmt.Errorf("cluster: %s: %w", command, err)
 	}
 	return nil
 }

@@ -46,6 +46,9 @@ type JoinRequest struct {
 	Instance uint64   `json:"instance,string"`   // of its data directory
 	Add      bool     `json:"add,omitempty"`     // add the member if there is none
 	Replace  bool     `json:"replace,omitempty"` // replace the member if it has lost its data
+	// Nonce, unless it is 0, is the member id that the process shows on its WaitingServer. The cluster
+	// then changes nothing until it has found that process at PeerURLs.
+	Nonce uint64 `json:"nonce,omitempty,string"`
 	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in, and
 	// e413b1c sends none.
 	Supported int `json:"supported,omitempty"`

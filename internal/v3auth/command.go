@@ -85,6 +85,24 @@ func (t *Table) Apply(c *Command) (*Table, error) {
 	return next, nil
 }
 
+// NextToEnable returns the next of the commands after which this table guards both APIs. rootHash is
+// for a table without the user root.
+func (t *Table) NextToEnable(rootHash string) *Command {
+	root, hasUser := t.Users[Root]
+	_, hasRole := t.Roles[Root]
+	switch {
+	case !t.Unified:
+		return &Command{Op: OpUnify}
+	case !hasUser:
+		return &Command{Op: OpAddUser, User: Root, Hash: rootHash}
+	case !hasRole:
+		return &Command{Op: OpAddRole, Role: Root}
+	case !slices.Contains(root.Roles, Root):
+		return &Command{Op: OpGrantRole, User: Root, Role: Root}
+	}
+	return &Command{Op: OpEnable}
+}
+
 func (t *Table) enable(c *Command) (bool, error) {
 	if t.Enabled {
 		return false, nil

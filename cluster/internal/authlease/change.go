@@ -26,8 +26,8 @@ type change struct {
 	try func(t *membership.AuthTables) error
 	// propose commits the command if the tables still have a version.
 	propose func(ctx context.Context, version uint64) error
-	// unconfirmed makes the API's error for auth that is enabled without the confirmation of all members.
-	unconfirmed func(text string) error
+	// conflict makes the API's error from a text that says what auth is.
+	conflict func(text string) error
 }
 
 // Change applies cmd to v2's table and returns that table before and after. allow may be nil, and
@@ -39,8 +39,8 @@ func (l *Lease) Change(ctx context.Context, cmd *auth.Command, allow func() erro
 			t.V2, err = tryV2(t.V2, cmd, allow)
 			return err
 		},
-		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeAuth(ctx, version, cmd) },
-		unconfirmed: func(text string) error { return &auth.Error{Kind: auth.Conflict, Text: text} },
+		propose:  func(ctx context.Context, version uint64) error { return l.manager.ChangeAuth(ctx, version, cmd) },
+		conflict: func(text string) error { return &auth.Error{Kind: auth.Conflict, Text: text} },
 	})
 	return from.V2, to.V2, err
 }
@@ -73,8 +73,8 @@ func (l *Lease) ChangeV3(ctx context.Context, cmd *v3auth.Command, allow func(*v
 			t.V3, err = tryV3(t.V3, cmd, allow)
 			return err
 		},
-		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeV3Auth(ctx, version, cmd) },
-		unconfirmed: func(text string) error { return status.Error(codes.FailedPrecondition, "etcdserver: auth is "+text) },
+		propose:  func(ctx context.Context, version uint64) error { return l.manager.ChangeV3Auth(ctx, version, cmd) },
+		conflict: func(text string) error { return status.Error(codes.FailedPrecondition, "etcdserver: auth is "+text) },
 	})
 	return to.V3, err
 }
@@ -118,7 +118,7 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 	}
 	unconfirmed, err := l.awaitConfirmations(ctx, after.Version(), limit)
 	if err == nil && enabling && len(unconfirmed) > 0 {
-		err = c.unconfirmed(fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
+		err = c.conflict(fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
 			"when it starts. A member that runs and is cut off still serves its copy of the keys to everybody: reconnect it or stop it.",
 			strings.Join(unconfirmed, ", ")))
 	}
@@ -139,6 +139,9 @@ func (l *Lease) commit(ctx context.Context, c change) (before, after membership.
 		after = before
 		if err = c.try(&after); err != nil || after == before {
 			return before, after, err
+		}
+		if l.Required && before.Enabled() && !after.Enabled() {
+			return before, after, c.conflict("always enabled in a cluster with a cluster key")
 		}
 		if err = c.propose(ctx, before.Version()); !errors.Is(err, membership.ErrAuthOutdated) {
 			return before, after, err

@@ -44,6 +44,9 @@ type manager interface {
 
 // Lease is one member's access to the users and roles. It is safe for concurrent use.
 type Lease struct {
+	// Required rejects a change that would leave both APIs without auth. Set it before the first use.
+	Required bool
+
 	self    uint64        // this member's id
 	timeout time.Duration // of a request to the meta group
 	state   state

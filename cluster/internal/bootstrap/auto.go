@@ -30,7 +30,7 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 	if err != nil {
 		return nil, err
 	}
-	stop, err := c.sayEmpty(id)
+	stop, err := c.sayEmpty(peer.NewWaitingServer(id.ClusterID, id.MemberID, id.Groups))
 	if err != nil {
 		return nil, err
 	}
@@ -57,14 +57,13 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 	}
 }
 
-// sayEmpty tells the other initial members on the peer port that this one is empty. The port is free again
+// sayEmpty tells the other members on the peer port that this one is empty. The port is free again
 // when stop returns.
-func (c *Config) sayEmpty(id *datadir.Identity) (stop func(), err error) {
+func (c *Config) sayEmpty(server *peer.WaitingServer) (stop func(), err error) {
 	listeners, err := c.Listen()
 	if err != nil {
 		return nil, err
 	}
-	server := peer.NewWaitingServer(id.ClusterID, id.MemberID, id.Groups)
 	var wg sync.WaitGroup
 	for _, l := range listeners {
 		wg.Go(func() { _ = server.Serve(l) }) // if it fails, the others report this initial member as missing
@@ -72,18 +71,22 @@ func (c *Config) sayEmpty(id *datadir.Identity) (stop func(), err error) {
 	return func() { _ = server.Close(); wg.Wait() }, nil
 }
 
-// waiter reports what JoinOrBootstrap waits for: to clients at once, and in the log when the wait has
+// waiter reports what a process without data waits for: to clients at once, and in the log when the wait has
 // lasted for a while and whenever its reason changes.
 type waiter struct {
 	*Config
 	since  time.Time
 	logged string
+	nonce  uint64 // for peer.JoinRequest; 0 except in JoinOnly
 }
+
+// overdue reports whether the wait is longer than a usual start takes.
+func (w *waiter) overdue() bool { return time.Since(w.since) >= 2*w.queryTimeout() }
 
 // report passes a reason to clients, and returns whether to log it.
 func (w *waiter) report(reason, help string) bool {
 	w.Waiting(reason + "; " + help)
-	if reason == w.logged || time.Since(w.since) < 2*w.queryTimeout() {
+	if reason == w.logged || !w.overdue() {
 		return false
 	}
 	w.logged = reason
@@ -143,7 +146,7 @@ func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help s
 // join makes one attempt to join the cluster that some of the responses describe.
 func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Identity, error) {
 	members := responses[slices.IndexFunc(responses, response.established)].Members
-	members = slices.DeleteFunc(slices.Clone(members), func(m peer.Member) bool { return m.IsLearner })
+	members = slices.DeleteFunc(slices.Clone(members), func(m peer.Member) bool { return m.IsLearner || w.nonce != 0 && m.Name == "" })
 	quorum := len(members)/2 + 1
 	missing := w.absent(members, responses)
 	if len(members)-len(missing) < quorum { // the others may not be in --initial-cluster
@@ -160,6 +163,11 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		}
 		return nil, err
 	}
+	if i := slices.IndexFunc(running, func(r response) bool { return r.Cluster != running[0].Cluster }); i >= 0 && w.nonce != 0 {
+		err := fmt.Errorf("%s and %s are members of different clusters", running[0].url, running[i].url)
+		w.warn(err.Error(), "stop the members of the unwanted cluster, such as the one from before a restore")
+		return nil, err
+	}
 	responding := len(members) - len(missing)
 	if responding < quorum {
 		reason := fmt.Sprintf("it has no data, and only %d of %d members of its cluster answer, which is no quorum to take it in; missing: %s",
@@ -169,8 +177,13 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		}
 	}
 	// Try even so: members that have never started are listed, but do not count for the quorum.
-	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf})
-	if err != nil && responding >= quorum && w.report("it waits to be taken in by its cluster", err.Error()) {
+	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf, Nonce: w.nonce})
+	switch {
+	case err == nil || responding < quorum:
+	case w.nonce != 0:
+		first, _, _ := strings.Cut(err.Error(), "\n") // each member gives its reason
+		w.warn(first, "it keeps trying")
+	case w.report("it waits to be taken in by its cluster", err.Error()):
 		w.Log.Info().Err(err).Msg("the cluster has not accepted this member yet")
 	}
 	return joined, err

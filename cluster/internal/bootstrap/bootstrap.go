@@ -35,7 +35,7 @@ type Config struct {
 	Groups         int    // number of key groups of a new cluster
 
 	DataDir         string
-	ReplaceLostSelf bool // JoinOrBootstrap may replace this member if it has lost its data
+	ReplaceLostSelf bool // JoinOrBootstrap and JoinOnly may replace this member if it has lost its data
 	ElectionTimeout time.Duration
 	Dialer          peer.Dialer
 	Listen          func() ([]net.Listener, error) // opens the peer ports

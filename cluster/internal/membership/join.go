@@ -34,6 +34,11 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 	if err := m.State.checkSupport(req.Supported); err != nil {
 		return peer.JoinResponse{}, &peer.RefusedError{Reason: "cluster: " + err.Error()}
 	}
+	if req.Nonce != 0 {
+		if err := m.callBack(ctx, &req); err != nil {
+			return peer.JoinResponse{}, err
+		}
+	}
 	r, err := m.memberFor(ctx, &req)
 	if err != nil {
 		return peer.JoinResponse{}, err
@@ -54,15 +59,37 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 	return peer.JoinResponse{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers(), Version: m.State.ClusterVersion()}, nil
 }
 
+// callBack returns an error unless the process that asks to join responds at one of its peer URLs. So a wrong address
+// adds no member, and evicts none, not even a member that is down for the moment.
+func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err error) {
+	for _, u := range req.PeerURLs {
+		ctx, cancel := context.WithTimeout(ctx, 2*max(probeTimeout, m.MetaGroup.ElectionTimeout))
+		d, cause := m.Dialer.Describe(ctx, u)
+		cancel()
+		switch {
+		case cause != nil:
+			err = fmt.Errorf("the cluster cannot reach the new member at %s (%w); check its --address, and that its peer port is open", u, cause)
+		case d.Member == req.Nonce:
+			return nil
+		default:
+			return &peer.RefusedError{Reason: fmt.Sprintf("another member is running at %s; give each machine its own --address", u)}
+		}
+	}
+	return err
+}
+
 // memberFor finds, adds or replaces the member that the joining process will be.
 func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record, error) {
 	r, found := m.findByURLs(req.PeerURLs)
-	add := m.Add
+	// The strict check counts members that have never started, so a process that died while it joined would block the
+	// next. After callBack it protects nothing: the old member is gone, and the new one votes only when it has caught up.
+	strict := m.Strict && req.Nonce == 0
+	add := func(ctx context.Context, urls PeerURLs) (Member, error) { return m.add(ctx, urls, strict) }
 	if r.IsLearner { // its replacement is one too
 		add = m.AddLearner
 	}
 	if found && req.Replace && r.Instance != req.Instance && (r.Started() || r.Instance != 0) {
-		if err := m.removeLost(ctx, &r); err != nil {
+		if err := m.removeLost(ctx, &r, strict); err != nil {
 			return Record{}, err
 		}
 		found = false
@@ -90,7 +117,7 @@ func (m *Manager) findByURLs(urls PeerURLs) (Record, bool) {
 }
 
 // removeLost removes a member that is reported to have lost its data, unless it is still running.
-func (m *Manager) removeLost(ctx context.Context, r *Record) error {
+func (m *Manager) removeLost(ctx context.Context, r *Record, strict bool) error {
 	id := peer.Target(r.ID)
 	if r.ID == m.Identity.MemberID || m.Transport.Probe(ctx, r.ID) == nil {
 		if m.Transport.AllowLog(r.ID) {
@@ -98,7 +125,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 		}
 		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (witanctl member remove %s)", id, id)
 	}
-	if err := m.Remove(ctx, r.ID); err != nil && !errors.Is(err, ErrMemberRemoved) {
+	if err := m.remove(ctx, r.ID, strict); err != nil && !errors.Is(err, ErrMemberRemoved) {
 		return err
 	}
 	m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a member that lost its data is replaced")

@@ -45,9 +45,13 @@ type Manager struct {
 
 // Add adds a member, and waits until every group has it as a learner.
 func (m *Manager) Add(ctx context.Context, urls PeerURLs) (Member, error) {
+	return m.add(ctx, urls, m.Strict)
+}
+
+func (m *Manager) add(ctx context.Context, urls PeerURLs, strict bool) (Member, error) {
 	member := Member{ID: addedMemberID(urls, time.Now()), PeerURLs: urls}
 	res, err := m.propose(ctx, &command{
-		Op: opAdd, ID: member.ID, PeerURLs: urls, Nonce: rand.Uint64(), Strict: m.Strict,
+		Op: opAdd, ID: member.ID, PeerURLs: urls, Nonce: rand.Uint64(), Strict: strict,
 	})
 	if err != nil {
 		return Member{}, err
@@ -56,13 +60,15 @@ func (m *Manager) Add(ctx context.Context, urls PeerURLs) (Member, error) {
 }
 
 // Remove removes a member permanently, and waits until no group has a replica on it.
-func (m *Manager) Remove(ctx context.Context, id uint64) error {
-	if m.Strict {
+func (m *Manager) Remove(ctx context.Context, id uint64) error { return m.remove(ctx, id, m.Strict) }
+
+func (m *Manager) remove(ctx context.Context, id uint64, strict bool) error {
+	if strict {
 		if err := m.checkReachable(ctx, id); err != nil {
 			return err
 		}
 	}
-	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Nonce: rand.Uint64(), Strict: m.Strict})
+	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Nonce: rand.Uint64(), Strict: strict})
 	if err != nil {
 		return err
 	}

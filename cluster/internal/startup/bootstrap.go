@@ -19,6 +19,8 @@ func createIdentity(ctx context.Context, c *Config) (id *datadir.Identity, err e
 		id, err = c.JoinExisting(ctx)
 	case joinAuto:
 		id, err = c.JoinOrBootstrap(ctx)
+	case joinOnly:
+		id, err = c.JoinOnly(ctx)
 	default:
 		id, err = c.Found(ctx)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // catchUpPause is the pause between two attempts. It is short because most attempts fail by a
@@ -38,7 +39,7 @@ func (s *starter) catchUp(ctx context.Context) error {
 			return context.Cause(ctx)
 		case errors.Is(err, replica.ErrStopped): // a group has removed this member
 			return s.Members.AwaitRemoval(ctx)
-		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance):
+		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth):
 			return err
 		}
 		// Package healthlog reports the missing members.
@@ -66,6 +67,9 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	if err := s.renumber(ctx, groups); err != nil {
 		return fmt.Errorf("cluster: renumber the restored cluster: %w", err)
 	}
+	if err := s.requireAuth(ctx); err != nil {
+		return err
+	}
 	s.continueTerms()
 	s.Peers.Hashes.CompareCaughtUp(ctx)
 	s.warnIfRenamed()
@@ -78,7 +82,7 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Published = true })
 }
 
-// seedAuth moves the users and roles of a restored cluster from the identity into the meta group's
+// seedAuth moves the users and roles with which a cluster begins from the identity into the meta group's
 // log, where members that join later find them. It runs before any client is served.
 func (s *starter) seedAuth(ctx context.Context) (err error) {
 	tree, v3 := s.id.Auth, s.id.V3Auth
@@ -98,6 +102,26 @@ func (s *starter) seedAuth(ctx context.Context) (err error) {
 		return fmt.Errorf("cluster: restore users and roles: %w", err)
 	}
 	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Auth, id.V3Auth = nil, nil })
+}
+
+var errCannotEnableAuth = errors.New("cluster: a cluster key needs auth, which is off, and the cluster's version is too low to enable it for both APIs; " +
+	"first start all members without --cluster-key and --max-cluster-version")
+
+// requireAuth closes a cluster that has no auth, such as one from a backup without users, or from a salvage. It runs
+// before the member is published, because a published member gives backups even while it starts.
+func (s *starter) requireAuth(ctx context.Context) error {
+	if !s.cfg.RequireAuth || s.Members.State.Auth().Enabled() {
+		return nil
+	}
+	if s.Members.State.ClusterVersion() < formats.ClusterContinuity {
+		return errCannotEnableAuth
+	}
+	enabled, err := s.Auth.EnableIfOff(ctx)
+	if enabled {
+		s.cfg.Log.Warn().Str("help", "get a certificate with witan cert root, and set root's password with it").
+			Msg("the cluster had no auth; it is enabled now, because this member has a cluster key")
+	}
+	return err
 }
 
 // untilRejected returns a context that also ends when this member fails, is removed, or must open

@@ -32,7 +32,7 @@ func (s *starter) warnIfRenamed() {
 func (c *Config) memberFlags() healthlog.Flags {
 	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs}
 	for _, p := range c.InitialCluster {
-		if p.Name != c.Name {
+		if p.Name != c.Name && c.Join != joinOnly { // which may list machines that have yet to join
 			f.Others = append(f.Others, peer.Member{Name: p.Name, PeerURLs: p.URLs})
 		}
 	}

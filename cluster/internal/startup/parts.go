@@ -40,6 +40,7 @@ func (s *starter) createParts() {
 		Barrier: func(ctx context.Context, shard uint64) error { return s.Groups.Barrier(ctx, shard) },
 	}
 	s.Auth = authlease.New(s.Members)
+	s.Auth.Required = c.RequireAuth
 	s.Upgrader = upgrade.New(upgrade.Config{
 		Members: s.Members, Offered: c.OfferedVersion, Directory: id.Required(), Founding: isFounding(id), Log: c.Log,
 		Require: func(version int) error {

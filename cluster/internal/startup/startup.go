@@ -28,12 +28,13 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// JoinMode is cluster.JoinMode. All values but these two bootstrap a new cluster.
+// JoinMode is cluster.JoinMode. All values but these bootstrap a new cluster.
 type JoinMode string
 
 const (
 	joinExisting JoinMode = "existing"
 	joinAuto     JoinMode = "auto"
+	joinOnly     JoinMode = "only"
 )
 
 // Config holds the valid settings of a member, sorted by the part that reads them. cluster.Config explains them.
@@ -46,6 +47,7 @@ type Config struct {
 	TokenGiven      bool // Token is neither empty nor the default
 	ForceNewCluster bool
 	StrictReconfig  bool
+	RequireAuth     bool
 	MaxLearners     *int
 	OfferedVersion  int // the newest cluster version that this member agrees to
 	RequestTimeout  time.Duration

@@ -1,0 +1,40 @@
+package offline
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/v3auth"
+)
+
+// Found creates the data directory of the only member of a new, empty cluster. The cluster begins with auth
+// enabled for both APIs, and with one user, root, whose password has the bcrypt hash rootHash. Its ids are
+// random, and c.InitialCluster is ignored. c.DataDir must be unused, as for Restore.
+func Found(c Config, rootHash string) error {
+	if c.MaxClusterVersion != 0 && c.MaxClusterVersion < formats.ClusterContinuity {
+		return fmt.Errorf("cluster: one set of users for both APIs needs cluster version %d; remove --max-cluster-version", formats.ClusterContinuity)
+	}
+	c.InitialCluster, c.Token = []bootstrap.Peer{{Name: c.Name, URLs: c.PeerURLs}}, rand.Text()
+	if err := c.validate("init"); err != nil {
+		return err
+	}
+	id, err := c.bootstrap().InitialMemberIdentity()
+	if err != nil {
+		return err
+	}
+	id.FirstVersion, id.V3Auth = formats.ClusterContinuity, new(v3auth.Table)
+	id.Require(id.FirstVersion)
+	for !id.V3Auth.Enabled {
+		if id.V3Auth, err = id.V3Auth.Apply(id.V3Auth.NextToEnable(rootHash)); err != nil {
+			return fmt.Errorf("cluster: %w", err)
+		}
+	}
+	lock, err := lockUnused(c.DataDir, "init")
+	if err != nil {
+		return err
+	}
+	return errors.Join(id.Save(c.DataDir), lock.Close())
+}
