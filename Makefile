@@ -139,6 +139,10 @@ TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
 e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
 	BUILD_FLAGS= $(QUICK) go test -timeout 20m $(call TAGGED,TestE2E)
 
+.PHONY: deadclients
+deadclients: ## check that waiters whose machines have died are dropped, in half a minute of real time
+	BUILD_FLAGS= $(QUICK) go test -tags e2e -vet=off -run '^TestDeadClients$$' ./httpapi $(ARGS)
+
 .PHONY: firefox
 firefox: ## run the tests of the console in Firefox (Debian's firefox-esr)
 	BUILD_FLAGS= $(QUICK) go test -timeout 20m -tags e2e -vet=off -run '^TestE2E' -parallel 1 ./httpapi/internal/console -firefox $(ARGS)
@@ -176,7 +180,7 @@ check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes: e2e test-large conformance v3test torture
 
 .PHONY: long
-long: kubernetes deploytest firefox drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
+long: kubernetes deploytest firefox deadclients drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)

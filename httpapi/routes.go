@@ -119,6 +119,9 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
 		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	}
+	if method == http.MethodPost && clientconn.Grants(rt) {
+		h = clientconn.ProbeWaiters(h)
+	}
 	h = s.pauses.RejectAbandoned(h)
 	if rt.Streams {
 		h = clientconn.FullDuplex(h, s.bodies.Receive(h))

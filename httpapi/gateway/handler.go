@@ -19,7 +19,7 @@ import (
 // handler returns the root handler. It serves the gateway's own routes and forwards all others.
 func (g *Gateway) handler() http.Handler {
 	own := g.ownRoutes()
-	limited := g.limiter.Concurrency(http.HandlerFunc(g.forward))
+	limited := g.limiter.Concurrency(clientconn.ProbeWaiters(http.HandlerFunc(g.forward)))
 	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var writes *apierror.Error
 		if g.config.ReadOnly {

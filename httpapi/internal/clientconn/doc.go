@@ -6,5 +6,5 @@
 // [OnDisconnect].
 //
 // For members and gateways, and in both versions of HTTP, it also tells which clients have left during a
-// pause of the process ([Pauses]), and which streams are not read ([Turns]).
+// pause of the process ([Pauses]), which waiters are dead ([Probe]), and which streams are not read ([Turns]).
 package clientconn

@@ -33,3 +33,6 @@ func readable(nc net.Conn) bool {
 	})
 	return n > 0
 }
+
+// shutDown makes all reads and writes of a socket end. Its owner then closes it.
+func shutDown(fd int) { _ = unix.Shutdown(fd, unix.SHUT_RDWR) } // it fails if the connection has ended

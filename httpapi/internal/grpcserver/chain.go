@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -62,6 +63,9 @@ func (s *Server) admit(c *Call) (err error) {
 	defer c.share.Close()
 	if c.Route.Waits != route.Never {
 		defer context.AfterFunc(s.closing, func() { c.Abort(rpctypes.ErrGRPCStopped) })()
+	}
+	if clientconn.Grants(c.Route) {
+		defer clientconn.Probe(c.conn)()
 	}
 	if c.Route.Exempt {
 		defer s.exempt.Add(-1)

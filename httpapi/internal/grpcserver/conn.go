@@ -149,6 +149,9 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
+// NetConn returns the connection that was accepted.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // TLSState returns the state of an encrypted connection, or nil. It implements access.TLSPeer.
 func (c *conn) TLSState() *tls.ConnectionState { return c.tlsState() }
 

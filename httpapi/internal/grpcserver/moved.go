@@ -61,6 +61,9 @@ type movedConn struct {
 	partial []byte // until then, the part of a frame that has been written
 }
 
+// NetConn returns the connection that was accepted.
+func (c *movedConn) NetConn() net.Conn { return c.Conn }
+
 // TLSState implements relay.Conn.
 func (c *movedConn) TLSState() *tls.ConnectionState { return c.tls }
 

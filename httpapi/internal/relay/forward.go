@@ -35,6 +35,7 @@ const (
 
 // serveOther passes a request of HTTP/2 to the server of HTTP/1.1.
 func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
+	defer clientconn.ProbeWaiter(asHTTP1(r))() // its server sees only a pipe
 	var body io.ReadCloser
 	if r.ContentLength != 0 {
 		share := rl.uploads.Share(rl.config.Memory)
@@ -78,6 +79,9 @@ func asHTTP1(r *http.Request) *http.Request {
 
 // serveCall passes a call to the server of gRPC.
 func (rl *Relay) serveCall(w http.ResponseWriter, r *http.Request) {
+	if clientconn.Grants(route.OfCall(r.URL.Path)) {
+		defer clientconn.Probe(httpserver.ConnOf(r))()
+	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	body, reusable := r.Body, func() bool { return true }
