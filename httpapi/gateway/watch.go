@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
@@ -20,7 +21,7 @@ func isOpenWatch(req *http.Request, resp *http.Response) bool {
 }
 
 func isEventStream(resp *http.Response) bool {
-	return resp.Header.Get("Content-Type") == httpserver.EventStreamType
+	return strings.HasPrefix(resp.Header.Get("Content-Type"), httpserver.EventStreamType)
 }
 
 // maxFailovers limits the failovers of a watch between two events. After that the watch ends, and

@@ -34,7 +34,7 @@ func AcceptsEventStream(r *http.Request) bool {
 // StartEventStream sends the response header for server-sent events.
 func StartEventStream(w http.ResponseWriter) {
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Content-Type", EventStreamType)
+	w.Header().Set("Content-Type", EventStreamType+"; charset=utf-8") // without it, some libraries read Latin-1
 	w.WriteHeader(http.StatusOK)
 }
 
