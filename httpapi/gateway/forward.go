@@ -19,6 +19,10 @@ import (
 // errNoEndpoints means that no member is known yet.
 var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 
+// errWaitBroken means that a member has failed during a request that waitsFromNow.
+var errWaitBroken = errors.New("proxy: the member has failed during the wait, and changes may have been missed: " +
+	"only a wait from a given position can go on at another member")
+
 // unreachableError means that every member was tried and none responded.
 type unreachableError struct {
 	tried     int
@@ -67,9 +71,9 @@ func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // send tries the candidates in order, and returns the first response and its member.
 //
-// A failed read is retried at the next member, and so is a POST whose idempotency key members read. Another
-// write is retried only if its header was not written, because a server cannot act without that. A declined request is always retried. If no
-// member accepts it, the last rejection is returned, since it gives the reason.
+// A request is retried at the next member if it was declined, if its header was not written, because a server
+// cannot act without that, or if repeat.go allows it. If no member accepts it, the last rejection is returned,
+// since it gives the reason.
 func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Response, url.URL, error) {
 	if len(candidates) == 0 {
 		return nil, url.URL{}, errNoEndpoints
@@ -80,7 +84,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 	once := req.ContentLength < 0 // its body is not kept
 	for _, member := range candidates {
 		resp, sent, err := f.attempt(req, member)
-		if err == nil && declined(resp) {
+		if err == nil && declined(req, resp) {
 			f.markFailed(member, errDeclined)
 			closeResponse(rejection)
 			if rejection, from = resp, member; once {
@@ -93,10 +97,14 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 			if advised := certificateError(err); advised != nil {
 				unreachable.rejection, sent = advised, false
 			}
-			if !sent || route.Repeatable(req) && !once {
+			switch {
+			case sent && waitsFromNow(req):
+				err = errWaitBroken
+			case sent && (once || !harmless(req)):
+				err = &unknownOutcomeError{member: member.String(), err: err}
+			default:
 				continue
 			}
-			err = &unknownOutcomeError{member: member.String(), err: err}
 		}
 		closeResponse(rejection)
 		return resp, member, err
@@ -117,12 +125,6 @@ func closeResponse(resp *http.Response) {
 // errDeclined is logged for a member that has declined a request.
 var errDeclined = errors.New("the member cannot serve this now")
 
-// declined reports whether a member has rejected a request without acting on it, and asks for a
-// retry. It does so while it starts, stops or is overloaded.
-func declined(resp *http.Response) bool {
-	return (resp.StatusCode == http.StatusServiceUnavailable || isEventStream(resp)) && resp.Header.Get("Retry-After") != ""
-}
-
 // markFailed moves a member to the end of the list and triggers a health check. healthLoop logs the
 // changes of its health.
 func (f *forwarder) markFailed(member url.URL, err error) {
@@ -135,16 +137,22 @@ func (f *forwarder) markFailed(member url.URL, err error) {
 // not receive it.
 func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Response, sent bool, err error) {
 	var head atomic.Bool // the request header was written
+	ctx, end := context.WithCancelCause(req.Context())
 	trace := &httptrace.ClientTrace{
-		// If the member has closed an idle connection, net/http retries on another one, provided
+		// If a connection that was used before breaks, net/http retries on another one, provided
 		// that nothing was written or the request is a read.
-		GotConn:      func(httptrace.GotConnInfo) { head.Store(false) },
+		GotConn: func(httptrace.GotConnInfo) {
+			if head.Load() && waitsFromNow(req) {
+				end(errWaitBroken)
+			} else {
+				head.Store(false)
+			}
+		},
 		WroteHeaders: func() { head.Store(true) },
 	}
-	ctx, end := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), trace))
-	e := &exchange{member: member, cancel: end, movable: route.Repeatable(req)}
+	e := &exchange{member: member, cancel: end, movable: harmless(req)}
 	f.inflight.add(e)
-	out := req.WithContext(ctx)
+	out := req.WithContext(httptrace.WithClientTrace(ctx, trace))
 	target := *req.URL
 	target.Scheme = member.Scheme
 	_, target.Host = unixsocket.Address(&member)

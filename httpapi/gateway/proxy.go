@@ -67,6 +67,7 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	if !route.Repeatable(p.In) {
 		h.Del(route.HeaderIdempotencyKey)
 	}
+	keyParticipant(p.Out)
 }
 
 // modifyResponse removes the response headers that the gateway has already set itself.
@@ -89,7 +90,7 @@ func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error)
 		httpserver.RetryEventStream(w, err.Error())
 	case errors.Is(err, errNoEndpoints):
 		reply.Reject(w, r, apierror.New(apierror.Unavailable, err.Error()))
-	case errors.As(err, &unreachable), errors.As(err, &unknown):
+	case errors.As(err, &unreachable), errors.As(err, &unknown), errors.Is(err, errWaitBroken):
 		reply.Reject(w, r, apierror.New(apierror.Unreachable, err.Error()))
 	case g.closing.Err() != nil:
 		reply.Reject(w, r, apierror.New(apierror.Unavailable, "proxy: the gateway is shutting down"))
