@@ -3,7 +3,9 @@ package uses
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -179,13 +181,39 @@ func (c *call) until() time.Time {
 	return coord.NoWait
 }
 
-// rejectOptionsIn rejects a form that begins with an option of the request, as curl -d ttl=60 sends. That is
-// how /v2/keys takes options. Here it would describe the holder, and the lock would end before the work does.
+// rejectOptionsIn rejects a body that is meant as options, as curl sends with -d ttl=60 or --json '{"ttl":60}'.
+// It would describe the holder, and the lock would end before the work does.
 func (c *call) rejectOptionsIn(body string) {
-	name, _, assigns := strings.Cut(body, "=")
-	if assigns && slices.Contains(c.known, name) && strings.HasPrefix(c.r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
-		c.fail("the body is a form with %q, but options belong in the query; to store it as the value, send it as text/plain", name)
+	const advice = "but options belong in the query; to store it as the value, send it as text/plain"
+	contentType := c.r.Header.Get("Content-Type")
+	form := strings.HasPrefix(contentType, "application/x-www-form-urlencoded")
+	if name, _, assigns := strings.Cut(body, "="); form && assigns && slices.Contains(c.known, name) {
+		c.fail("the body is a form with %q, %s", name, advice)
 	}
+	if form || strings.HasPrefix(contentType, "application/json") {
+		if name := c.optionInJSON(body); name != "" {
+			c.fail("the body is JSON with %q, %s", name, advice)
+		}
+	}
+}
+
+// optionInJSON returns an option that the query lacks, if body is an object of nothing but options. An object with
+// any other field is the holder's own document.
+func (p *params) optionInJSON(body string) (lacking string) {
+	const longest = 1024 // far more than all options take
+	var fields map[string]json.RawMessage
+	if len(body) > longest || !strings.Contains(body, "{") || json.Unmarshal([]byte(body), &fields) != nil {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if !slices.Contains(p.known, name) {
+			return ""
+		}
+		if lacking == "" && !slices.ContainsFunc(p.given, func(o option) bool { return o.name == name }) {
+			lacking = name
+		}
+	}
+	return lacking
 }
 
 // checkPart rejects a text that would not be exactly one part of a key, or would not stay text.
