@@ -77,7 +77,7 @@ func (b Barrier) Wait(ctx context.Context, until time.Time) error {
 			return err
 		}
 		if err = own.Err(); err == nil { // a repeated request may have lost its place
-			err = own.While(ctx, func(ctx context.Context) error { return b.awaitRound(ctx, own.Lease, until, seen) })
+			err = own.While(ctx, func(ctx context.Context) error { return b.awaitRound(ctx, &own, until, seen) })
 		}
 		if ctx.Err() != nil && b.Once.given() {
 			b.abandon(ctx, own)
@@ -108,7 +108,7 @@ func (b Barrier) abandon(ctx context.Context, own Place) {
 
 // awaitRound returns nil when own may pass. Any waiter that sees a complete round ends it. It adds
 // the names that it sees to seen.
-func (b Barrier) awaitRound(ctx context.Context, own *Lease, until time.Time, seen map[string]bool) error {
+func (b Barrier) awaitRound(ctx context.Context, own *Place, until time.Time, seen map[string]bool) error {
 	for {
 		l, err := b.List(ctx, b.Dir, Read{Stale: true})
 		if err != nil || hasPassed(l, own.Token) {
@@ -123,18 +123,25 @@ func (b Barrier) awaitRound(ctx context.Context, own *Lease, until time.Time, se
 			err = b.setPassed(ctx, l, r.last)
 		case Passed(until):
 			return b.incomplete(r, seen)
-		case len(r.names) > largeRound && !r.staysOpen:
-			own.keep()
-			next := time.Now().Add(time.Duration(len(r.names)) * lookPerWaiter)
-			err = b.await(ctx, child(b.Dir, PassedName), l.Index, earliest(until, next))
 		default:
-			own.keep()
-			err = b.await(ctx, b.Dir, l.Index, until)
+			err = b.awaitOthers(ctx, own, r, l.Index, until)
 		}
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// awaitOthers returns nil when the round, which was read at index, may be complete, or at until.
+func (b Barrier) awaitOthers(ctx context.Context, own *Place, r round, index uint64, until time.Time) error {
+	if err := own.stay(ctx); err != nil {
+		return err
+	}
+	if len(r.names) <= largeRound || r.staysOpen {
+		return b.await(ctx, b.Dir, index, until)
+	}
+	next := time.Now().Add(time.Duration(len(r.names)) * lookPerWaiter)
+	return b.await(ctx, child(b.Dir, PassedName), index, earliest(until, next))
 }
 
 // Withdraw settles whether a waiter that leaves has passed. Another may have listed its key and be

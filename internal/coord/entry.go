@@ -55,14 +55,31 @@ func (e Entry) Refresh(ctx context.Context) (Node, error) {
 	return nodes[0], nil
 }
 
-// prolong is Refresh for a repeated request, which has read its record. It keeps a longer TTL that the holder
-// has set since, and relies on.
+// prolong is Refresh for a caller that has written the key or read its record. It never shortens the TTL, even if
+// its write is applied late: a holder may have got a longer TTL since, and relies on it.
 func (e Entry) prolong(ctx context.Context) (Node, error) {
 	page, err := e.Get(ctx, e.Key, Read{Limit: 1, Stale: true})
-	if err != nil || page.Node.TTL > Seconds(e.TTL) && page.Node.Value == e.Value {
-		return page.Node, err
+	n := page.Node
+	if err == nil && (!page.Found || n.TTL > Seconds(e.TTL)) { // no write will confirm that
+		n, err = e.Read(ctx)
 	}
-	return e.Refresh(ctx)
+	for ; err == nil && n.TTL <= Seconds(e.TTL); n, err = e.Read(ctx) {
+		if n, err = e.refreshAt(ctx, n.Modified); e.cause(err).Reason != Changed {
+			break
+		}
+	}
+	return n, e.orRemoved(err)
+}
+
+// refreshAt restarts the TTL if the key was last written at an index.
+func (e Entry) refreshAt(ctx context.Context, modified uint64) (Node, error) {
+	op := e.refresh()
+	op.PrevIndex = modified
+	nodes, err := e.Keys.Do(ctx, op)
+	if err != nil {
+		return Node{}, err
+	}
+	return nodes[0], nil
 }
 
 func (e Entry) refresh() Op {

@@ -21,6 +21,10 @@ const (
 // shorter than the cluster takes for a write.
 const maxLosses = 2
 
+// placeTTL is the longest TTL of a key with which a member's request waits. If the member dies, nobody knows of the
+// key, and it must not keep others out for the TTL that was meant for the work.
+const placeTTL = DefaultTTL
+
 // Terms say how a contender joins a directory.
 type Terms struct {
 	Store
@@ -36,12 +40,29 @@ type Place struct {
 	terms   Terms
 	note    string // of this copy of the request
 	granted bool   // to an earlier copy of the request
+	short   bool   // the key may have placeTTL instead of a longer TTL
 }
 
 // Join creates a lease with a random name in Dir. Unlike an in-order key, it can be found and removed
 // when the response to its creation is lost. The name ends with suffix, which tells the others this
 // contender's terms; see numberIn. A repeated request gets the place of the first, which may be lost.
 func (t Terms) Join(ctx context.Context, suffix string) (Place, error) {
+	return t.join(ctx, suffix, t.waitsShort())
+}
+
+// waitsShort reports whether the key has placeTTL instead of TTL while it waits.
+func (t Terms) waitsShort() bool { return t.inMember() && t.TTL > placeTTL }
+
+// shortIf returns e, with placeTTL if short is set.
+func (e Entry) shortIf(short bool) Entry {
+	if short {
+		e.TTL = placeTTL
+	}
+	return e
+}
+
+// join is Join, which creates the key with placeTTL if short is set.
+func (t Terms) join(ctx context.Context, suffix string, short bool) (Place, error) {
 	if t.Dir == "/" {
 		return Place{}, ErrRoot
 	}
@@ -53,9 +74,15 @@ func (t Terms) Join(ctx context.Context, suffix string) (Place, error) {
 		for {
 			name := newID(ttl) + suffix
 			e := Entry{Store: t.Store, Key: child(t.Dir, name), Value: t.Value, TTL: ttl}
-			lease, earlier, err := e.create(ctx, t.Dir, t.Once, noteWaiting+name)
+			lease, earlier, err := e.shortIf(short).create(ctx, t.Dir, t.Once, noteWaiting+name)
+			if err != nil {
+				return Place{}, err
+			}
 			if earlier == nil {
-				return Place{Lease: lease, terms: t, note: noteWaiting + name}, err
+				if short { // a member has not started the renewals
+					lease.TTL = ttl
+				}
+				return Place{Lease: lease, terms: t, note: noteWaiting + name, short: short}, nil
 			}
 			if p, err := t.resume(ctx, e, earlier); !t.cause(err).Gone() { // else the record has just changed
 				return p, err
@@ -71,6 +98,7 @@ func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
 	e.Key = child(t.Dir, nameOf(name))
 	p := Place{terms: t, note: noteWaiting + name + " " + rand.Text(), granted: strings.HasPrefix(r.note, noteGranted)}
 	if !p.granted {
+		p.short = t.waitsShort()
 		takeOver := t.Once.write(Update, t.Dir, p.note)
 		takeOver.PrevIndex = r.Modified
 		if _, err := t.Keys.Do(context.WithoutCancel(ctx), takeOver); err != nil {
@@ -78,7 +106,7 @@ func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
 		}
 	}
 	sent := time.Now()
-	n, err := e.prolong(context.WithoutCancel(ctx)) // from now on only this copy can leave
+	n, err := e.shortIf(p.short).prolong(context.WithoutCancel(ctx)) // from now on only this copy can leave
 	if err != nil && !errors.Is(err, ErrRemoved) {
 		return Place{}, err
 	}
@@ -89,6 +117,26 @@ func (t Terms) resume(ctx context.Context, e Entry, r *record) (Place, error) {
 	return p, nil
 }
 
+// stay keeps the key and the record while the contender waits. A client renews its key from the start.
+func (p *Place) stay(ctx context.Context) error {
+	t := p.terms
+	e := p.shortIf(t.waitsShort())
+	if t.waitsShort() && !p.short { // it did not expect to wait
+		p.short = true
+		if _, err := e.refreshAt(ctx, p.Token); err != nil && !t.cause(err).Gone() {
+			return err
+		}
+	}
+	p.keep(e.TTL, func(ctx context.Context) (Node, error) {
+		n, err := e.prolong(ctx)
+		if err != nil {
+			return n, err
+		}
+		return n, t.keepRecord(ctx, t.Dir, t.Once)
+	})
+	return nil
+}
+
 // handOver leaves the renewals to the member's client. That counts the TTL from the response, so a key
 // that has waited is renewed once more, which also shows that it still exists.
 func (p Place) handOver(ctx context.Context) error {
@@ -96,7 +144,7 @@ func (p Place) handOver(ctx context.Context) error {
 	switch t := p.terms; {
 	case t.Once.given() && !p.granted:
 		return p.orRemoved(p.Write(ctx, p.refresh(), t.Once.write(Set, t.Dir, noteGranted+nameOf(p.Key))))
-	case p.age() > min(p.TTL/20, time.Second):
+	case p.short, p.age() > min(p.TTL/20, time.Second):
 		return p.orRemoved(p.Write(ctx, p.refresh()))
 	}
 	return nil
@@ -117,7 +165,7 @@ func (p Place) leave(ctx context.Context) error {
 	switch c := e.cause(err); {
 	case c.Op == 0 && c.Gone() && len(ops) > 1:
 		err = e.Write(ctx, p.forget())
-	case c.Op == 1 && c.Reason == Missing: // the request has waited for longer than a record is kept
+	case c.Op == 1 && c.Reason == Missing: // the record has expired or was removed
 		err = e.Write(ctx, e.removal())
 	}
 	if e.cause(err).Gone() {

@@ -55,15 +55,15 @@ func (e Entry) lease(ctx context.Context, token uint64, sent time.Time) *Lease {
 	l.renewed.Store(&sent)
 	l.ctx, l.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	if !e.inMember() {
-		l.keep()
+		l.keep(e.TTL, e.Refresh)
 	}
 	return l
 }
 
-// keep starts the renewals, unless they have started.
-func (l *Lease) keep() {
+// keep starts the renewals, unless they have started. Each call of renew makes the key last for ttl.
+func (l *Lease) keep(ttl time.Duration, renew func(context.Context) (Node, error)) {
 	l.started.Do(func() {
-		l.running.Go(func() { l.cancel(l.keepAlive()) })
+		l.running.Go(func() { l.cancel(l.keepAlive(ttl, renew)) })
 		if l.AwaitRemoval != nil {
 			l.running.Go(func() {
 				if l.AwaitRemoval(l.ctx, l.Key, l.Token) {
@@ -75,11 +75,11 @@ func (l *Lease) keep() {
 }
 
 // keepAlive renews the key, and returns why it has stopped.
-func (l *Lease) keepAlive() error {
-	attempt := l.TTL / 4 // short, so that a member that hangs leaves time for another
+func (l *Lease) keepAlive(ttl time.Duration, renew func(context.Context) (Node, error)) error {
+	attempt := ttl / 4 // short, so that a member that hangs leaves time for another
 	interval := attempt
-	if l.inMember() && l.TTL >= 10*time.Second { // waiters can be thousands, and lose only their place
-		interval = l.TTL / 2
+	if l.inMember() && ttl >= 10*time.Second { // waiters can be thousands, and lose only their place
+		interval = ttl / 2
 	}
 	for {
 		Sleep(l.ctx, max(minBackoff, interval-l.age()))
@@ -88,7 +88,7 @@ func (l *Lease) keepAlive() error {
 		}
 		sent := time.Now()
 		ctx, cancel := context.WithTimeout(l.ctx, min(attempt, l.remaining()))
-		_, err := l.Refresh(ctx)
+		_, err := renew(ctx)
 		cancel()
 		switch {
 		case err == nil:
@@ -107,7 +107,13 @@ func (l *Lease) age() time.Duration       { return time.Since(*l.renewed.Load())
 func (l *Lease) remaining() time.Duration { return time.Until(l.Deadline()) }
 
 // Deadline returns when the lease counts as lost unless it is renewed before.
-func (l *Lease) Deadline() time.Time { return l.renewed.Load().Add(l.TTL - l.TTL/5) }
+func (l *Lease) Deadline() time.Time {
+	patience := l.TTL - l.TTL/5
+	if l.inMember() { // a waiter has no work to stop, and its key outlasts an election, during which TTLs stand still
+		patience = max(patience, placeTTL)
+	}
+	return l.renewed.Load().Add(patience)
+}
 
 // Context returns a context that ends with the lease.
 func (l *Lease) Context() context.Context { return l.ctx }

@@ -16,7 +16,7 @@ const limitMarker = ".limit-"
 
 // LockedError says that others hold a lock.
 type LockedError struct {
-	Holders []Node // without their values
+	Holders []Node // at least one; without values, except for the first in a member
 }
 
 func (*LockedError) Error() string { return "the lock is held by somebody else" }
@@ -44,14 +44,14 @@ func (k Line) Acquire(ctx context.Context, until time.Time) (*Lease, error) {
 		defer k.Local.lines.leave(k.Dir, 0)
 	}
 	for losses := 0; ; losses++ {
-		own, err := k.Join(ctx, suffix)
+		own, err := k.join(ctx, suffix, k.waitsShort() && !k.seemsFree(ctx, cache))
 		if err != nil {
 			return nil, err
 		}
 		if own.granted {
 			return own.again()
 		}
-		err = own.While(ctx, func(ctx context.Context) error { return k.awaitTurn(ctx, cache, own.Lease, until) })
+		err = own.While(ctx, func(ctx context.Context) error { return k.awaitTurn(ctx, cache, &own, until) })
 		if err == nil && k.inMember() {
 			err = own.handOver(ctx)
 		}
@@ -66,6 +66,13 @@ func (k Line) Acquire(ctx context.Context, until time.Time) (*Lease, error) {
 			return nil, err
 		}
 	}
+}
+
+// seemsFree guesses whether a new contender would hold at once. Its key then gets the whole TTL, which saves a write.
+func (k Line) seemsFree(ctx context.Context, cache *slot[lineCache]) bool {
+	free := false
+	err := k.look(ctx, cache, 0, func(l Listing) { free = len(l.Nodes) < k.Limit })
+	return err == nil && free
 }
 
 // again returns the lease that an earlier copy of the request was granted. Join has renewed it.
@@ -87,11 +94,11 @@ type standing struct {
 }
 
 // awaitTurn returns nil when own is among the holders.
-func (k Line) awaitTurn(ctx context.Context, cache *slot[lineCache], own *Lease, until time.Time) error {
+func (k Line) awaitTurn(ctx context.Context, cache *slot[lineCache], own *Place, until time.Time) error {
 	for {
 		var s standing
 		last := Passed(until)
-		err := k.look(ctx, cache, own.Token, func(l Listing) { s = k.standingOf(l, own, last) })
+		err := k.look(ctx, cache, own.Token, func(l Listing) { s = k.standingOf(l, own.Lease, last) })
 		switch {
 		case err != nil:
 			return err
@@ -102,13 +109,31 @@ func (k Line) awaitTurn(ctx context.Context, cache *slot[lineCache], own *Lease,
 		case s.holds:
 			return nil
 		case last:
-			return &LockedError{s.holders}
+			if err := k.lockedBy(ctx, s.holders); err != nil {
+				return err
+			}
+			continue
 		}
-		own.keep()
+		if err := own.stay(ctx); err != nil {
+			return err
+		}
 		if err := k.await(ctx, s.watched, s.index, until); err != nil {
 			return err
 		}
 	}
+}
+
+// lockedBy returns the *LockedError for holders, or nil if the first has just left. A member reads its value now,
+// since a busy lock changes hands while the caller leaves the line.
+func (k Line) lockedBy(ctx context.Context, holders []Node) error {
+	if k.inMember() {
+		page, err := k.Get(ctx, holders[0].Key, Read{Limit: 1, Stale: true})
+		if err != nil || !page.Found {
+			return err
+		}
+		holders[0] = page.Node
+	}
+	return &LockedError{holders}
 }
 
 // standingOf finds own in l, which has only leases.

@@ -64,6 +64,19 @@ func (s Store) recall(ctx context.Context, dir string, o Once) (*record, error) 
 	return &record{page.Node, note}, nil
 }
 
+// keepRecord makes the record of a request that still waits last for RecordTTL from now. It writes once a minute.
+func (s Store) keepRecord(ctx context.Context, dir string, o Once) error {
+	if !o.given() {
+		return nil
+	}
+	e := Entry{Store: s, Key: o.write(Update, dir, "").Key, TTL: RecordTTL + time.Minute}
+	page, err := s.Get(ctx, e.Key, Read{Limit: 1, Stale: true})
+	if page.Found && page.Node.TTL < Seconds(RecordTTL+placeTTL) {
+		_, err = e.Refresh(ctx)
+	}
+	return err
+}
+
 // doOnce is Keys.Do, unless the request has taken effect before: then it returns the record. Without
 // a note, it writes the record before and after the operations, which tells their indexes later.
 func (s Store) doOnce(ctx context.Context, dir string, o Once, note string, ops ...Op) ([]Node, *record, error) {

@@ -27,7 +27,6 @@ func campaign(c *call) error {
 	if holders == nil {
 		return err
 	}
-	holders = append(holders, nil) // the leader may have resigned since
 	return c.respond(http.StatusConflict, map[string]any{"message": "somebody else leads", "leader": holders[0]})
 }
 

@@ -71,7 +71,11 @@ func (c *call) acquire(line coord.Line) ([]*contender, error) {
 	}
 	lease, err := line.Acquire(c.ctx, until)
 	if locked, ok := errors.AsType[*coord.LockedError](err); ok {
-		return c.withValues(locked.Holders, defaultShown, c.valueBudget())
+		others, err := c.withValues(locked.Holders[1:], defaultShown-1, c.valueBudget())
+		if err != nil {
+			return nil, err
+		}
+		return append([]*contender{contenderOf(locked.Holders[0])}, others...), nil
 	}
 	if err != nil {
 		return nil, err
