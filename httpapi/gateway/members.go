@@ -8,10 +8,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -25,7 +27,8 @@ const (
 )
 
 // memberPoller keeps the endpoints up to date. It fetches the member list from the peer
-// port of any current member.
+// port of any current member, or from the client ports if it was given one: a gateway then needs no
+// certificate that opens the peer port.
 type memberPoller struct {
 	log        zerolog.Logger
 	client     *http.Client
@@ -117,31 +120,54 @@ type memberURLs struct {
 	partial bool // some member has not started
 }
 
-// fetch reads the member list from one peer.
+// fetch reads the member list from one peer port or client port.
 func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
+	var list struct{ Members []member }
+	status, err := p.get(ctx, peer, "/members", &list.Members)
+	if status == http.StatusNotFound { // a client port
+		_, err = p.get(ctx, peer, route.Members, &list)
+		for i, m := range list.Members { // the next polls go to client ports too, but not to sockets or from TLS to plain text
+			list.Members[i].PeerURLs = slices.DeleteFunc(slices.Clone(m.ClientURLs), func(u string) bool { return scheme(u) != scheme(peer) })
+			list.Members[i].ClientURLs = list.Members[i].PeerURLs
+		}
+	}
+	if err != nil {
+		return memberURLs{}, err
+	}
+	return collectURLs(peer, list.Members)
+}
+
+func scheme(rawURL string) string {
+	name, _, _ := strings.Cut(rawURL, ":")
+	return name
+}
+
+// get decodes the JSON at a path of peer into v. The status is 0 if there is no response.
+func (p *memberPoller) get(ctx context.Context, peer, path string, v any) (status int, err error) {
 	u, err := url.Parse(peer)
 	if err != nil {
-		return memberURLs{}, err
+		return 0, err
 	}
-	req, err := unixsocket.NewGet(ctx, u, "/members")
+	req, err := unixsocket.NewGet(ctx, u, path)
 	if err != nil {
-		return memberURLs{}, err
+		return 0, err
 	}
+	// A gateway without a certificate takes a new CA only after a handshake has shown that members have it.
+	req.Close = path == route.Members
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return memberURLs{}, err
+		return 0, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode != http.StatusOK {
-		return memberURLs{}, fmt.Errorf("%s/members: %s", peer, resp.Status)
+		return resp.StatusCode, fmt.Errorf("%s%s: %s", peer, path, resp.Status)
 	}
-	var members []member
-	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxResponseBytes)).Decode(&members); err != nil {
-		return memberURLs{}, fmt.Errorf("%s/members: %w", peer, err)
+	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxResponseBytes)).Decode(v); err != nil {
+		return resp.StatusCode, fmt.Errorf("%s%s: %w", peer, path, err)
 	}
-	return collectURLs(peer, members)
+	return resp.StatusCode, nil
 }
 
 // collectURLs extracts the usable URLs from a member list. A member without client URLs
