@@ -23,6 +23,7 @@ type subcommand struct {
 
 func subcommands() []subcommand {
 	return []subcommand{
+		{name: "init", help: initHelp, settings: true},
 		{name: "cert", help: certHelp},
 		{name: "rotate-key", help: rotateKeyHelp},
 		{name: "health", help: healthHelp},

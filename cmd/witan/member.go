@@ -110,6 +110,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	settings := m.seam.cluster(nodeConfig(s.cfg, memory, s.log))
+	if s.cfg.ClusterKey != "" {
+		joinByKey(&settings, s.cfg)
+	}
 	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
 	settings.Opened = func(n *cluster.Node) {
 		m.opened.Store(n)
@@ -121,6 +124,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err := m.checkTokens(); err != nil {
 		return m, err
 	}
+	m.warnOfGuest()
 	m.seam.serve(m.node)
 	starting.started.Store(true) // first, or a scrape could see a metric twice
 	s.observer.Register(m.node.Metrics())
@@ -261,7 +265,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		Hosts:         s.cfg.HostWhitelist,
 		AuthGuest:     s.cfg.AuthGuest,
 		BcryptCost:    s.cfg.BcryptCost,
-		CertUsers:     s.cfg.TLS.Client.CertAuth,
+		CertUsers:     s.cfg.CertUsers(),
 		NoConsole:     !s.cfg.Console,
 		Pprof:         s.cfg.EnablePprof,
 

@@ -39,7 +39,8 @@ The other settings are those the member will be started with, by flags, variable
 or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
 --initial-advertise-peer-urls, --max-cluster-version and --groups (default as in
 the backup) count here. Run it for every member of --initial-cluster with the
-same file and the same settings, then start all of them.
+same file and the same settings, then start all of them. With --cluster-key and
+--address, run it on one machine; the others start empty, with --join.
 
 The old cluster may have gone on after the backup was made, and clients may have
 seen higher indexes and revisions than it holds. So the new cluster takes both
@@ -146,6 +147,9 @@ func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr 
 		printWarnings(stderr, []string{"--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed"})
 	}
 	printRestored(report, r.from, &cfg, &restored)
+	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
+		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witan cert root then lets you set root's password")
+	}
 	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && startindex.FromClock(restored.FirstIndex) {
 		fmt.Fprintln(report, "the numbers rise with the clock until the members first meet, and their logs name the final number; --index-bump fixes it in advance")
 	}

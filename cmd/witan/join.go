@@ -1,0 +1,29 @@
+package main
+
+import (
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+)
+
+// joinByKey changes the settings of a member with a cluster key, so that one command line serves every start.
+// The member founds no cluster, whatever --initial-cluster-state says, and never serves without auth.
+func joinByKey(node *cluster.Config, c *config.Config) {
+	node.Join, node.RequireAuth = cluster.JoinOnly, true
+	node.ReplaceLostSelf = c.ReplaceLostSelf || !c.IsSet("replace-lost-self")
+	contacts := c.JoinURLs()
+	for _, p := range c.Peers {
+		for _, u := range p.URLs {
+			if config.IsHTTPS(u) { // without TLS, the other side would need no key
+				contacts = append(contacts, u)
+			}
+		}
+	}
+	node.InitialCluster = []cluster.Peer{{URLs: contacts}}
+}
+
+// warnOfGuest warns if a cluster with a cluster key serves clients without credentials. A backup can bring that about.
+func (m *member) warnOfGuest() {
+	if v2, _ := m.node.LocalAuth(); m.cfg.ClusterKey != "" && v2.Enabled && !v2.Roles["guest"].IsEmpty() {
+		m.log.Warn().Msg("v2's role guest opens keys to clients without credentials")
+	}
+}
