@@ -54,5 +54,8 @@ func (s simple) parse(t *v3auth.Table, token string, now time.Time) (claims, boo
 	version, _ := strconv.ParseUint(fields[1], 10, 64)
 	second, _ := strconv.ParseInt(fields[2], 10, 64)
 	c := claims{user: string(user), version: version}
+	if t.Users[c.user].Hash == "" {
+		return claims{}, false // no login gives such a token, and a removed member could sign it for ever
+	}
 	return c, hmac.Equal([]byte(token), []byte(encodeSimple(t, c, second))) && now.Sub(time.Unix(second, 0)) <= s.life
 }
