@@ -12,13 +12,16 @@ echo "$1 up with $2" >>restarts.log
 END
 
 program deploy <<'END'
-agent=$1 version=$ETCD_WATCH_VALUE
-set -eo pipefail
-curl -fsS -X POST "$url/v2/barriers/ready-$version?count=6&name=$agent&ttl=60"
-lock=$(curl -fsS -X POST "$url/v2/locks/restart?limit=2&ttl=60&wait=true" | jq -r .id)
-./restart $agent $version
-curl -fsS -X DELETE $url/v2/locks/restart/$lock
-curl -fsS -X POST "$url/v2/barriers/done-$version?count=6&name=$agent&ttl=60"
+agent=$1 version=$ETCD_WATCH_VALUE run=$1-$(date +%s)
+send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
+await() { until curl -fsS -m 40 -X POST "$url/v2/$1&timeout=30" "${@:2}"; do sleep 1; done; }
+await "barriers/ready-$version?count=6&name=$agent" -H "Idempotency-Key: $run"
+lock=$url/v2/locks/restart/$(await "locks/restart?limit=2&ttl=20&wait=true" | jq -r .id)
+./restart $agent $version & work=$!
+while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lock | grep -q '"token"' || kill $work; done &
+wait $work || exit
+send -X DELETE $lock
+await "barriers/done-$version?count=6&name=$agent" -H "Idempotency-Key: $run"
 END
 
 program deploy-witanctl <<'END'
@@ -29,14 +32,12 @@ witanctl lock restart --limit 2 --ttl 1m -- ./restart $agent $version
 witanctl barrier done-$version 6 --name $agent --ttl 1m
 END
 
-# operate VERSION is the operator's part of a rollout.
-operate() {
-  local version=$1
-  run 'curl -sS --fail-with-body -X POST "$url/v2/barriers/ready-$version?count=6&name=operator&timeout=90s"'
-  expect '"passed":true'
-  run 'curl -sS --fail-with-body -X POST "$url/v2/barriers/done-$version?count=6&name=operator&timeout=90s"'
-  expect '"passed":true'
-}
+program operate <<'END'
+for step in ready done; do
+  curl -sS --fail-with-body -m 40 --retry 300 --retry-delay 1 --retry-max-time 300 --retry-all-errors -X POST \
+    "$url/v2/barriers/$step-$version?count=6&name=operator&timeout=30" -H "Idempotency-Key: operator-$(date +%s)" || exit
+done
+END
 
 # rolled_out VERSION checks that each agent has restarted once, and no more than two together.
 rolled_out() {
@@ -50,7 +51,7 @@ rolled_out() {
 
 step "Start witan, and five agents that deploy each change of /app/version: four with curl, one with witanctl"
 start_witan 1
-run 'tail -n +2 deploy deploy-witanctl'
+run 'tail -n +2 deploy deploy-witanctl operate'
 run 'curl -fsS $url/v2/keys/app/version -X PUT -d value=v1'
 index=$(jq .node.modifiedIndex <<<"$out")
 for agent in agent1 agent2 agent3 agent4; do
@@ -60,14 +61,14 @@ start agent5 'witanctl exec-watch /app/version --after-index $index --parallel 1
 
 step "One write notifies all five; a long poll with curl sees it too"
 next=$((index + 1))
-start poll 'curl -fsS "$url/v2/keys/app/version?wait=true&waitIndex=$next"'
+start poll 'curl -fsS "$url/v2/keys/app/version?wait=true&waitIndex=$next&timeout=30"'
 run 'curl -fsS $url/v2/keys/app/version -X PUT -d value=v2'
 finish poll || fail "the long poll has failed"
 run 'cat poll.log'
 expect '"value":"v2"'
 
 step "When all are ready they restart, two at a time"
-operate v2
+run 'version=v2 ./operate'
 rolled_out v2
 
 step "agent4 hangs. The next change halts before anything restarts, and the operator sees who is there"
@@ -84,5 +85,5 @@ assert "no agent has restarted" '[ ! -s restarts.log ]'
 
 step "agent4 runs again and gets the change that it has missed; the rollout goes on"
 resume agent4
-operate v3
+run 'version=v3 ./operate'
 rolled_out v3

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// TestE2EExamples runs all examples at the same time, whatever -parallel is: they mostly wait for TTLs.
+// TestE2EExamples runs all examples and faults.sh at the same time, whatever -parallel is: they mostly wait for TTLs.
 func TestE2EExamples(t *testing.T) {
 	bin := t.TempDir()
 	for _, name := range []string{"witan", "witanctl"} {
@@ -25,13 +25,16 @@ func TestE2EExamples(t *testing.T) {
 	for _, name := range names(t) {
 		all.Go(func() { t.Run(name, func(t *testing.T) { testExample(t, bin, name) }) })
 	}
+	for _, fault := range []string{"idle", "away", "lost"} {
+		all.Go(func() { t.Run("faults-"+fault, func(t *testing.T) { testExample(t, bin, "faults", fault) }) })
+	}
 	all.Wait()
 }
 
-func testExample(t *testing.T, bin, name string) {
+func testExample(t *testing.T, bin, name string, args ...string) {
 	const lastLines = 12
 	start := time.Now()
-	output, exitCode := runScript(t, bin, "./"+name+".sh")
+	output, exitCode := runScript(t, bin, append([]string{"./" + name + ".sh"}, args...)...)
 	switch {
 	case exitCode != 0 && os.Getenv("CI") == "" && strings.Contains(output, "FAILED: install with"):
 		t.Skip("SKIPPED:", output) // as witantest.Program does

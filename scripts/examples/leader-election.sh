@@ -20,11 +20,17 @@ fi
 # configure NAME ADDRESS writes NAME/patroni.yml. Patroni allows no ttl below 20 s. The settings
 # for a quick start (no passwords, no fsync) are not for production.
 configure() {
-  mkdir "$1"
+  mkdir -m 700 "$1"
+  [ -z "${WITANCTL_CA_FILE-}" ] || cp "$WITANCTL_CA_FILE" "$1/ca.crt"
   cat >"$1/patroni.yml" <<END
 scope: shop
 name: $1
-etcd3: {hosts: "${WITANCTL_ENDPOINTS//http:\/\//}"}
+etcd3:
+  hosts: "${WITANCTL_ENDPOINTS//${url%%:*}:\/\//}"
+  protocol: ${url%%:*}
+  ${WITANCTL_CA_FILE:+cacert: ca.crt}
+  ${WITANCTL_USERNAME:+username: $WITANCTL_USERNAME}
+  ${WITANCTL_USERNAME:+password: ${WITANCTL_PASSWORD@Q}}
 restapi: {listen: "$2:$api_port", connect_address: "$2:$api_port"}
 watchdog: {mode: "off"}
 bootstrap:
@@ -55,25 +61,26 @@ start_patroni() {
 heartbeat() {
   local name=$1
   while alive "${pid[$name]}"; do
-    curl -sS -m 5 -X PUT "$url/v2/keys/heartbeats/$name" -d value=up -d ttl=10 || true
+    curl -fsS -m 2 -X PUT "$url/v2/keys/heartbeats/$name" -d value=up -d ttl=10 || true
     sleep 2
   done
 }
 
 # scheduler stands for a program that must run on one machine only. It ends when the file NAME.quit exists.
 program scheduler <<'END'
-trap 'echo "$HOST is stopped" >>scheduler.log; exit' TERM
-echo "$HOST runs" >>scheduler.log
-until [ -e "$HOST.quit" ]; do sleep 0.2; done
+trap 'echo "$HOSTNAME is stopped" >>scheduler.log; exit' TERM
+echo "$HOSTNAME runs" >>scheduler.log
+until [ -e "$HOSTNAME.quit" ]; do sleep 0.2; done
 END
 
 program candidate <<'END'
-set -o pipefail
-id=$(curl -fsS "$url/v2/elections/scheduler?ttl=15&wait=true" -d $HOST | jq -r .id) || exit
-./scheduler &
-while kill -0 $! && curl -fsS -m 5 -X PUT $url/v2/elections/scheduler/$id; do sleep 2; done
-kill $!; wait
-curl -fsS -X DELETE $url/v2/elections/scheduler/$id
+send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
+until won=$(curl -fsS -m 40 "$url/v2/elections/scheduler?ttl=20&wait=true&timeout=30" -d "$HOSTNAME"); do sleep 1; done
+lease=$url/v2/elections/scheduler/$(jq -r .id <<<"$won")
+./scheduler & work=$!
+trap 'kill $work 2>/dev/null; wait $work; send -X DELETE $lease' EXIT
+while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lease | grep -q '"token"' || kill $work; done &
+wait $work
 END
 
 # candidates COUNT waits until the election has so many.
@@ -95,7 +102,7 @@ step "Start a cluster of three, and two PostgreSQL servers under Patroni."
 start_witan 3
 configure pg1 "$net.11"
 configure pg2 "$net.12"
-run 'grep -E "etcd3|ttl" pg1/patroni.yml'
+run 'grep -E "etcd3|hosts|ttl" pg1/patroni.yml'
 start_patroni pg1
 await "pg1 to be the primary" "curl -fsS http://$net.11:$api_port/primary"
 start_patroni pg2
@@ -127,18 +134,18 @@ run_fails 'psql "$db" -c "insert into orders values (2) on conflict do nothing"'
 
 step "While its lease runs out: any other program is elected with curl, or with witanctl."
 run 'tail -n +2 candidate'
-HOST=host-a start host-a ./candidate
+start host-a 'env HOSTNAME=host-a ./candidate'
 await_log scheduler 'host-a runs'
-HOST=host-b start host-b ./candidate
+start host-b 'env HOSTNAME=host-b ./candidate'
 candidates 2
-HOST=host-c start host-c 'witanctl elect scheduler host-c -- ./scheduler'
+start host-c 'env HOSTNAME=host-c witanctl elect scheduler host-c -- ./scheduler'
 candidates 3
 run 'curl -fsS $url/v2/elections/scheduler'
 expect '"value":"host-a"'
 token=$(jq .leader.token <<<"$out")
 say "The scheduler of host-a exits, so host-a resigns. That ends a long poll."
 touch host-a.quit
-run 'curl -fsS "$url/v2/elections/scheduler?wait=true&token=$token"'
+run 'curl -fsS "$url/v2/elections/scheduler?wait=true&token=$token&timeout=30"'
 expect '"value":"host-b"'
 id=$(jq -r .leader.id <<<"$out")
 finish host-a || fail "host-a could not resign"
@@ -156,9 +163,10 @@ run 'grep expire monitor.log'
 retry 'psql "$db" -c "insert into orders values (2) on conflict do nothing"'
 retry 'witanctl v3 get /service/shop/leader --print-value-only'
 expect '^pg2$'
+stop host-c
+[ -z "${EXAMPLE_ENV-}" ] || exit 0 # the members are not the example's to kill
 
 step "Kill each member of witan in turn. One of them is its leader, and one is the one that Patroni talks to."
-stop host-c
 leader_key='witanctl v3 get /service/shop/leader --write-out fields | grep -E "CreateRevision|Lease"'
 await "the leader key" "$leader_key"
 before=$out

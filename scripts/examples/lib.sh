@@ -11,6 +11,8 @@
 #   pid   the process id of each name that was given to start
 #
 # WITAN_BIN names the directory of the binaries (default: bin/ of the repository).
+# To use a cluster that exists, let EXAMPLE_ENV name a file of WITANCTL_ variables, such as the root.env of
+# `witan init`, and EXAMPLE_DNS a member's --listen-dns. The example's keys must be absent there, and stay behind.
 # The variables of this file start with _, so that they hide none of a command's.
 set -euo pipefail
 
@@ -21,8 +23,9 @@ _patience=90 # seconds to wait for anything; only a failing example uses them up
 
 # Nothing of the user's environment may send a program elsewhere: no endpoints, no proxy, no PGHOST.
 for _name in $(compgen -e); do
-  case $_name in PATH | TMPDIR | TERM | USER | LOGNAME | PWD | SHELLOPTS | BASHOPTS) ;; *) unset "$_name" ;; esac
+  case $_name in PATH | TMPDIR | TERM | USER | LOGNAME | PWD | SHELLOPTS | BASHOPTS | EXAMPLE_ENV | EXAMPLE_DNS) ;; *) unset "$_name" ;; esac
 done
+[ -z "${EXAMPLE_ENV-}" ] || EXAMPLE_ENV=$(realpath -e "$EXAMPLE_ENV")
 export PATH=$_bin:$PATH:/usr/sbin:/sbin LC_ALL=C.UTF-8
 
 # shellcheck source=processes.sh
@@ -128,9 +131,10 @@ free_port() {
 }
 
 # start_witan COUNT [FLAG]... starts the members witan1 to witanCOUNT, waits for them, and points
-# witanctl at them. In a flag, {ip} stands for the member's address.
+# witanctl at them. With EXAMPLE_ENV, it uses that cluster instead.
 start_witan() {
   local _n _urls=()
+  [ -z "${EXAMPLE_ENV-}" ] || { _use_cluster; return; }
   _client_port=$(free_port 12379) _peer_port=$(free_port 12480) _cluster='' _flags=("${@:2}")
   for ((_n = 1; _n <= $1; _n++)); do
     _cluster+=${_cluster:+,}witan$_n=http://$net.$_n:$_peer_port
@@ -144,12 +148,42 @@ start_witan() {
   show "export WITANCTL_ENDPOINTS=$WITANCTL_ENDPOINTS"
 }
 
+# start_witan_with_dns is start_witan for one member that serves DNS at $dns, on $dns_port.
+start_witan_with_dns() {
+  [[ -z ${EXAMPLE_ENV-} || -n ${EXAMPLE_DNS-} ]] || fail "set EXAMPLE_DNS to the --listen-dns of a member"
+  local _address=${EXAMPLE_DNS:-$net.1:$(free_port 8600)}
+  dns=${_address%:*} dns_port=${_address##*:}
+  say "witan has --listen-dns $_address"
+  start_witan 1 --listen-dns "$_address" --dns-max-stale 5s
+}
+
+# _use_cluster points witanctl and curl at the cluster of EXAMPLE_ENV, as docs/clients.md describes.
+# The file .password is for other programs.
+_use_cluster() {
+  local _url _host
+  set -a
+  # shellcheck source=/dev/null
+  source "$EXAMPLE_ENV"
+  set +a
+  IFS=, read -r url1 url2 url3 _ <<<"$WITANCTL_ENDPOINTS,$WITANCTL_ENDPOINTS,$WITANCTL_ENDPOINTS"
+  export url=$url1
+  say "The cluster is at $WITANCTL_ENDPOINTS."
+  [ -z "${WITANCTL_CA_FILE-}" ] || export CURL_CA_BUNDLE=$WITANCTL_CA_FILE
+  [ -n "${WITANCTL_USERNAME-}" ] || return 0
+  for _url in "$url1" "$url2" "$url3"; do
+    _host=${_url#*://} && _host=${_host%:*}
+    (umask 077 && echo "machine ${_host//[][]/} login $WITANCTL_USERNAME password $WITANCTL_PASSWORD" >>.netrc)
+  done
+  (umask 077 && echo "$WITANCTL_PASSWORD" >.password)
+  echo netrc-optional >>.curlrc
+}
+
 # start_member N starts one member of start_witan, also again after a crash. It does not wait.
 start_member() {
   local _client=http://$net.$1:$_client_port _peer=http://$net.$1:$_peer_port
   local _argv=(witan --name "witan$1" --data-dir "$tmp/witan$1" --initial-cluster "$_cluster"
     --listen-client-urls "$_client" --advertise-client-urls "$_client"
-    --listen-peer-urls "$_peer" --initial-advertise-peer-urls "$_peer" "${_flags[@]//'{ip}'/$net.$1}")
+    --listen-peer-urls "$_peer" --initial-advertise-peer-urls "$_peer" "${_flags[@]}")
   spawn "witan$1" "${_argv[*]@Q}"
 }
 

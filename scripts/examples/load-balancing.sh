@@ -5,7 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 need haproxy haproxy nginx nginx dig bind9-dnsutils curl curl jq jq busybox busybox
 
-port=$(free_port 8080) dns=$(free_port 8600)
+port=$(free_port 8080)
 web1=$net.11:$port web2=$net.12:$port web3=$net.13:$port
 haproxy=$net.21:$port nginx=$net.22:$port
 window=60 # requests over which shares are counted; a multiple of every sum of weights below
@@ -35,13 +35,13 @@ expect_shares() {
 status() { curl -s --max-time 60 -o /dev/null -w '%{http_code}\n' "http://$1/"; }
 
 step "Start witan with DNS, and register two web servers: one with curl, one with witanctl"
-start_witan 1 --listen-dns "{ip}:$dns" --dns-max-stale 5s
+start_witan_with_dns
 backend web1 "$web1"
 backend web2 "$web2"
 run 'curl -fsS -X PUT "$url/v2/services/web/web1?ttl=600" -d $web1'
 start register2 'witanctl register web $web2 --ttl 2m'
-await "both in DNS" '[ "$(dig @$net.1 -p $dns +short web.service.witan SRV | grep -c addr.witan)" = 2 ]'
-run 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV'
+await "both in DNS" '[ "$(dig @$dns -p $dns_port +short web.service.witan SRV | grep -c addr.witan)" = 2 ]'
+run 'dig @$dns -p $dns_port +short _web._tcp.service.witan SRV'
 
 step "HAProxy asks DNS; witanctl writes the configuration of nginx, and reloads it"
 # Neither balancer tries a request again, so that one sent to the wrong place would show.
@@ -49,7 +49,7 @@ cat >haproxy.cfg <<END
 global
   maxconn 100
 resolvers witan
-  nameserver witan1 $net.1:$dns
+  nameserver witan1 $dns:$dns_port
   accepted_payload_size 4096
   timeout resolve 500ms
   hold nx 1s
@@ -115,7 +115,7 @@ say "A renewal keeps the drain."
 run 'curl -fsS -X PUT "$url/v2/services/web/web1?ttl=600" -d $web1'
 assert "web1 has the weight 0" 'curl -fsS $url/v2/services/web/web1 | jq -e ".weight == 0"'
 expect_shares 'web2=15 web3=45'
-retry 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV | grep "^2 0 "'
+retry 'dig @$dns -p $dns_port +short _web._tcp.service.witan SRV | grep "^2 0 "'
 run 'curl -fsS -X DELETE $url/v2/services/web/web1'
 stop web1
 before=$(wc -l <haproxy-load.log) nginx_before=$(wc -l <nginx-load.log)

@@ -16,13 +16,18 @@ echo "$WORKER has done $job" >>jobs.log
 END
 
 program worker <<'END'
+set -o pipefail
+send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
+job=$(mktemp) || exit
+trap 'kill $(jobs -p) 2>/dev/null; rm "$job"' EXIT
 while true; do
-  claim=$(curl -fsS -X POST "$url/v2/queues/mail/claims?ttl=10&maxTries=3&wait=true") || { sleep 1; continue; }
-  id=$(jq -r .id <<<"$claim")
-  if jq -j .value <<<"$claim" | ./work
-  then curl -fsS -X DELETE "$url/v2/queues/mail/claims/$id"
-  else curl -fsS -X DELETE "$url/v2/queues/mail/claims/$id?retry=1s"
-  fi
+  id=$(curl -fsS -m 40 -D - -o "$job" -X POST "$url/v2/queues/mail/claims?raw=true&ttl=20&maxTries=3&wait=true&timeout=30" |
+    awk -F '[ \r]' 'tolower($1) == "x-witan-claim:" {print $2}') || { sleep 1; continue; }
+  [ "$id" ] || continue   # no job came in 30 s
+  claim=$url/v2/queues/mail/claims/$id
+  ./work <"$job" & work=$!
+  while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $claim | grep -q '"token"' || kill $work; done &
+  if wait $work; then send -X DELETE $claim; else send -X DELETE "$claim?retry=1s"; fi
 done
 END
 
@@ -32,10 +37,13 @@ mkdir running && sleep 0.5 && rmdir running && echo reported
 END
 
 program nightly <<'END'
-set -o pipefail
-lock=$(curl -fsS -X POST "$url/v2/locks/nightly?ttl=60&wait=true" | jq -r .id) || exit
-./report
-curl -fsS -X DELETE $url/v2/locks/nightly/$lock
+send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
+until held=$(curl -fsS -m 40 -X POST "$url/v2/locks/nightly?ttl=20&wait=true&timeout=30"); do sleep 1; done
+lock=$url/v2/locks/nightly/$(jq -r .id <<<"$held")
+./report & work=$!
+trap 'kill $work 2>/dev/null; wait $work; send -X DELETE $lock' EXIT
+while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lock | grep -q '"token"' || kill $work; done &
+wait $work
 END
 
 program bill <<'END'
@@ -58,7 +66,7 @@ expect '"holders":\[\],"waiters":\[\]'
 step "curl adds a job, and witanctl does it"
 run 'curl -fsS $url/v2/queues/mail/jobs -d one'
 expect '^\{"id":"[0-9]{20}"\}$'
-WORKER=witanctl run 'witanctl queue pop mail --ttl 10 --max-tries 3 -- ./work'
+WORKER=witanctl run 'witanctl queue pop mail --ttl 20 --max-tries 3 -- ./work'
 assert "the job is done" 'grep "witanctl has done one" jobs.log'
 
 step "Two workers use curl. Each job goes to one of them, and a delayed job waits for its time"
@@ -67,10 +75,12 @@ for name in worker1 worker2; do WORKER=$name start $name ./worker; done
 run 'curl -fsS "$url/v2/queues/mail/jobs?delay=1h" -d reminder'
 run 'witanctl queue push mail two'
 run 'curl -fsS $url/v2/queues/mail/jobs -d three'
-for job in two three; do await_log jobs "has done $job"; done
+echo greetings >letter
+run 'curl -fsS $url/v2/queues/mail/jobs --data-binary @letter -H "Idempotency-Key: letter-17" -m 5 --retry 5 --retry-all-errors'
+for job in two three greetings; do await_log jobs "has done $job"; done
 run 'grep done jobs.log'
 
-step "A worker is killed in the middle of a job; within the TTL of 10 s the job comes back"
+step "A worker is killed in the middle of a job; within the TTL of 20 s the job comes back"
 run 'curl -fsS $url/v2/queues/mail/jobs -d slow'
 await_log jobs 'takes slow'
 victim=${out%% *}
@@ -102,7 +112,7 @@ expect '"delayed":1,"failed":0'
 step "A holder of a lock stalls for longer than its TTL. Another takes over, and writes"
 run 'tail -n +2 bill'
 retry 'curl -fsS -X POST "$url/v2/locks/billing?ttl=3" -o first.json'
-run 'curl -fsS -X POST "$url/v2/locks/billing?ttl=60&wait=true" -o second.json'
+run 'curl -fsS -X POST "$url/v2/locks/billing?ttl=60&wait=true&timeout=30" -o second.json'
 run './bill fresh <second.json'
 
 step "The first holder wakes up and writes; witan refuses"

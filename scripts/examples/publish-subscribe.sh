@@ -6,17 +6,19 @@ source "$(dirname "$0")/lib.sh"
 need curl curl jq jq
 
 program bill <<'END'
-cat >>billed
+echo "$(cat)" >>billed
 END
 
 program billing <<'END'
 set -eo pipefail
 topic=$url/v2/topics/orders
-curl -fsS -X PUT $topic/subscribers/billing
+until curl -fsS -m 5 -X PUT $topic/subscribers/billing; do sleep 1; done
 while true; do
-  page=$(curl -fsS "$topic/messages?subscriber=billing&wait=true")
-  jq -r '.messages[].value' <<<"$page" | ./bill
-  curl -fsS -X PUT "$topic/subscribers/billing?position=$(jq -r .position <<<"$page")"
+  until page=$(curl -fsS -m 40 "$topic/messages?subscriber=billing&wait=true&timeout=30"); do sleep 1; done
+  jq -r 'select(.missed > 0) | "missed \(.missed) messages"' <<<"$page" >&2
+  jq -r '.messages[] | .valueBase64 // (.value | @base64)' <<<"$page" |
+    while read -r message; do base64 -d <<<"$message" | ./bill; done
+  until curl -fsS -m 5 -X PUT "$topic/subscribers/billing?position=$(jq -r .position <<<"$page")"; do sleep 1; done
 done
 END
 
@@ -41,7 +43,7 @@ await "billing to finish order 2" 'curl -fsS $url/v2/topics/orders/subscribers/b
 
 step "Kill billing, and publish while it is dead. A request that is repeated with its key publishes once."
 crash billing
-run 'curl -fsS $url/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3" --retry 3'
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3" -m 5 --retry 5 --retry-all-errors'
 first=$out
 run 'curl -fsS $url2/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3"'
 expect "$(jq -r .id <<<"$first")"

@@ -5,7 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 need dig bind9-dnsutils prometheus prometheus curl curl jq jq busybox busybox
 
-dns=$net.1 dns_port=$(free_port 8600) port=$(free_port 8080) prometheus=$net.4:$(free_port 9090)
+port=$(free_port 8080) prometheus=$net.4:$(free_port 9090)
 web1=$net.11:$port web2=$net.12:$port web3=$net.13:$port
 
 # addresses prints the A records of the service, and scraped the targets that Prometheus reaches.
@@ -16,12 +16,11 @@ scraped() {
 }
 
 program announce <<'END'
-while true; do curl -fsS -m 5 -X PUT "$url/v2/services/web/web3?ttl=15" -d $web3; sleep 3; done
+while true; do curl -fsS -m 2 -X PUT "$url/v2/services/web/web3?ttl=15" -d $web3; sleep 3; done
 END
 
 step "Start witan with DNS, and Prometheus. Its configuration names witan, and no instance."
-say "witan gets --listen-dns $dns:$dns_port --dns-max-stale 5s"
-start_witan 1 --listen-dns "$dns:$dns_port" --dns-max-stale 5s
+start_witan_with_dns
 cat >prometheus.yml <<END
 scrape_configs:
   - job_name: services
@@ -29,7 +28,12 @@ scrape_configs:
     metrics_path: /metrics.txt
     http_sd_configs:
       - url: $url/v2/services?format=prometheus&maxStale=5s
-        refresh_interval: 1s
+        refresh_interval: 1s${WITANCTL_CA_FILE:+
+        tls_config:
+          ca_file: $WITANCTL_CA_FILE}${WITANCTL_USERNAME:+
+        basic_auth:
+          username: $WITANCTL_USERNAME
+          password_file: .password}
     relabel_configs:
       - source_labels: [__meta_witan_service]
         target_label: job
@@ -64,7 +68,7 @@ find_web2() {
 }
 find_web2 'witanctl discover web --long'
 expect 'canary.*version=2'
-find_web2 'curl -fsS $url/v2/services/web | jq -r ".instances[].address"'
+find_web2 'curl -fsS $url/v2/services/web | jq -r ".instances[] | select(.weight > 0).address"'
 expect "^$web3$"
 find_web2 'curl -fsS "$url/v2/services/web?tag=canary"'
 expect_not "$web1"
@@ -82,7 +86,7 @@ await "web2 in the list" 'curl -fsS $url/v2/services/web | tee found | grep -F $
 next=$(jq .index+1 found)
 view=$(jq -r .view found)
 crash web2
-run 'curl -fsS "$url/v2/services/web?wait=true&waitIndex=$next&view=$view&timeout=60s" | jq -r ".instances[].address"'
+run 'curl -fsS "$url/v2/services/web?wait=true&waitIndex=$next&view=$view&timeout=30" | jq -r ".instances[] | select(.weight > 0).address"'
 await "web2 to leave DNS" '[ "$(addresses)" = "$net.11 $net.13" ]'
 retry 'dig @$dns -p $dns_port +short web.service.witan'
 expect "$net.11"
