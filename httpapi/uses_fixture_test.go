@@ -49,17 +49,22 @@ type usesCluster struct {
 	*clustertest.Cluster
 	m0, m1, m2 usesPort
 	calls      atomic.Int64 // of all servers to their members
+	changes    atomic.Int64 // the calls that have changed a key
 }
 
 // countedNode counts the reads, writes and watches of a server.
 type countedNode struct {
 	*cluster.Node
-	calls *atomic.Int64
+	calls, changes *atomic.Int64
 }
 
 func (n countedNode) Do(ctx context.Context, c store.Command, seen uint64) (cluster.Answer, error) {
 	n.calls.Add(1)
-	return n.Node.Do(ctx, c, seen)
+	a, err := n.Node.Do(ctx, c, seen)
+	if a.Event != nil || len(a.Batch) > 0 {
+		n.changes.Add(1)
+	}
+	return a, err
 }
 
 func (n countedNode) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
@@ -74,7 +79,7 @@ func (n countedNode) Watch(ctx context.Context, r watch.Request) (*watch.Watcher
 
 // serve starts one more server for member i, on that member's host.
 func (u *usesCluster) serve(i int, c httpapi.Config) usesPort {
-	return u.run(httpapi.NewServer(countedNode{u.Nodes[i], &u.calls}, c), u.Host(i))
+	return u.run(httpapi.NewServer(countedNode{u.Nodes[i], &u.calls, &u.changes}, c), u.Host(i))
 }
 
 func (u *usesCluster) run(s *httpapi.Server, h *simtest.Host) usesPort {
@@ -96,19 +101,14 @@ func (u *usesCluster) callsOf(f func()) int64 {
 	return u.calls.Load() - before
 }
 
-// expectNoChange fails if f changes a key.
+// expectNoChange fails if f changes a key. The index would not tell: members remove the names of earlier cases.
 func (u *usesCluster) expectNoChange(f func()) {
 	u.Helper()
-	index := func() (newest uint64) {
-		settle()
-		for _, g := range u.Nodes[0].Status().Groups {
-			newest = max(newest, g.Index)
-		}
-		return newest
-	}
-	before := index()
+	settle()
+	before := u.changes.Load()
 	f()
-	expectSame(u.T, "the index", index(), before)
+	settle()
+	expectSame(u.T, "the changes", u.changes.Load(), before)
 }
 
 func expectSame(t *testing.T, what string, got, want any) {

@@ -13,6 +13,7 @@
 //	queue.go and the rest  jobs: pick, claim, finish, delay, move, count
 //	topic.go, feed.go      publishing and reading; subscriber.go stores positions
 //	numbered.go            jobs and messages that were restored or copied
+//	names.go, fulldisk.go  what members must know of these keys to remove unused names, and on a full disk
 package coord
 
 // The directories below which names are kept.

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"context"
 	"path"
 	"slices"
 	"strings"
@@ -74,4 +75,16 @@ func (n Name) ShowsUse(key string) bool {
 		return true
 	}
 	return false
+}
+
+// leaveTrace makes sure that a queue goes once it is empty. Jobs alone look like any in-order keys, and a purge
+// removes the other traces. After a failure only an empty directory stays.
+func (q Queue) leaveTrace(ctx context.Context) {
+	key := q.dir(SweepName)
+	if _, swept := NameOf(key); !swept || q.Dir == QueuesDir {
+		return
+	}
+	if page, err := q.Keys.Get(ctx, key, Read{Limit: 1, Stale: true}); err == nil && !page.Found {
+		_, _ = q.Keys.Do(ctx, Op{Kind: Set, Key: key})
+	}
 }
