@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -119,7 +120,7 @@ func (t *target) diskUseOf(syncDelay time.Duration, work func() (units float64, 
 	meter := &syncMeter{pid: t.Members[0].Pid(), delay: syncDelay}
 	activeMeter.Store(meter)
 	defer activeMeter.Store(nil)
-	before, err := total(t.cluster, processWrites)
+	before, err := t.bytesWritten()
 	if err != nil {
 		return diskUse{}, err
 	}
@@ -127,8 +128,19 @@ func (t *target) diskUseOf(syncDelay time.Duration, work func() (units float64, 
 	if err != nil {
 		return diskUse{}, err
 	}
-	after, err := total(t.cluster, processWrites)
+	after, err := t.bytesWritten()
 	return diskUse{float64(after-before) / units, float64(meter.count.Load()) / units}, err
+}
+
+// bytesWritten reads the counter of the member's block device, which includes the file system's journal and other
+// processes. The process's own counter is the fallback. That counter charges a whole large folio for a write(2),
+// although only the changed blocks go to the disk, and so can overstate small appends seven times.
+func (t *target) bytesWritten() (int64, error) {
+	written, err := deviceWrites(t.Members[0].DataDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return total(t.cluster, processWrites)
+	}
+	return written, err
 }
 
 // everydayTable returns the table of --everyday, with a row for each workload and server.

@@ -41,6 +41,28 @@ func processWrites(pid int) (int64, error) {
 	return parseProcessWrites(string(text))
 }
 
+// deviceWrites flushes the page cache, and returns the bytes written to the block device that holds dir.
+func deviceWrites(dir string) (int64, error) {
+	var info unix.Stat_t
+	if err := unix.Stat(dir, &info); err != nil {
+		return 0, err
+	}
+	device := uint64(info.Dev) //nolint:unconvert // the type depends on the system
+	counters, err := os.Open(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(device), unix.Minor(device)))
+	if err != nil {
+		return 0, err
+	}
+	defer counters.Close()
+	unix.Sync()
+	var sectors int64
+	for range 7 { // the seventh counter is the sectors written, of 512 bytes on every device
+		if _, err := fmt.Fscan(counters, &sectors); err != nil {
+			return 0, fmt.Errorf("writes of a block device: %w", err)
+		}
+	}
+	return sectors * 512, nil
+}
+
 func parseProcessWrites(io string) (int64, error) {
 	var dirtied, cancelled int64 // pages of a file that is deleted in time never reach the disk
 	_, counters, _ := strings.Cut(io, "\nwrite_bytes:")
