@@ -35,7 +35,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			advice = `docs/services.md, "When one API is open", says which keys count.`
 		}
 		if s.IsOpen() && s.API == service.V2 {
-			advice = "If a v3 setting below /services/ was taken for an instance, move it and delete the v3 role witan-services. " + advice
+			advice = "If a v3 setting below /services/ was taken for an instance, move it and delete the v3 role " + service.MarkerRole + ". " + advice
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Reason)), advice)
 	}

@@ -14,6 +14,11 @@ import (
 // Dir is the directory that has a subdirectory for each service.
 const Dir = "/services"
 
+// MarkerRole is a v3 role without users or permissions. It records that v3 has had an instance, because v3 has no
+// directories, and an expired key leaves no trace after a compaction. Unlike a key, a role shows in no client's
+// range or watch, and only root can delete it.
+const MarkerRole = "witan-services"
+
 // The APIs that an instance can be from.
 const (
 	V2 = "v2"

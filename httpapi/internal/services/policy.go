@@ -19,11 +19,6 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// markerRole is a v3 role without users or permissions. It records that v3 has had an instance, because v3 has no
-// directories, and an expired key leaves no trace after a compaction. Unlike a key, a role shows in no client's
-// range or watch, and only root can delete it.
-const markerRole = "witan-services"
-
 // Policy decides whether keys that anybody may write are instances, while the other API's keys need a user
 // (docs/services.md, "When one API is open"). They are, unless the cluster keeps services in the guarded API.
 //
@@ -45,7 +40,7 @@ type Policy struct {
 
 	// While v2 is open and v3's roles are no evidence, watcher waits for v3's first instance.
 	watcher     v3kv.Watcher
-	sawInstance bool // protects the services until Run has added markerRole
+	sawInstance bool // protects the services until Run has added service.MarkerRole
 }
 
 // NewPolicy returns the Policy of a member. The caller must start Run.
@@ -149,7 +144,7 @@ func (p *Policy) readRoles() {
 		})
 	}
 	for name, role := range v3.Roles {
-		p.v3Roles = p.v3Roles || name == markerRole || slices.ContainsFunc(role.Permissions, func(granted v3auth.Permission) bool {
+		p.v3Roles = p.v3Roles || name == service.MarkerRole || slices.ContainsFunc(role.Permissions, func(granted v3auth.Permission) bool {
 			return granted.Write && namesInstances(string(granted.Key))
 		})
 	}

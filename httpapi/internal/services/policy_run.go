@@ -21,7 +21,7 @@ const (
 	warnInterval = 10 * time.Minute
 )
 
-// Run adds markerRole after v3's first instance, and logs instances that are left out, until ctx ends. Neither can
+// Run adds service.MarkerRole after v3's first instance, and logs instances that are left out, until ctx ends. Neither can
 // wait for a reader, since there may be none. Run sleeps while both APIs are equally guarded.
 func (p *Policy) Run(ctx context.Context, log zerolog.Logger) {
 	defer p.guard.OnChange(p.wake.Wake)()
@@ -56,7 +56,7 @@ func (p *Policy) reset() {
 	p.stopWatching()
 }
 
-// mark adds markerRole if it is due. It fails if another member was faster or there is no quorum; Run then looks again.
+// mark adds service.MarkerRole if it is due. It fails if another member was faster or there is no quorum; Run then looks again.
 func (p *Policy) mark(ctx context.Context, log zerolog.Logger) {
 	p.mu.Lock()
 	due := p.sawInstance
@@ -64,8 +64,8 @@ func (p *Policy) mark(ctx context.Context, log zerolog.Logger) {
 	if !due {
 		return
 	}
-	if _, err := p.guard.V3Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: markerRole}, nil); err == nil {
-		log.Info().Str("role", markerRole).Msg("added a v3 role to record that the cluster keeps services in v3")
+	if _, err := p.guard.V3Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: service.MarkerRole}, nil); err == nil {
+		log.Info().Str("role", service.MarkerRole).Msg("added a v3 role to record that the cluster keeps services in v3")
 	}
 }
 

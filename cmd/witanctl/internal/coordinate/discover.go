@@ -78,7 +78,8 @@ func (d *discovery) run(ctx context.Context, name string) error {
 
 func (d *discovery) warn(l servicelist.List) {
 	warning := l.Warning()
-	if warning == "" && l.HidesV3() && !slices.ContainsFunc(l.Services, func(s service.Service) bool { return len(s.Instances) > 0 }) {
+	found := slices.ContainsFunc(l.Services, func(s service.Service) bool { return len(s.Instances) > 0 })
+	if warning == "" && l.HidesV3() && (!found || cli.IsTerminal(d.app.Stderr)) { // v3 may have none, so a script that finds instances is spared
 		warning = service.HiddenV3
 	}
 	if warning != "" && warning != d.warned {
