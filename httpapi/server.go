@@ -85,6 +85,9 @@ type Config struct {
 	// the other has auth enabled. Empty means that the other's users guard them, or that they are rejected.
 	UnprotectedAPI string
 
+	// ClusterKey tells clients that the member runs with --cluster-key, so that the cluster has one set of users.
+	ClusterKey bool
+
 	// BcryptCost is the cost of new password hashes. 0 means 10.
 	BcryptCost int
 
@@ -263,7 +266,7 @@ func (s *Server) Start(b Backend) {
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
+		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, ClusterKey: c.ClusterKey, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
 		Backups:      s.backups,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})

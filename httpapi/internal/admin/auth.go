@@ -149,7 +149,10 @@ func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *
 func (s *Server) showCaller(w http.ResponseWriter, r *http.Request) error {
 	identity, err := s.config.Guard.Describe(r)
 	if err == nil {
-		reply.JSON(w, http.StatusOK, identity, "\n")
+		reply.JSON(w, http.StatusOK, struct {
+			access.Identity
+			ClusterKey bool `json:"clusterKey,omitempty"`
+		}{identity, s.config.ClusterKey}, "\n")
 	}
 	return err
 }

@@ -47,10 +47,11 @@ type Config struct {
 	ClusterID []string          // the value of X-Etcd-Cluster-Id, shared by all responses
 
 	// These are the fields of httpapi.Config.
-	AuthGuest string
-	Pprof     bool
-	NoConsole bool
-	Now       func() time.Time
+	AuthGuest  string
+	ClusterKey bool
+	Pprof      bool
+	NoConsole  bool
+	Now        func() time.Time
 
 	// Version returns the version of etcd for /version.
 	Version func() string

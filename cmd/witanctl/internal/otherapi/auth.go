@@ -58,9 +58,16 @@ func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
 }
 
 // HintNewUser says so if a user that was just added cannot log in, because only the other API's users count.
-func HintNewUser(ctx context.Context, app *cli.App) {
+func HintNewUser(ctx context.Context, app *cli.App) { hintUnused(ctx, app, user, "cannot log in") }
+
+// HintNewRole is HintNewUser for a role.
+func HintNewRole(ctx context.Context, app *cli.App) { hintUnused(ctx, app, role, "allows nothing") }
+
+func hintUnused(ctx context.Context, app *cli.App, what kind, effect string) {
 	v2, v3, ok := askAsGuest(ctx, app)
 	if api := loneauth.Without(v2.Enabled, v3.Enabled); ok && api == fmt.Sprintf("v%d", app.API) {
-		app.Hint(fmt.Sprintf("auth is enabled only in the %s API, so this user of %s cannot log in until %[2]s has auth enabled too", loneauth.Other(api), api))
+		other := map[string]string{"v2": "v3", "v3": "--api 2"}[api]
+		app.Hint(fmt.Sprintf("auth is enabled only in the %s API, so this %s of %s %s until %[3]s has auth enabled too; you may want to remove it and use 'witanctl %[5]s %[2]s add'",
+			loneauth.Other(api), what, api, effect, other))
 	}
 }

@@ -55,7 +55,7 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	}
 	var hint string
 	var finish func(patient bool)
-	ctx, nothing := cmd.Context(), new(atomic.Bool)
+	ctx, result := cmd.Context(), new(outcome)
 	begin := func() { finish = start(ctx, app, subjects, func(found string) { hint = found }) }
 	beside := looksAlways(app, subjects[0])
 	if beside {
@@ -64,9 +64,9 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 			finish(true) // once auth is on, its requests would be denied
 		}
 	}
-	cmd.SetContext(context.WithValue(ctx, nothingKey{}, nothing))
+	cmd.SetContext(context.WithValue(ctx, outcomeKey{}, result))
 	err := run()
-	missing := nothing.Load() || isMissing(err)
+	missing := result.nothing.Load() || isMissing(err)
 	if !beside {
 		if !missing {
 			return err
@@ -74,6 +74,9 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 		begin()
 	}
 	finish(missing || subjects[0].kind != keys)
+	if result.switched.Load() {
+		return err
+	}
 	if err != nil {
 		return cli.WithHint(err, hint)
 	}
@@ -87,13 +90,23 @@ func looksAlways(app *cli.App, s Subject) bool {
 	return !app.APIChosen && (cli.IsTerminal(app.Stderr) || s.kind == user || s.kind == role || s.kind == auth)
 }
 
-type nothingKey struct{}
+// outcome is what a command has reported through Found and Switched.
+type outcome struct{ nothing, switched atomic.Bool }
+
+type outcomeKey struct{}
+
+// Switched tells that a command has turned to the other API by itself, and so needs no hint.
+func Switched(ctx context.Context) {
+	if result, ok := ctx.Value(outcomeKey{}).(*outcome); ok {
+		result.switched.Store(true)
+	}
+}
 
 // Found tells whether a command has found what it was asked for. A command
 // calls it where finding nothing is no error, or not an error of the server.
 func Found(ctx context.Context, found bool) {
-	if nothing, ok := ctx.Value(nothingKey{}).(*atomic.Bool); ok {
-		nothing.Store(!found)
+	if result, ok := ctx.Value(outcomeKey{}).(*outcome); ok {
+		result.nothing.Store(!found)
 	}
 }
 

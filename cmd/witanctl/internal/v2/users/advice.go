@@ -26,8 +26,8 @@ func adviseOnName(app *cli.App, name string) {
 }
 
 // adviseOnRoles warns of granted roles that do not exist.
-func adviseOnRoles(ctx context.Context, app *cli.App, c *client.Client, granted []string) {
-	roles, err := c.Roles(ctx)
+func adviseOnRoles(ctx context.Context, app *cli.App, d directory, granted []string) {
+	roles, err := d.Roles(ctx)
 	for _, name := range granted {
 		if err == nil && !slices.ContainsFunc(roles, func(role client.Role) bool { return role.Name == name }) {
 			otherapi.Found(ctx, false)
@@ -37,8 +37,8 @@ func adviseOnRoles(ctx context.Context, app *cli.App, c *client.Client, granted 
 }
 
 // holdersOf returns the users that have a role.
-func holdersOf(ctx context.Context, c *client.Client, role string) (names []string) {
-	users, _ := c.Users(ctx)
+func holdersOf(ctx context.Context, d directory, role string) (names []string) {
+	users, _ := d.Users(ctx)
 	for _, user := range users {
 		if slices.ContainsFunc(user.Roles, func(r client.Role) bool { return r.Name == role }) {
 			names = append(names, user.Name)

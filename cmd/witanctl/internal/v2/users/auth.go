@@ -1,5 +1,5 @@
 // Package users has etcdctl's commands for access control: user, role and auth
-// (docs/internals/v2-contract.md §6.6).
+// (docs/internals/v2-contract.md §6.6). They also manage the users of v3; see directoryOf.
 package users
 
 import (
@@ -47,15 +47,15 @@ With a member down this takes about 7 s, and a warning names the member.`,
 }
 
 func setAuth(app *cli.App, enabled bool, message string) func(*cobra.Command, []string) error {
-	return app.ChangeRun(func(ctx context.Context, c *client.Client, _ []string) error {
-		if err := c.SetAuthEnabled(ctx, enabled); isUnconfirmed(err) {
+	return app.ChangeRun(inDirectory(app, func(ctx context.Context, d directory, _ []string) error {
+		if err := d.SetAuthEnabled(ctx, enabled); isUnconfirmed(err) {
 			warnf(app, "%v", err)
 		} else if err != nil {
 			return err
 		}
 		defer otherapi.HintAuth(ctx, app, enabled)
 		return app.Result(map[string]bool{"enabled": enabled}, "%s", message)
-	})
+	}))
 }
 
 // isUnconfirmed reports whether err says that auth is enabled, though a member is down.
@@ -72,9 +72,13 @@ func authStatusCommand(app *cli.App) *cobra.Command {
 		Example: "  witanctl -u alice auth status",
 		Args:    cobra.NoArgs,
 		RunE: app.PlainRun(func(ctx context.Context, c *client.Client, _ []string) error {
-			me, err := c.WhoAmI(ctx)
+			me, err := whoAmI(ctx, c)
 			if err != nil {
 				return err
+			}
+			if me.ClusterKey && me.GuardedBy != "" && !app.APIChosen {
+				me.Enabled = true
+				otherapi.Switched(ctx)
 			}
 			if !me.Enabled {
 				defer otherapi.HintAuth(ctx, app, false)

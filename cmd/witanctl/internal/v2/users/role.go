@@ -20,35 +20,38 @@ func roleCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "role", Short: "Manage roles and their permissions"}
 	cmd.AddCommand(&cobra.Command{
 		Use: "add ROLE", Short: "Create a role without permissions", Example: "  witanctl -u root role add app",
-		PreRunE: one, RunE: app.ChangeRun(r.add),
+		PreRunE: one, RunE: app.ChangeRun(inDirectory(app, r.add)),
 	}, &cobra.Command{
 		Use: "list", Short: "List the roles", Example: "  witanctl -u root role list",
-		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(r.list),
+		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(inDirectory(app, r.list)),
 	}, &cobra.Command{
 		Use: "get ROLE", Short: "Show the permissions of a role", Example: "  witanctl -u root role get guest",
-		PreRunE: one, RunE: app.PlainRun(r.get),
+		PreRunE: one, RunE: app.PlainRun(inDirectory(app, r.get)),
 	}, &cobra.Command{
 		Use: "remove ROLE", Short: "Remove a role", Example: "  witanctl -u root role remove app",
-		PreRunE: one, RunE: app.ChangeRun(r.remove),
+		PreRunE: one, RunE: app.ChangeRun(inDirectory(app, r.remove)),
 	},
 		r.changeCommand("grant", "Give a permission to a role", r.grant),
 		r.changeCommand("revoke", "Take a permission from a role", r.revoke))
 	return cmd
 }
 
-func (r roleCommands) add(ctx context.Context, c *client.Client, args []string) error {
-	if _, err := c.Role(ctx, args[0]); err == nil {
+func (r roleCommands) add(ctx context.Context, d directory, args []string) error {
+	if _, err := d.Role(ctx, args[0]); err == nil {
 		return cli.Plainf("Role %s already exists", args[0])
 	}
-	if err := c.AddRole(ctx, args[0]); err != nil {
+	if err := d.AddRole(ctx, args[0]); err != nil {
 		return err
 	}
 	adviseOnName(r.App, args[0])
+	if isV2(d) {
+		defer otherapi.HintNewRole(ctx, r.App)
+	}
 	return r.Result(map[string]string{"role": args[0]}, "Role %s created", args[0])
 }
 
-func (r roleCommands) list(ctx context.Context, c *client.Client, _ []string) error {
-	roles, err := c.Roles(ctx)
+func (r roleCommands) list(ctx context.Context, d directory, _ []string) error {
+	roles, err := d.Roles(ctx)
 	otherapi.Found(ctx, err != nil || len(roles) > 1) // root is always there
 	if err == nil && r.JSON() {
 		return r.PrintJSON(roles)
@@ -59,8 +62,8 @@ func (r roleCommands) list(ctx context.Context, c *client.Client, _ []string) er
 	return err
 }
 
-func (r roleCommands) get(ctx context.Context, c *client.Client, args []string) error {
-	role, err := c.Role(ctx, args[0])
+func (r roleCommands) get(ctx context.Context, d directory, args []string) error {
+	role, err := d.Role(ctx, args[0])
 	if err != nil {
 		return err
 	}
@@ -74,35 +77,35 @@ func formatPermissions(p client.Permissions) string {
 	return list("KV Read:", p.KV.Read) + "\n" + list("KV Write:", p.KV.Write)
 }
 
-func (r roleCommands) remove(ctx context.Context, c *client.Client, args []string) error {
-	holders := holdersOf(ctx, c, args[0])
-	if err := c.RemoveRole(ctx, args[0]); err != nil {
+func (r roleCommands) remove(ctx context.Context, d directory, args []string) error {
+	holders := holdersOf(ctx, d, args[0])
+	if err := d.RemoveRole(ctx, args[0]); err != nil {
 		return err
 	}
-	if len(holders) > 0 {
+	if len(holders) > 0 && isV2(d) { // v3 takes the role from its users
 		warnf(r.App, "a new role %s would apply to %s again; 'witanctl user revoke' prevents that", args[0], strings.Join(holders, ", "))
 	}
 	return r.Result(map[string]string{"role": args[0]}, "Role %s removed", args[0])
 }
 
-func (r roleCommands) grant(ctx context.Context, c *client.Client, role string, access client.Access) error {
-	err := c.GrantAccess(ctx, role, access)
+func (r roleCommands) grant(ctx context.Context, d directory, role string, access client.Access) error {
+	err := d.GrantAccess(ctx, role, access)
 	if err == nil {
 		adviseOnPattern(r.App, slices.Concat(access.Read, access.Write)[0])
 	}
 	return err
 }
 
-func (r roleCommands) revoke(ctx context.Context, c *client.Client, role string, access client.Access) error {
-	before, unknown := c.Role(ctx, role)
-	err := c.RevokeAccess(ctx, role, access)
+func (r roleCommands) revoke(ctx context.Context, d directory, role string, access client.Access) error {
+	before, unknown := d.Role(ctx, role)
+	err := d.RevokeAccess(ctx, role, access)
 	if unknown == nil && role != "root" {
 		adviseOnRevocation(r.App, before, access)
 	}
 	return err
 }
 
-func (r roleCommands) changeCommand(verb, short string, change func(context.Context, *client.Client, string, client.Access) error) *cobra.Command {
+func (r roleCommands) changeCommand(verb, short string, change func(context.Context, directory, string, client.Access) error) *cobra.Command {
 	var f accessFlags
 	cmd := &cobra.Command{
 		Use:     verb + " ROLE --path PATTERN --read|--write|--readwrite",
@@ -114,7 +117,11 @@ func (r roleCommands) changeCommand(verb, short string, change func(context.Cont
 			if err != nil {
 				return err
 			}
-			if err := change(ctx, c, args[0], access); err != nil {
+			d, err := directoryOf(ctx, r.App, c, func() error { _, err := c.Role(ctx, args[0]); return err })
+			if err != nil {
+				return err
+			}
+			if err := change(ctx, d, args[0], access); err != nil {
 				return err
 			}
 			return r.Result(map[string]string{"role": args[0]}, "Role %s updated", args[0])

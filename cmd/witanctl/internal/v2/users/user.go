@@ -34,13 +34,13 @@ func userCommand(app *cli.App) *cobra.Command {
 		},
 	}, &cobra.Command{
 		Use: "list", Short: "List the users", Example: "  witanctl -u root user list",
-		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(u.list),
+		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(inDirectory(app, u.list)),
 	}, &cobra.Command{
 		Use: "get USER", Short: "Show the roles of a user", Example: "  witanctl -u root user get alice",
-		PreRunE: one, RunE: app.PlainRun(u.get),
+		PreRunE: one, RunE: app.PlainRun(inDirectory(app, u.get)),
 	}, &cobra.Command{
 		Use: "remove USER", Short: "Remove a user", Example: "  witanctl -u root user remove alice",
-		PreRunE: one, RunE: app.ChangeRun(u.remove),
+		PreRunE: one, RunE: app.ChangeRun(inDirectory(app, u.remove)),
 	},
 		u.changeCommand("grant", "Give roles to a user", u.grant),
 		u.changeCommand("revoke", "Take roles from a user", u.revoke))
@@ -52,8 +52,12 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	if err != nil {
 		return err
 	}
+	d, err := directoryOf(ctx, u.App, c, nil)
+	if err != nil {
+		return err
+	}
 	// The server would create a user whose name is mistyped, and change the password of one that exists.
-	users, err := c.Users(ctx)
+	users, err := d.Users(ctx)
 	if err != nil && !create {
 		return err
 	}
@@ -75,7 +79,7 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	}
 	ctx, cancel := u.Bounded(ctx)
 	defer cancel()
-	if err := c.SetUser(ctx, name, password); err != nil {
+	if err := d.SetUser(ctx, name, password); err != nil {
 		return err
 	}
 	if given && strings.Contains(password, ":") {
@@ -88,12 +92,14 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	if hasUser(users, name) {
 		warnf(u.App, "the user %s existed already; its password is replaced, and it keeps its roles", name)
 	}
-	defer otherapi.HintNewUser(ctx, u.App)
+	if isV2(d) {
+		defer otherapi.HintNewUser(ctx, u.App)
+	}
 	return u.Result(map[string]string{"user": name}, "User %s created", name)
 }
 
-func (u userCommands) list(ctx context.Context, c *client.Client, _ []string) error {
-	users, err := c.Users(ctx)
+func (u userCommands) list(ctx context.Context, d directory, _ []string) error {
+	users, err := d.Users(ctx)
 	otherapi.Found(ctx, err != nil || len(users) > 0)
 	if err == nil && u.JSON() {
 		return u.PrintJSON(append([]client.User{}, users...))
@@ -104,8 +110,8 @@ func (u userCommands) list(ctx context.Context, c *client.Client, _ []string) er
 	return err
 }
 
-func (u userCommands) get(ctx context.Context, c *client.Client, args []string) error {
-	user, err := c.User(ctx, args[0])
+func (u userCommands) get(ctx context.Context, d directory, args []string) error {
+	user, err := d.User(ctx, args[0])
 	if err != nil {
 		return err
 	}
@@ -116,29 +122,29 @@ func (u userCommands) get(ctx context.Context, c *client.Client, args []string) 
 	return u.Result(user, "User: %s\nRoles: %s", user.Name, strings.Join(roles, " "))
 }
 
-func (u userCommands) remove(ctx context.Context, c *client.Client, args []string) error {
-	if err := c.RemoveUser(ctx, args[0]); err != nil {
+func (u userCommands) remove(ctx context.Context, d directory, args []string) error {
+	if err := d.RemoveUser(ctx, args[0]); err != nil {
 		return err
 	}
 	return u.Result(map[string]string{"user": args[0]}, "User %s removed", args[0])
 }
 
-func (u userCommands) grant(ctx context.Context, c *client.Client, user string, roles []string) error {
+func (u userCommands) grant(ctx context.Context, d directory, user string, roles []string) error {
 	if slices.Contains(roles, "") {
 		return cli.Plainf("--roles has an empty name")
 	}
-	err := c.GrantRoles(ctx, user, roles...)
-	if err == nil {
-		adviseOnRoles(ctx, u.App, c, roles)
+	err := d.GrantRoles(ctx, user, roles...)
+	if err == nil && isV2(d) { // v3 rejects a missing role
+		adviseOnRoles(ctx, u.App, d, roles)
 	}
 	return err
 }
 
-func (u userCommands) revoke(ctx context.Context, c *client.Client, user string, roles []string) error {
-	return c.RevokeRoles(ctx, user, roles...)
+func (u userCommands) revoke(ctx context.Context, d directory, user string, roles []string) error {
+	return d.RevokeRoles(ctx, user, roles...)
 }
 
-func (u userCommands) changeCommand(verb, short string, change func(context.Context, *client.Client, string, []string) error) *cobra.Command {
+func (u userCommands) changeCommand(verb, short string, change func(context.Context, directory, string, []string) error) *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
 		Use:     verb + " USER --roles ROLE[,ROLE...]",
@@ -149,7 +155,11 @@ func (u userCommands) changeCommand(verb, short string, change func(context.Cont
 			if len(roles) == 0 {
 				return cli.Plainf("No roles specified; please use `--roles`")
 			}
-			if err := change(ctx, c, args[0], roles); err != nil {
+			d, err := directoryOf(ctx, u.App, c, func() error { _, err := c.User(ctx, args[0]); return err })
+			if err != nil {
+				return err
+			}
+			if err := change(ctx, d, args[0], roles); err != nil {
 				return err
 			}
 			return u.Result(map[string]string{"user": args[0]}, "User %s updated", args[0])

@@ -130,6 +130,10 @@ func (p *permissions) grant(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if prefix, star := strings.CutSuffix(args[2], "*"); star {
+		what := map[bool]string{true: "one key", false: "taken literally"}[len(end) == 0]
+		p.app.Warnf("Warning: * is no wildcard here, so %q is %s; for the keys below it, give --prefix %s", args[2], what, cli.ShellQuote(prefix))
+	}
 	return change(p.app, func(ctx context.Context, c pb.AuthClient, _ []string) (output.Result, error) {
 		perm := &authpb.Permission{PermType: authpb.Permission_Type(kind), Key: key, RangeEnd: end}
 		r, err := c.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: args[0], Perm: perm})
