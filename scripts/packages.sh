@@ -15,6 +15,7 @@ package_version() {
 }
 
 mkdir -p "$3"
+sed -f deployments/packages/etcd-service.sed deployments/packages/witan.service >bin/etcd.service
 for package in witan witan-etcd; do
   for format in deb rpm; do
     VERSION=$(package_version "$1") ARCH=$2 \

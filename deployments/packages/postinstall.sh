@@ -23,6 +23,9 @@ esac
 systemctl daemon-reload || true
 if systemctl --quiet is-active witan.service; then
   echo "witan: the old version still runs. On one member at a time: systemctl restart witan"
+elif [ "$(readlink /usr/bin/etcd)" = witan ] && systemctl --quiet is-active etcd.service; then
+  echo "witan: the old version still runs. On one member at a time: systemctl restart etcd"
 else
   echo "witan: edit /etc/witan/witan.conf, then: systemctl enable --now witan"
+  echo "witan: for TLS and users, begin with 'witan init': see /usr/share/doc/witan/operations.md"
 fi
