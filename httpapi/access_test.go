@@ -134,7 +134,12 @@ var accessRows = map[string]accessRow{
 	"/v2/barriers/{name}":       {rankReader, rankWriter, "/v2/barriers/app?count=1", ""},
 
 	"/v2/queues":                          {read: rankReader, write: rankRoot},
-	"/v2/queues/{name}":                   {rankReader, rankRoot, "/v2/queues/app", ""},
+	"/v2/queues/{name}":                   {rankReader, rankWriter, "/v2/queues/app", ""},
+	"/v2/queues/{name}/jobs/{id}":         {rankReader, rankWriter, "/v2/queues/app/jobs/1", ""},
+	"/v2/queues/{name}/batch/jobs":        {rankReader, rankWriter, "/v2/queues/app/batch/jobs?maxDepth=9", `{"jobs":[{"value":""}]}`},
+	"/v2/queues/{name}/batch/claims":      {rankReader, rankWriter, "/v2/queues/app/batch/claims", ""},
+	"/v2/queues/{name}/batch/renew":       {rankReader, rankWriter, "/v2/queues/app/batch/renew", `{"ids":["1.a"]}`},
+	"/v2/queues/{name}/batch/finish":      {rankReader, rankWriter, "/v2/queues/app/batch/finish", `{"ids":["1.a"]}`},
 	"/v2/queues/{name}/jobs":              {rankReader, rankWriter, "/v2/queues/app/jobs", ""},
 	"/v2/queues/{name}/claims":            {rankReader, rankWriter, "/v2/queues/app/claims", ""},
 	"/v2/queues/{name}/claims/{id}":       {rankReader, rankWriter, "/v2/queues/app/claims/1." + heldID, ""},

@@ -143,7 +143,7 @@ type usesAnswer struct {
 	Check                                      json.RawMessage
 	Leader                                     *usesAnswer
 
-	Holders, Waiters, Messages, Jobs, Subscribers, Locks, Elections, Queues, Topics usesList
+	Holders, Waiters, Messages, Jobs, Claims, Subscribers, Locks, Elections, Queues, Topics usesList
 
 	url    string // Location
 	header http.Header

@@ -935,18 +935,81 @@ paths:
         {"id":"…"}
         $ curl 'http://127.0.0.1:2379/v2/queues/mail/jobs?delay=24h' -d 'remind ada'
         {"id":"…"}
-      parameters:
+      parameters: &addParameters
         - name: delay
           in: query
           description: The job is due only after this time, as a duration or in seconds.
           schema: { type: string }
+        - name: maxDepth
+          in: query
+          description: Add nothing, with status 409, if more than this many jobs would then be ready, claimed or delayed. Requests that other members serve at the same moment are not counted.
+          schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/idempotencyKey'
       requestBody: { $ref: '#/components/requestBodies/PlainValue' }
       responses:
         '201':
           description: The job is in the queue.
-          headers: *indexHeaders
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Location: { description: The URL at which GET shows the job and DELETE cancels it., schema: { type: string } }
           content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
+        '409': { $ref: '#/components/responses/Error' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    get:
+      tags: [queues]
+      operationId: listJobs
+      summary: List the jobs
+      description: Ready and claimed jobs come first, then delayed jobs, then failed jobs. A page ends early at 4 MiB of values.
+      parameters: &jobsParameters
+        - $ref: '#/components/parameters/pageLimit'
+        - $ref: '#/components/parameters/pageAfter'
+      responses:
+        '200':
+          description: A page of jobs.
+          headers: *pageHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobPage' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [queues], operationId: headJobs, summary: The headers of the list of jobs, parameters: *jobsParameters, responses: *headResponses }
+
+  /v2/queues/{name}/jobs/{id}:
+    parameters:
+      - *useName
+      - name: id
+        in: path
+        required: true
+        description: Below `jobs`, the `id` of the job.
+        schema: { type: string }
+        example: '00000000000000000012'
+    get:
+      tags: [queues]
+      operationId: getJob
+      summary: Show a job
+      responses:
+        '200':
+          description: The job.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Job' } } }
+        '404': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head: { tags: [queues], operationId: headJob, summary: The headers of a job, responses: *headResponses }
+    delete:
+      tags: [queues]
+      operationId: cancelJob
+      summary: Cancel a job in any state
+      description: If a worker has the job, its next renewal gets 404.
+      parameters:
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: The job is gone.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
+        '404': { $ref: '#/components/responses/Error' }
         '422': { $ref: '#/components/responses/KeyReused' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
@@ -959,11 +1022,21 @@ paths:
       summary: Claim the oldest job that is due
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/queues/mail/claims?ttl=600&wait=true' -XPOST
-        {"id":"…","ttl":600,"token":…,"key":"/queues/mail/claims/…","check":{…},"job":"…","try":1,"value":"welcome ada"}
+        {"id":"…","ttl":600,"token":…,"key":"/queues/mail/claims/…","check":{…},"queue":"mail","job":"…","try":1,"value":"welcome ada"}
       description: No other worker gets the job while the claim lasts. If the claim expires, the job is handed out again.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
-        - name: maxTries
+        - name: raw
+          in: query
+          description: In claiming a job, respond with the job's bytes as the body, and with the claim in headers.
+          schema: { type: boolean }
+        - &also
+          name: also
+          in: query
+          description: Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
+          schema: { type: array, maxItems: 9, items: { type: string } }
+        - &maxTries
+          name: maxTries
           in: query
           description: A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
@@ -972,9 +1045,20 @@ paths:
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '201':
-          description: The claim, with the job's value.
-          headers: *heldHeaders
-          content: { application/json: { schema: { $ref: '#/components/schemas/Claim' } } }
+          description: The claim, with the job's value. With `raw`, only the value.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            Location: { description: 'The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request.', schema: { type: string } }
+            X-Witan-Claim: { description: 'With `raw`, the id of the claim, percent-encoded.', schema: { type: string } }
+            X-Witan-Job: { description: 'With `raw`, the id of the job, percent-encoded.', schema: { type: string } }
+            X-Witan-Queue: { description: 'With `raw`, the name of the queue, percent-encoded.', schema: { type: string } }
+            X-Witan-Tries: { description: 'With `raw`, 1 for the first claim of the job.', schema: { type: integer } }
+            X-Witan-Token: { description: 'With `raw`, the fencing token.', schema: { type: integer, format: int64 } }
+            X-Witan-TTL: { description: 'With `raw`, the seconds that the claim lasts.', schema: { type: integer, format: int64 } }
+          content:
+            application/json: { schema: { $ref: '#/components/schemas/Claim' } }
+            application/octet-stream: { schema: { type: string, format: binary }, example: welcome ada }
         '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
         '422': { $ref: '#/components/responses/KeyReused' }
@@ -1008,19 +1092,110 @@ paths:
     delete:
       tags: [queues]
       operationId: finishJob
-      summary: Finish a job, or give it back
-      description: Without `retry` the job is done, and leaves the queue. After 404 this request has not changed the job.
+      summary: Finish a job, give it back, or set it aside
+      description: Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
       parameters:
         - name: retry
           in: query
           description: The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it is set aside as failed.
           schema: { type: string }
+        - name: fail
+          in: query
+          description: Set the job aside as failed at once, for this reason of up to 1,024 bytes.
+          schema: { type: string }
+        - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
           description: The claim has ended.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
         '404': { $ref: '#/components/responses/Lost' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/batch/jobs:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: addJobs
+      summary: Add up to 100 jobs
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/queues/sms/batch/jobs --json '{"jobs":[{"value":"a"},{"value":"b"}]}'
+        {"jobs":[{"id":"…"},{"id":"…"}]}
+      description: All jobs are added, in their order, or none.
+      parameters: *addParameters
+      requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/NewJobs' } } } }
+      responses:
+        '201':
+          description: The ids, in the order of the request.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/AddedJobs' } } }
+        '409': { $ref: '#/components/responses/Error' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/batch/claims:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: claimJobs
+      summary: Claim up to 100 jobs
+      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one.
+      parameters:
+        - name: count
+          in: query
+          description: In a batch of claims, the most jobs to claim.
+          schema: { type: integer, minimum: 1, maximum: 100, default: 10 }
+        - *also
+        - *maxTries
+        - $ref: '#/components/parameters/holdTTL'
+        - $ref: '#/components/parameters/waitForTurn'
+        - $ref: '#/components/parameters/waitTimeout'
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '201':
+          description: The claims, oldest job first.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Claims' } } }
+        '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
+        '410': { $ref: '#/components/responses/AlreadyEnded' }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/batch/renew:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: renewClaims
+      summary: Renew up to 100 claims
+      parameters: *renewParameters
+      requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/ClaimIDs' } } } }
+      responses:
+        '200':
+          description: All claims that are not in `lost` are renewed.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/LostClaims' } } }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/queues/{name}/batch/finish:
+    parameters: [*useName]
+    post:
+      tags: [queues]
+      operationId: finishJobs
+      summary: Finish up to 100 jobs
+      parameters:
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/ClaimIDs' } } } }
+      responses:
+        '200':
+          description: The jobs of all claims that are not in `lost` are done.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/LostClaims' } } }
+        '422': { $ref: '#/components/responses/KeyReused' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
 
@@ -1043,6 +1218,26 @@ paths:
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
     head: { tags: [queues], operationId: headQueue, summary: The headers of a queue, parameters: *countParameters, responses: *headResponses }
+    delete:
+      tags: [queues]
+      operationId: purgeQueue
+      summary: Remove all jobs of a queue
+      parameters:
+        - name: all
+          in: query
+          required: true
+          description: In purging a queue, `true` confirms that jobs in every state are removed.
+          schema: { type: boolean }
+          example: true
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: The queue is empty.
+          headers: *indexHeaders
+          content: { application/json: { schema: { $ref: '#/components/schemas/Queue' } } }
+        '422': { $ref: '#/components/responses/KeyReused' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
 
   /v2/queues/{name}/failed:
     parameters: [*useName]
@@ -3976,7 +4171,7 @@ components:
       example: { message: 2 of 3 are at the barrier, count: 3, present: [a, b], left: [], missing: [c] }
     Item:
       type: object
-      description: A job or a message.
+      description: A message.
       required: [id]
       properties:
         id: { type: string }
@@ -3991,19 +4186,70 @@ components:
         token: *fencingToken
         key: { type: string }
         check: { $ref: '#/components/schemas/BatchOp' }
+        queue: { type: string, description: The name of the job's queue. }
         job: { type: string, description: The id of the job. }
         try: { type: integer, description: 1 for the job's first claim. }
         value: { type: string }
         valueBase64: *valueBase64
-      example:
+      example: &claim
         id: 00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1
         ttl: 60
         token: 14
         key: /queues/mail/claims/00000000000000000012
         check: { op: check, key: /queues/mail/claims/00000000000000000012, prevValue: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1 }
+        queue: mail
         job: '00000000000000000012'
         try: 1
         value: welcome ada
+    Claims:
+      type: object
+      required: [claims]
+      properties:
+        claims: { type: array, items: { $ref: '#/components/schemas/Claim' } }
+      example: { claims: [*claim] }
+    ClaimIDs:
+      type: object
+      required: [ids]
+      properties:
+        ids: { type: array, minItems: 1, maxItems: 100, items: { type: string }, description: 'The `id` of each claim, and not that of its job.' }
+      example: { ids: [00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1] }
+    LostClaims:
+      type: object
+      required: [lost]
+      properties:
+        lost: { type: array, items: { type: string }, description: The ids of the claims that had expired or ended. }
+      example: { lost: [] }
+    NewJob:
+      type: object
+      description: A job has either `value` or `valueBase64`.
+      properties:
+        value: { type: string }
+        valueBase64: *valueBase64
+    NewJobs:
+      type: object
+      required: [jobs]
+      properties:
+        jobs: { type: array, minItems: 1, maxItems: 100, items: { $ref: '#/components/schemas/NewJob' } }
+      example: { jobs: [{ value: welcome ada }] }
+    AddedJobs:
+      type: object
+      required: [jobs]
+      properties:
+        jobs: { type: array, items: { $ref: '#/components/schemas/Receipt' } }
+      example: { jobs: [{ id: '00000000000000000012' }] }
+    Job:
+      type: object
+      required: [id]
+      properties:
+        id: { type: string }
+        value: { type: string }
+        valueBase64: *valueBase64
+        state: { type: string, description: '`ready`, `claimed`, `delayed` or `failed`.' }
+        tries: { type: integer, description: How often the job was claimed. }
+        age: { type: integer, format: int64, description: 'Seconds since the job was added, was delayed, became due or failed. It is missing if that is older than the history of events.' }
+        due: { type: string, format: date-time, description: When a delayed job is due. }
+        reason: { type: string, description: The `fail` with which a worker has set the job aside. }
+      example: &job { id: '00000000000000000012', value: welcome ada, state: failed, tries: 1, age: 42, reason: no such mailbox }
     JobState:
       type: object
       required: [job, state]
@@ -4015,9 +4261,9 @@ components:
       type: object
       required: [jobs]
       properties:
-        jobs: { type: array, items: { $ref: '#/components/schemas/Item' } }
+        jobs: { type: array, items: { $ref: '#/components/schemas/Job' } }
         after: *nextPage
-      example: { jobs: [{ id: '00000000000000000012', value: welcome ada }] }
+      example: { jobs: [*job] }
     Queue:
       type: object
       required: [name, ready, claimed, delayed, failed]
@@ -4200,6 +4446,7 @@ components:
         enabled: { type: boolean, description: Whether v2 has auth enabled. }
         locked: { type: boolean, description: 'True if the keys are refused to everybody, because only v3 has auth enabled. Otherwise it is left out.' }
         guardedBy: { type: string, description: '`v3` while the users of v3 guard the keys. The user and the roles are then those of v3, and the permissions are the paths in their ranges.' }
+        clusterKey: { type: boolean, description: 'The member runs with a cluster key, so the cluster has one set of users.' }
         user: { type: string, description: Empty for a guest and while auth is disabled. }
         method: { type: string, description: '`password`, `certificate` or `none`; for a user of v3 also `token`.' }
         roles: { type: array, items: { type: string } }

@@ -129,7 +129,7 @@ func TestLineCacheEqualsListing(t *testing.T) {
 // Whatever happens between looks, and between the reads of one, the next look picks what a full read would.
 func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 	eachSeed(t, func(keys *tree, random *rand.Rand) error {
-		w := worker{Queue: Queue{Store: Store{Keys: keys, Local: &Local{}}, Dir: "/q"}, shared: newSlot[queueCursor]()}
+		w := worker{Queue: Queue{Store: Store{Keys: keys, Local: &Local{}}, Dir: "/q"}, shared: newSlot[queueCursor](), count: 1}
 		var attempts []string
 		wrote := false // whether the oldest attempt has written its claim
 		change := func() {
@@ -154,7 +154,7 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 				keys.put(w.key(claimsDir, attempts[0]), true, false)
 				wrote = true
 			default:
-				w.settle(attempts[0], wrote && n%4 > 0)
+				w.settle(attempts[:1], map[string]bool{attempts[0]: wrote && n%4 > 0})
 				attempts, wrote = attempts[1:], false
 			}
 		}
@@ -168,17 +168,58 @@ func TestQueueCursorFindsOldestFreeJob(t *testing.T) {
 				keys.between = change
 			}
 			s, err := w.look(t.Context())
-			for tries := 0; keys.between == nil && s.id != "" && !slices.Contains(free, s.id) && tries < 3*jobsAhead; tries++ {
-				w.settle(s.id, true) // the attempt finds it claimed or gone
+			for tries := 0; keys.between == nil && s.ids != nil && !slices.Contains(free, s.ids[0]) && tries < 3*jobsAhead; tries++ {
+				w.settle(s.ids, map[string]bool{s.ids[0]: true}) // the attempt finds it claimed or gone
 				s, err = w.look(t.Context())
 			}
-			if err != nil || keys.between == nil && s.id != free[0] {
-				return errors.Join(err, fmt.Errorf("picked %q of the free jobs %q", s.id, free))
+			if err != nil || keys.between == nil && strings.Join(s.ids, " ") != free[0] {
+				return errors.Join(err, fmt.Errorf("picked %q of the free jobs %q", s.ids, free))
 			}
-			if s.id != "" {
-				attempts = append(attempts, s.id)
+			attempts = append(attempts, s.ids...)
+		}
+		return nil
+	})
+}
+
+// A tally that stops at a limit and goes on later agrees with a full count.
+func TestTallyCountsJobs(t *testing.T) {
+	eachSeed(t, func(keys *tree, random *rand.Rand) error {
+		q := Queue{Store: Store{Keys: shortPages{keys}, Local: &Local{}}, Dir: "/q"}
+		change := func() {
+			dir := []string{jobsDir, delayedDir, claimsDir}[random.IntN(3)]
+			key := q.key(dir, fmt.Sprint(random.IntN(20)))
+			switch n := random.IntN(100); {
+			case n < 1:
+				keys.remove(q.dir(dir))
+			case n < 3:
+				keys.cleared = keys.index()
+			case n < 6 || keys.files[key].Key == "":
+				keys.put(key, false, false)
+			default:
+				keys.remove(key)
+			}
+		}
+		var counted tally
+		for range 200 {
+			change()
+			if keys.between = nil; random.IntN(2) == 0 {
+				keys.between = change
+			}
+			limit := 1 + random.IntN(30)
+			err := counted.update(t.Context(), q, limit)
+			want := len(keys.names(q.dir(jobsDir))) + len(keys.names(q.dir(delayedDir)))
+			if err != nil || keys.between == nil && min(counted.jobs, limit) != min(want, limit) {
+				return errors.Join(err, fmt.Errorf("counted %d of %d jobs, up to %d", counted.jobs, want, limit))
 			}
 		}
 		return nil
 	})
+}
+
+// shortPages ends each page after three keys.
+type shortPages struct{ *tree }
+
+func (p shortPages) Get(ctx context.Context, dir string, r Read) (Page, error) {
+	r.Limit = 3
+	return p.tree.Get(ctx, dir, r)
 }

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-var (
-	errOvertaken = errors.New("another worker has taken the job")
-	errSetAside  = errors.New("the job had no try left, and is set aside")
-)
+var errOvertaken = errors.New("another worker has taken the job")
+
+// maxClaimedBytes is the size of values that a batch of claims exceeds only with its first job. So
+// the batch that finishes the jobs stays within the store's limit.
+const maxClaimedBytes = 4 << 20
 
 // Job is a claimed job. A client renews the lease; a member leaves that to its own client.
 type Job struct {
@@ -20,53 +21,87 @@ type Job struct {
 	Value string
 }
 
-// Claim waits for the oldest job that is due, and claims it. At until it returns ErrEmpty.
-func (q Queue) Claim(ctx context.Context, until time.Time) (_ *Job, err error) {
-	if q.TTL, err = checkTTL(q.TTL); err != nil {
+// Claim waits for a job that is due, and claims up to count of the oldest. At until it returns ErrEmpty.
+// also has the directories of more queues. All jobs are from the first queue that has any.
+func (q Queue) Claim(ctx context.Context, until time.Time, count int, also ...string) (_ []*Job, err error) {
+	q.TTL, err = checkTTL(q.TTL)
+	if err = cmp.Or(err, checkBatch(count)); err != nil {
 		return nil, err
 	}
-	if job, err := q.recallJob(ctx); job != nil || err != nil {
-		return job, err
+	if jobs, err := q.recallJobs(ctx); jobs != nil || err != nil {
+		return jobs, err
 	}
-	w := worker{Queue: q}
-	if q.inMember() {
-		w.shared = q.Local.queues.enter(q.Dir)
-		defer q.Local.queues.leave(q.Dir, maxIdleQueues)
+	if count > 1 {
+		q.AwaitRemoval = nil // a watch for each job would cost more than the batch saves
+	}
+	var workers []*worker
+	for _, dir := range append([]string{q.Dir}, also...) {
+		w := &worker{Queue: q, count: count, home: q.Dir}
+		if w.Dir = dir; q.inMember() {
+			w.shared = q.Local.queues.enter(dir)
+			defer q.Local.queues.leave(dir, maxIdleQueues)
+		}
+		workers = append(workers, w)
 	}
 	for {
-		id, err := w.awaitJob(ctx, until)
+		w, ids, err := awaitFirst(ctx, workers, until)
 		if errors.Is(err, ErrEmpty) { // another copy of the request may have got a job meanwhile
-			if job, err := q.recallJob(ctx); job != nil || err != nil {
-				return job, err
+			if jobs, err := q.recallJobs(ctx); jobs != nil || err != nil {
+				return jobs, err
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
-		job, err := q.take(ctx, id)
-		w.settle(id, err == nil && job.JobID == id || errors.Is(err, errOvertaken))
+		jobs, earlier, err := w.take(ctx, ids)
 		switch {
+		case earlier != nil:
+			return q.resumeJobs(ctx, earlier)
 		case errors.Is(err, errOvertaken):
 			w.lost++
 			w.others.yield(ctx, q.Store)
-		case !errors.Is(err, errSetAside) && !errors.Is(err, ErrLost): // ErrLost: this process was too slow
-			return job, err
+		case jobs != nil || err != nil && !errors.Is(err, ErrLost): // ErrLost: this process was too slow
+			return jobs, err
 		}
 	}
 }
 
 // counts reports whether this worker's claims are counted.
-func (q Queue) counts() bool { return q.MaxTries > 0 || q.inMember() }
+func (w *worker) counts() bool { return w.MaxTries > 0 || w.count > 1 || w.inMember() }
 
-func (q Queue) take(ctx context.Context, id string) (*Job, error) {
-	if q.counts() {
-		return q.takeCounted(ctx, id)
+// take claims some of the jobs, and settles all. It returns nothing if it has only set jobs aside.
+func (w *worker) take(ctx context.Context, ids []string) ([]*Job, *record, error) {
+	if !w.counts() {
+		jobs, err := Retry(ctx, w.Store, func() ([]*Job, error) { return w.takePlain(ctx, ids[0]) })
+		return jobs, nil, err
 	}
-	return Retry(ctx, q.Store, func() (*Job, error) { return q.takePlain(ctx, id) })
+	taken := make(map[string]bool, len(ids))
+	defer w.settle(ids, taken)
+	jobs, ops, err := w.prepare(ctx, ids, taken)
+	if jobs == nil {
+		return nil, nil, err
+	}
+	earlier, err := w.writeClaims(ctx, jobs, ops)
+	for _, job := range jobs {
+		taken[job.JobID] = err == nil && earlier == nil || errors.Is(err, errOvertaken) && (len(jobs) == 1 || w.isClaimed(ctx, job.JobID))
+	}
+	if err != nil || earlier != nil {
+		return nil, earlier, err
+	}
+	return jobs, nil, nil
+}
+
+// isClaimed tells a member's cursor which jobs have made a batch fail. A client has no use for that.
+func (w *worker) isClaimed(ctx context.Context, id string) bool {
+	if !w.inMember() {
+		return false
+	}
+	claim, _ := w.lookup(claimsDir, 1).get(ctx, id) // after an error, the next attempt finds out
+	return claim.Key != ""
 }
 
 // takePlain needs no batch. It reads the job after claiming it, since another worker may just have finished it.
-func (q Queue) takePlain(ctx context.Context, id string) (*Job, error) {
+func (q Queue) takePlain(ctx context.Context, id string) ([]*Job, error) {
 	claim := q.newClaim(id, 0)
 	lease, _, err := claim.create(ctx, q.Dir, Once{}, "")
 	if q.cause(err).Reason == Exists {
@@ -83,119 +118,109 @@ func (q Queue) takePlain(ctx context.Context, id string) (*Job, error) {
 		lease.Abort(ctx)
 		return nil, err
 	}
-	return &Job{claim, lease, page.Node.Value}, nil
+	return []*Job{{claim, lease, page.Node.Value}}, nil
 }
 
-// takeCounted claims a job and counts the try in one batch, so that a worker's death counts too.
-func (q Queue) takeCounted(ctx context.Context, id string) (*Job, error) {
-	job, before, count, err := q.readJob(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	if q.MaxTries > 0 && before >= q.MaxTries {
-		err = q.setAside(ctx, Op{Kind: Check, Key: q.key(claimsDir, id), Absent: true}, job)
-		if q.cause(err).conflict() {
-			return nil, errOvertaken
+// prepare returns jobs without leases, and the batch that claims them. The batch counts the tries, so that a worker's
+// death counts too. prepare sets aside the jobs that have no try left, and notes in taken those that others have got.
+func (w *worker) prepare(ctx context.Context, ids []string, taken map[string]bool) (jobs []*Job, ops []Op, _ error) {
+	in, size := w.inspector(len(ids)), 0
+	ops = make([]Op, 0, 3*len(ids))
+	for _, id := range ids {
+		job, count, err := in.counted(ctx, id)
+		tries, _ := noteOn(job, count)
+		spent := w.MaxTries > 0 && tries >= w.MaxTries
+		if spent {
+			err = w.setAside(ctx, []Op{{Kind: Check, Key: w.key(claimsDir, id), Absent: true}}, job, tries, "")
 		}
-		return nil, cmp.Or(err, errSetAside)
+		switch {
+		case err == nil && job.Key == "", w.cause(err).conflict():
+			taken[id] = true
+			continue
+		case err != nil:
+			return nil, nil, err
+		case spent:
+			continue
+		}
+		if size += len(job.Value); size > maxClaimedBytes && jobs != nil {
+			break
+		}
+		claim := w.newClaim(id, tries+1)
+		counting := Op{Kind: Create, Key: w.key(triesDir, id), Value: strconv.Itoa(claim.Try)}
+		if count.Key != "" {
+			counting.Kind, counting.PrevIndex = Update, count.Modified
+		}
+		jobs = append(jobs, &Job{Claim: claim, Value: job.Value})
+		ops = append(ops, Op{Kind: Create, Key: claim.Key, Value: claim.Value, TTL: claim.TTL}, Op{Kind: Check, Key: job.Key, PrevIndex: job.Modified}, counting)
 	}
-	claim := q.newClaim(id, before+1)
-	count.Value = strconv.Itoa(claim.Try)
-	sent := time.Now()
-	token, earlier, err := q.writeClaim(ctx, claim,
-		Op{Kind: Create, Key: claim.Key, Value: claim.Value, TTL: claim.TTL}, Op{Kind: Check, Key: job.Key, PrevIndex: job.Modified}, count)
-	switch {
-	case earlier != nil:
-		return q.resumeJob(ctx, earlier)
-	case err != nil:
-		return nil, err
-	case q.inMember() && ctx.Err() != nil && !q.Once.given(): // nobody would hear of the job
-		claim.CleanUp(ctx)
-		return nil, ctx.Err()
+	if jobs == nil && len(taken) > 0 {
+		return nil, nil, errOvertaken
 	}
-	lease := claim.lease(ctx, token, sent)
-	if err := lease.Err(); err != nil && !q.inMember() {
-		lease.Abort(ctx)
-		return nil, err
-	}
-	return &Job{claim, lease, job.Value}, nil
+	return jobs, ops, nil
 }
 
-// readJob returns a job, how often it was counted, and the write of a new count, which fails if
-// the count has changed since.
-func (q Queue) readJob(ctx context.Context, id string) (job Node, tries int, count Op, _ error) {
-	page, err := q.Get(ctx, q.JobKey(id), Read{Limit: 1, Stale: true})
-	if err != nil || !page.Found {
-		return job, 0, count, cmp.Or(err, errOvertaken)
-	}
-	job, count = page.Node, Op{Kind: Create, Key: q.key(triesDir, id)}
-	if page, err = q.Get(ctx, count.Key, Read{Limit: 1, Stale: true}); page.Found {
-		count.Kind, count.PrevIndex = Update, page.Node.Modified
-	}
-	if page.Node.Modified > job.Modified { // an older count is that of an earlier job with this id
-		tries, _ = strconv.Atoi(page.Node.Value)
-	}
-	return job, max(tries, 0), count, err
-}
-
-// writeClaim applies a batch that begins with the creation of a claim, and returns the token. Each
-// attempt is awaited even if ctx ends: a try that is counted should reach the caller.
-func (q Queue) writeClaim(ctx context.Context, claim Claim, ops ...Op) (token uint64, earlier *record, err error) {
+// writeClaims applies the batch of prepare, and gives the jobs their leases. Each attempt is awaited even
+// if ctx ends: a try that is counted should reach the caller.
+func (w *worker) writeClaims(ctx context.Context, jobs []*Job, ops []Op) (earlier *record, _ error) {
 	if err := ctx.Err(); err != nil {
-		return 0, nil, err
+		return nil, err
 	}
-	unknown := false
-	nodes, err := Retry(ctx, q.Store, func() (nodes []Node, err error) {
-		nodes, earlier, err = q.doOnce(context.WithoutCancel(ctx), q.Dir, q.Once, claim.Receipt(), ops...)
-		unknown = unknown || q.cause(err).Unknown
+	sent, unknown := time.Now(), false
+	nodes, err := Retry(ctx, w.Store, func() (nodes []Node, err error) {
+		nodes, earlier, err = w.doOnce(context.WithoutCancel(ctx), w.home, w.Once, w.noteOf(jobs), ops...)
+		unknown = unknown || w.cause(err).Unknown
 		return nodes, err
 	})
 	switch {
 	case earlier != nil:
-		return 0, earlier, nil
+		return earlier, nil
+	case w.cause(err).conflict() && !unknown:
+		return nil, errOvertaken
+	case w.cause(err).conflict():
+		err = w.adopt(ctx, jobs, sent)
 	case err == nil:
-		return nodes[0].Created, nil, nil
-	case q.cause(err).conflict() && !unknown:
-		return 0, nil, errOvertaken
-	case q.cause(err).conflict():
-		var page Page
-		if page, err = q.Get(ctx, claim.Key, Read{Limit: 1}); err == nil && page.Node.Value == claim.Value {
-			return page.Node.Created, nil, nil
+		for i, job := range jobs {
+			job.Lease = job.lease(ctx, nodes[2*i].Created, sent) // a check has no node
 		}
-		err = cmp.Or(err, errOvertaken)
-	}
-	if unknown && !q.Once.given() {
-		claim.CleanUp(ctx)
-	}
-	return 0, nil, err
-}
-
-// recallJob returns the job that an earlier copy of the request has claimed, or nil.
-func (q Queue) recallJob(ctx context.Context) (*Job, error) {
-	earlier, err := q.recall(ctx, q.Dir, q.Once)
-	if earlier == nil {
+	case !unknown:
 		return nil, err
 	}
-	return q.resumeJob(ctx, earlier)
+	switch {
+	case w.Once.given(): // a repeat can get the jobs
+		return nil, err
+	case err == nil && w.inMember():
+		err = ctx.Err() // nobody would hear of the jobs
+	case err == nil:
+		err = jobs[0].Lease.Err()
+	}
+	if err != nil {
+		abandon(ctx, jobs)
+	}
+	return nil, err
 }
 
-// resumeJob renews the claim that a record names.
-func (q Queue) resumeJob(ctx context.Context, r *record) (*Job, error) {
-	claim, err := q.ClaimOf(r.note)
-	if err != nil {
-		return nil, ErrOtherRequest
+// adopt gives the jobs their leases if an attempt without a response has claimed them.
+func (w *worker) adopt(ctx context.Context, jobs []*Job, sent time.Time) error {
+	claims := w.lookup(claimsDir, len(jobs))
+	for _, job := range jobs {
+		n, err := claims.get(ctx, job.JobID)
+		if n.Value != job.Claim.Value {
+			return cmp.Or(err, errOvertaken)
+		}
+		job.Lease = job.lease(ctx, n.Created, sent)
 	}
-	sent := time.Now()
-	n, err := claim.prolong(ctx)
-	if errors.Is(err, ErrRemoved) {
-		return nil, ErrEnded
+	return nil
+}
+
+// abandon removes claims that one batch has made, even if ctx has ended. If that fails, the TTL does it.
+func abandon(ctx context.Context, jobs []*Job) {
+	var ops []Op
+	for _, job := range jobs {
+		if ops = append(ops, job.removal()); job.Lease != nil {
+			job.Lease.Detach()
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	page, err := q.Get(ctx, q.JobKey(claim.JobID), Read{Limit: 1, Stale: true})
-	if err != nil || !page.Found {
-		return nil, cmp.Or(err, ErrEnded)
-	}
-	return &Job{claim, claim.lease(ctx, n.Created, sent), page.Node.Value}, nil
+	ctx, cancel := jobs[0].cleanupContext(ctx)
+	defer cancel()
+	_ = jobs[0].Write(ctx, ops...)
 }

@@ -38,6 +38,7 @@ type queueCursor struct {
 	mu       sync.Mutex
 	free     []string        // sorted
 	attempts map[string]bool // the jobs being claimed; true if the last change may have freed the job
+	wake     func()          // of the first waiter
 }
 
 // update brings the cursor up to date.
@@ -126,36 +127,44 @@ func (c *queueCursor) knows(n int) bool {
 	return c.atEnd || len(c.free) >= n && c.free[n-1] <= c.after
 }
 
-// begin returns the free job after skip others, or else the last, for an attempt to claim it. It returns "" if no job is free.
-func (c *queueCursor) begin(skip int) string {
+// begin returns up to n free jobs after skip others, or else the last ones, for an attempt to claim them. It
+// returns nil if no job is free.
+func (c *queueCursor) begin(skip, n int) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.free) == 0 {
-		return ""
+		return nil
 	}
-	id := c.free[min(skip, len(c.free)-1)]
-	if c.setFree(id, false); c.attempts == nil {
+	to := min(skip+n, len(c.free))
+	from := max(to-n, 0)
+	ids := slices.Clone(c.free[from:to])
+	if c.free = slices.Delete(c.free, from, to); c.attempts == nil {
 		c.attempts = make(map[string]bool)
 	}
-	c.attempts[id] = false
-	return id
-}
-
-// end ends an attempt. taken says that the job was claimed or gone then.
-func (c *queueCursor) end(id string, taken bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.setFree(id, c.attempts[id] || !taken)
-	delete(c.attempts, id)
-}
-
-// nextLook returns when a job may become free without a change of the keys: a delayed job is
-// due, or an attempt has failed.
-func (c *queueCursor) nextLook() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.attempts)+len(c.free) == 0 {
-		return c.due
+	for _, id := range ids {
+		c.attempts[id] = false
 	}
-	return earliest(c.due, time.Now().Add(time.Second))
+	return ids
+}
+
+// end ends the attempt to claim jobs. taken has those that were claimed or gone then.
+func (c *queueCursor) end(ids []string, taken map[string]bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, id := range ids {
+		c.setFree(id, c.attempts[id] || !taken[id])
+		delete(c.attempts, id)
+	}
+	if len(c.free) > 0 && c.wake != nil {
+		c.wake()
+	}
+}
+
+// onFree has wake called when an attempt leaves a job free, which changes no key. It replaces the last such function.
+func (c *queueCursor) onFree(wake func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.wake = wake; len(c.free) > 0 {
+		wake()
+	}
 }

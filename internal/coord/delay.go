@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,35 +39,39 @@ func parseDelayed(n Node) (d delayed, ok bool) {
 	return delayed{time.UnixMilli(millis), tries, id}, !n.Dir && err1 == nil && err2 == nil && isName(id)
 }
 
-// pushDelayed takes the job's id from a write of its own. So it is unique, and ranks the job by the time of Push.
-func (q Queue) pushDelayed(ctx context.Context, value string, delay time.Duration) (string, error) {
+// pushDelayed takes each job's id from a write of its own. So it is unique, and ranks the job by the time of Push.
+func (q Queue) pushDelayed(ctx context.Context, values []string, delay time.Duration) ([]string, error) {
 	nextID := Op{Kind: Set, Key: q.key(delayedDir, "_id")}
-	nodes, _, err := q.do(ctx, nextID)
+	nodes, _, err := q.do(ctx, slices.Repeat([]Op{nextID}, len(values))...)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	id := ID(nodes[0].Modified)
-	create := Op{Kind: Create, Key: q.key(delayedDir, DelayedName(time.Now().Add(delay), 0, id)), Value: value}
-	ops := []Op{create}
+	var ids []string
+	var ops []Op
+	due := time.Now().Add(delay)
+	for i, value := range values {
+		ids = append(ids, ID(nodes[i].Modified))
+		ops = append(ops, Op{Kind: Create, Key: q.key(delayedDir, DelayedName(due, 0, ids[i])), Value: value})
+	}
 	if !q.inMember() { // a batch fails on a server where no worker could move the job
 		ops = append(ops, nextID)
 	}
-	_, earlier, err := q.doOnce(ctx, q.Dir, q.Once, id, ops...)
-	if q.cause(err).Reason == TooLarge {
-		_, err = q.Keys.Do(ctx, create)
+	_, earlier, err := q.doOnce(ctx, q.Dir, q.Once, strings.Join(ids, "/"), ops...)
+	if q.cause(err).Reason == TooLarge && len(values) == 1 {
+		_, err = q.Keys.Do(ctx, ops[0])
 	}
 	switch {
 	case err != nil:
-		return "", err
+		return nil, err
 	case earlier != nil:
-		return earlier.note, nil
+		return strings.Split(earlier.note, "/"), nil
 	}
-	return id, nil
+	return ids, nil
 }
 
-// putOff moves a job to Dir/delayed, if the operation first succeeds.
-func (q Queue) putOff(ctx context.Context, first Op, job Node, tries int, delay time.Duration) error {
-	err := q.move(ctx, []Op{first}, job, q.key(delayedDir, DelayedName(time.Now().Add(delay), tries, job.Name())))
+// putOff moves a job to Dir/delayed, if the operations first succeed.
+func (q Queue) putOff(ctx context.Context, first []Op, job Node, tries int, delay time.Duration) error {
+	err := q.move(ctx, first, job, q.key(delayedDir, DelayedName(time.Now().Add(delay), tries, job.Name())))
 	if err == nil && tries > 0 {
 		q.forgetTries(ctx, job.Name())
 	}

@@ -10,7 +10,8 @@
 //	lease.go, once.go      keys that are renewed; requests that take effect once
 //	line.go, linecache.go  locks, semaphores and elections
 //	barrier.go, round.go   barriers
-//	queue.go and the rest  jobs: pick, claim, finish, delay, move, count
+//	queue.go and the rest  jobs: push, depth, pick, priority, claim, resume, finish, batch,
+//	                       delay, move, cancel, inspect, lookup, count
 //	topic.go, feed.go      publishing and reading; subscriber.go stores positions
 //	numbered.go            jobs and messages that were restored or copied
 //	names.go, fulldisk.go  what members must know of these keys to remove unused names, and on a full disk

@@ -17,6 +17,9 @@ const (
 	lastMarker = "-last"
 )
 
+// MaxReasonBytes is the longest reason for which a job is set aside.
+const MaxReasonBytes = 1024
+
 // Claim is the entry by which a worker holds a job. Its Value is the owner.
 type Claim struct {
 	Entry
@@ -27,13 +30,14 @@ type Claim struct {
 	last  bool
 }
 
-// Outcome is the state of a job after its claim has ended.
+// Outcome is the state of a job, as after its claim has ended.
 type Outcome string
 
 // The outcomes.
 const (
 	Done    Outcome = "done"
 	Ready   Outcome = "ready"
+	Claimed Outcome = "claimed"
 	Delayed Outcome = "delayed"
 	Failed  Outcome = "failed"
 )
@@ -52,6 +56,9 @@ func (q Queue) newClaim(id string, try int) Claim {
 // IsLast reports whether the job has no try left after this one.
 func (c Claim) IsLast() bool { return c.last }
 
+// QueueDir returns the directory of the job's queue.
+func (c Claim) QueueDir() string { return c.queue.Dir }
+
 // Receipt names the claim for ClaimOf.
 func (c Claim) Receipt() string { return c.JobID + "." + c.Value }
 
@@ -60,7 +67,7 @@ func (q Queue) ClaimOf(receipt string) (Claim, error) {
 	dot := strings.LastIndexByte(receipt, '.')
 	id, owner := receipt[:max(dot, 0)], receipt[dot+1:]
 	if !isName(id) || owner == "" {
-		return Claim{}, fmt.Errorf("%q is not a receipt of a job", receipt)
+		return Claim{}, fmt.Errorf("%.80q is not a receipt of a job", receipt)
 	}
 	c := Claim{Entry: Entry{Store: q.Store, Key: q.key(claimsDir, id), Value: owner, TTL: cmp.Or(q.TTL, ttlIn(owner), DefaultTTL)}, JobID: id, queue: q}
 	owner, c.last = strings.CutSuffix(owner, lastMarker)
@@ -89,16 +96,40 @@ func (c Claim) ended(ctx context.Context, err error) error {
 	return c.orRemoved(err)
 }
 
+// recording adds the record of the request, if it has a Once, to operations that end the claim. A claim ends
+// only once, so the record needs no condition.
+func (c Claim) recording(ops ...Op) []Op {
+	if q := c.queue; q.Once.given() {
+		return append(ops, q.Once.write(Set, q.Dir, "ended"))
+	}
+	return ops
+}
+
+// unlessRepeated returns err, or nil if the claim is gone because an earlier copy of the request has ended it.
+func (c Claim) unlessRepeated(ctx context.Context, err error) error {
+	if errors.Is(err, ErrRemoved) {
+		if earlier, err := c.recall(ctx, c.queue.Dir, c.queue.Once); earlier != nil || err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// finishing returns the operations that remove the job after first.
+func (c Claim) finishing(first Op, counted bool) []Op {
+	ops := []Op{first, {Kind: Delete, Key: c.queue.JobKey(c.JobID)}}
+	if counted {
+		ops = append(ops, Op{Kind: Delete, Key: c.queue.key(triesDir, c.JobID)})
+	}
+	return ops
+}
+
 // Finish removes a job that is done. If the claim is gone it returns ErrRemoved and leaves the job, which
 // another worker may have by now.
 func (c Claim) Finish(ctx context.Context) error {
-	ops := []Op{c.ending(), {Kind: Delete, Key: c.queue.JobKey(c.JobID)}}
-	if c.Try > 0 {
-		ops = append(ops, Op{Kind: Delete, Key: c.queue.key(triesDir, c.JobID)})
-	}
-	err := c.Write(ctx, ops...)
+	err := c.Write(ctx, c.recording(c.finishing(c.ending(), c.Try > 0)...)...)
 	if cause := c.cause(err); cause.Gone() && cause.Op == 2 { // somebody has removed the count
-		err = c.Write(ctx, ops[:2]...)
+		err = c.Write(ctx, c.recording(c.finishing(c.ending(), false)...)...)
 	}
 	switch cause := c.cause(err); {
 	case err == nil || c.inMember():
@@ -107,7 +138,7 @@ func (c Claim) Finish(ctx context.Context) error {
 	case cause.Reason == Other && !cause.Temporary && ctx.Err() == nil: // no batches, as in etcd
 		err = c.finishInSteps(ctx)
 	}
-	return c.ended(ctx, err)
+	return c.unlessRepeated(ctx, c.ended(ctx, err))
 }
 
 // finishInSteps renews the claim first, so that it outlasts the removal unless this process is paused.
@@ -127,25 +158,44 @@ func (c Claim) finishInSteps(ctx context.Context) error {
 // Fail ends the claim of a job that could not be done. After its last try the job is set aside.
 // Otherwise it is due again after delay. If the claim is gone it returns ErrRemoved.
 func (c Claim) Fail(ctx context.Context, delay time.Duration) (Outcome, error) {
-	if !c.last && delay <= 0 {
-		return Ready, c.Remove(ctx)
+	switch {
+	case c.last:
+		return Failed, c.SetAside(ctx, "")
+	case delay <= 0:
+		return Ready, c.unlessRepeated(ctx, c.orRemoved(c.Write(ctx, c.recording(c.removal())...)))
 	}
-	q := c.queue
-	if q.inMember() { // the claim may have been made on another member
-		if _, err := q.Sync(ctx, q.Dir); err != nil {
-			return "", err
+	job, tries, err := c.job(ctx)
+	if err == nil {
+		err = c.ended(ctx, c.queue.putOff(ctx, c.recording(c.ending()), job, tries, delay))
+	}
+	return Delayed, c.unlessRepeated(ctx, err)
+}
+
+// SetAside ends the claim and moves the job to Dir/failed, whatever tries it has left. If the claim
+// is gone it returns ErrRemoved.
+func (c Claim) SetAside(ctx context.Context, reason string) error {
+	if len(reason) > MaxReasonBytes {
+		return fmt.Errorf("the reason has %d bytes, and may have at most %d", len(reason), MaxReasonBytes)
+	}
+	job, tries, err := c.job(ctx)
+	if err == nil {
+		err = c.ended(ctx, c.queue.setAside(ctx, c.recording(c.ending()), job, tries, reason))
+	}
+	return c.unlessRepeated(ctx, err)
+}
+
+// job reads the job. If that is gone, it ends the claim and returns ErrRemoved.
+func (c Claim) job(ctx context.Context) (job Node, tries int, _ error) {
+	if c.inMember() { // the claim may have been made on another member
+		if _, err := c.Sync(ctx, c.queue.Dir); err != nil {
+			return job, 0, err
 		}
 	}
-	job, tries, _, err := q.readJob(ctx, c.JobID)
-	if errors.Is(err, errOvertaken) {
+	job, count, err := c.queue.inspector(1).counted(ctx, c.JobID)
+	if err == nil && job.Key == "" {
 		c.CleanUp(ctx)
-		return "", ErrRemoved
+		err = ErrRemoved
 	}
-	if err != nil {
-		return "", err
-	}
-	if c.last {
-		return Failed, c.ended(ctx, q.setAside(ctx, c.ending(), job))
-	}
-	return Delayed, c.ended(ctx, q.putOff(ctx, c.ending(), job, tries, delay))
+	tries, _ = noteOn(job, count)
+	return job, tries, err
 }

@@ -45,11 +45,14 @@ func (s Store) copyOnce(ctx context.Context, create Op) error {
 // freeID returns an id for a job whose own is taken. Somebody has chosen that, and has used it before.
 func freeID(id string, job Node) string { return fmt.Sprint(id, "-", job.Modified) }
 
-// setAside moves a job to Dir/failed, if the operation first succeeds.
-func (q Queue) setAside(ctx context.Context, first Op, job Node) error {
-	err := q.move(ctx, []Op{first}, job, q.key(failedDir, job.Name()))
+// setAside moves a job to Dir/failed, if the operations first succeed.
+func (q Queue) setAside(ctx context.Context, first []Op, job Node, tries int, reason string) error {
+	moveTo := func(id string) error {
+		return q.move(ctx, first, job, q.key(failedDir, id), Op{Kind: Set, Key: q.key(reasonsDir, id), Value: fmt.Sprint(tries, " ", reason)})
+	}
+	err := moveTo(job.Name())
 	if q.cause(err).Reason == Exists {
-		err = q.move(ctx, []Op{first}, job, q.key(failedDir, freeID(job.Name(), job)))
+		err = moveTo(freeID(job.Name(), job))
 	}
 	if err == nil {
 		q.forgetTries(ctx, job.Name())

@@ -32,7 +32,7 @@ type Part uint8
 // The parts that hold an index.
 const (
 	PartJob      Part = iota + 1 // due, delayed or failed
-	PartClaim                    // or the count of a job's claims
+	PartClaim                    // or the count of a job's claims, or the reason of its failure
 	PartMessage                  // of a topic
 	PartLink                     // of a topic's chain
 	PartHead                     // of that chain
@@ -60,6 +60,8 @@ func ParseNumbered(key string) (k Numbered, ok bool) {
 		k.Part = PartClaim
 	case inQueue && (kind == jobsDir || kind == failedDir || kind == delayedDir):
 		k.Part, k.At = PartJob, k.At+strings.LastIndexByte(name, '_')+1
+	case inQueue && strings.HasSuffix(parent, "/"+reasonsDir):
+		k.Dir, k.Part = path.Dir(k.Dir), PartClaim
 	case inQueue:
 		return k, false
 	case name == "position" && nameOf(k.Dir) == subscribersDir:

@@ -22,30 +22,32 @@ const (
 	maxSwept = 256
 )
 
-// worker is the state of one call of Queue.Claim.
+// worker is the state of one call of Queue.Claim at one queue.
 type worker struct {
 	Queue
 	shared *slot[queueCursor] // nil in a client
 	others contention
-	lost   int // races
+	count  int    // the most jobs to claim
+	home   string // the directory that has the record of the request
+	lost   int    // races
 }
 
 // sight is the result of one look at a queue.
 type sight struct {
-	id    string    // of the job to claim, or ""
+	ids   []string  // of the jobs to claim, or nil
 	index uint64    // without a job: the next one comes with a change after this index,
 	due   time.Time // or at this time
 }
 
-// awaitJob returns the id of a job that seems free. The caller settles it.
+// awaitJobs returns the ids of jobs that seem free. The caller settles them.
 //
 // Of a member's waiting requests only the first watches the queue, so a new job wakes one of them.
 // When that has found a job, the next takes its place. When it finds no quorum, those behind it fail too:
 // each would need as long again to find out.
-func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) {
+func (w *worker) awaitJobs(ctx context.Context, until time.Time) ([]string, error) {
 	s, err := w.look(ctx)
-	if s.id != "" || err != nil {
-		return s.id, err
+	if s.ids != nil || err != nil {
+		return s.ids, err
 	}
 	if !w.inMember() || Passed(until) {
 		return w.watch(ctx, s, until)
@@ -57,22 +59,22 @@ func (w *worker) awaitJob(ctx context.Context, until time.Time) (string, error) 
 	defer w.shared.first.give()
 	outage := &w.shared.value.outage
 	if outage.at.After(arrived) {
-		return "", outage.err
+		return nil, outage.err
 	}
 	if s, err = w.look(ctx); err == nil {
-		s.id, err = w.watch(ctx, s, until)
+		s.ids, err = w.watch(ctx, s, until)
 	}
 	if w.cause(err).Unknown {
 		outage.at, outage.err = time.Now(), err
 	}
-	return s.id, err
+	return s.ids, err
 }
 
 // watch looks at the queue whenever it may have changed since s, until it has a free job.
-func (w *worker) watch(ctx context.Context, s sight, until time.Time) (_ string, err error) {
-	for woken := false; s.id == "" && err == nil; woken = true {
+func (w *worker) watch(ctx context.Context, s sight, until time.Time) (_ []string, err error) {
+	for woken := false; s.ids == nil && err == nil; woken = true {
 		if err := ctx.Err(); err != nil {
-			return "", err
+			return nil, err
 		}
 		if Passed(until) {
 			return w.lookLast(ctx)
@@ -80,29 +82,42 @@ func (w *worker) watch(ctx context.Context, s sight, until time.Time) (_ string,
 		if woken { // for nothing, like all other idle clients
 			w.others.yield(ctx, w.Store)
 		}
-		if err = w.awaitIn(ctx, w.Dir, w.Dir, s.index, earliest(until, s.due)); err == nil {
+		if err = w.awaitChange(ctx, s.index, earliest(until, s.due)); err == nil {
 			s, err = w.look(ctx)
 		}
 	}
-	return s.id, err
+	return s.ids, err
+}
+
+// awaitChange returns nil when a job may have become free after an index, or at until.
+func (w *worker) awaitChange(ctx context.Context, index uint64, until time.Time) error {
+	waiting, wake := context.WithCancel(ctx)
+	defer wake()
+	if w.inMember() {
+		w.shared.value.onFree(wake)
+	}
+	if err := w.awaitIn(waiting, w.Dir, w.Dir, index, until); waiting.Err() == nil {
+		return err
+	}
+	return ctx.Err()
 }
 
 // lookLast makes sure that the queue is empty: a member's looks are stale.
-func (w *worker) lookLast(ctx context.Context) (string, error) {
+func (w *worker) lookLast(ctx context.Context) ([]string, error) {
 	if !w.inMember() {
-		return "", ErrEmpty
+		return nil, ErrEmpty
 	}
 	if _, err := w.Sync(ctx, w.Dir); err != nil {
-		return "", err
+		return nil, err
 	}
 	s, err := w.look(ctx)
-	if s.id == "" {
+	if s.ids == nil {
 		err = cmp.Or(err, ErrEmpty)
 	}
-	return s.id, err
+	return s.ids, err
 }
 
-// look moves the jobs that have become due, and picks the oldest that is free. A client begins
+// look moves the jobs that have become due, and picks the oldest that are free. A client begins
 // anew each time.
 func (w *worker) look(ctx context.Context) (sight, error) {
 	c := &queueCursor{}
@@ -125,15 +140,15 @@ func (w *worker) look(ctx context.Context) (sight, error) {
 		}
 	}
 	skip := w.toSkip()
-	if !c.knows(skip + 1) {
-		if err := w.list(ctx, c, skip+1); err != nil {
+	if !c.knows(skip + w.count) {
+		if err := w.list(ctx, c, skip+w.count); err != nil {
 			return sight{}, err
 		}
 	}
-	if id := c.begin(skip); id != "" {
-		return sight{id: id}, nil
+	if ids := c.begin(skip, w.count); ids != nil {
+		return sight{ids: ids}, nil
 	}
-	return sight{index: c.index, due: c.nextLook()}, nil
+	return sight{index: c.index, due: c.due}, nil
 }
 
 // list moves the cursor on until it knows the given number of free jobs. A member reads ahead for its next requests.
@@ -175,7 +190,7 @@ func (w *worker) toSkip() int {
 	if !w.inMember() || w.lost < fairRaces {
 		return 0
 	}
-	return rand.N(min(4<<min(w.lost-fairRaces, 8), maxSkipped)) //nolint:gosec // jitter
+	return w.count * rand.N(min(4<<min(w.lost-fairRaces, 8), maxSkipped/w.count)) //nolint:gosec // jitter
 }
 
 // sweep removes the counts that workers without MaxTries have left: a job without a claim is
@@ -194,9 +209,9 @@ func (w *worker) sweep(ctx context.Context, oldest string, claimed map[string]bo
 	return len(ids) < maxSwept
 }
 
-// settle ends the attempt to claim a job. taken says that the job is no longer free.
-func (w *worker) settle(id string, taken bool) {
+// settle ends the attempt to claim jobs. taken has those that are no longer free.
+func (w *worker) settle(ids []string, taken map[string]bool) {
 	if w.inMember() {
-		w.shared.value.end(id, taken)
+		w.shared.value.end(ids, taken)
 	}
 }

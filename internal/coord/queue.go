@@ -1,10 +1,10 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +24,7 @@ const (
 	triesDir   = "tries"
 	failedDir  = "failed"
 	delayedDir = "delayed"
+	reasonsDir = failedDir + "/_reasons"
 )
 
 // Queue hands out jobs, oldest first, at least once each.
@@ -32,9 +33,10 @@ const (
 //	Dir/claims/ID             the lease of its worker; the value is the owner
 //	Dir/tries/ID              how often it was claimed, if that is newer than the job
 //	Dir/delayed/DUE_TRIES_ID  a job that is not due yet
-//	Dir/failed/ID             a job that has used up its tries
+//	Dir/failed/ID             a job that has used up its tries, or that a worker has set aside
+//	Dir/failed/_reasons/ID    its tries, a space and the reason, if that is newer than the job
 //
-// A member counts every claim. A client does so only with MaxTries, since counting needs batches.
+// A member counts every claim. A client does so only with MaxTries or for several jobs at once, since counting needs batches.
 type Queue struct {
 	Store
 	Dir      string
@@ -46,16 +48,11 @@ type Queue struct {
 func (q Queue) dir(name string) string    { return child(q.Dir, name) }
 func (q Queue) key(dir, id string) string { return child(q.Dir, dir+"/"+id) }
 
+// ClaimsDir returns the directory of the claims.
+func (q Queue) ClaimsDir() string { return q.dir(claimsDir) }
+
 // JobKey returns the key of a job that is due.
 func (q Queue) JobKey(id string) string { return q.key(jobsDir, id) }
-
-// Push adds a job that is due after delay, and returns its id. It repeats no write that adds the job.
-func (q Queue) Push(ctx context.Context, value string, delay time.Duration) (string, error) {
-	if delay > 0 {
-		return q.pushDelayed(ctx, value, delay)
-	}
-	return q.appendOnce(ctx, q.Dir, q.Once, Op{Kind: Append, Key: q.dir(jobsDir), Value: value})
-}
 
 // ID returns the name of the in-order key that is created at an index.
 func ID(index uint64) string {
@@ -64,21 +61,10 @@ func ID(index uint64) string {
 	return zeros[len(digits):] + digits
 }
 
-// Failed yields the jobs that are set aside, oldest first. An error ends the sequence.
-func (q Queue) Failed(ctx context.Context, r Read) iter.Seq2[Node, error] {
-	return func(yield func(Node, error) bool) {
-		for n, err := range q.Children(ctx, q.dir(failedDir), r) {
-			if !n.Dir && !yield(n, err) {
-				return
-			}
-		}
-	}
-}
-
 // Retry puts a job that was set aside back into its old place, with all its tries.
 func (q Queue) Retry(ctx context.Context, id string) error {
 	for {
-		job, err := q.failedJob(ctx, id)
+		job, tidy, err := q.failedJob(ctx, id)
 		if errors.Is(err, ErrNotFailed) {
 			if earlier, err := q.recall(ctx, q.Dir, q.Once); earlier != nil || err != nil {
 				return err
@@ -88,9 +74,9 @@ func (q Queue) Retry(ctx context.Context, id string) error {
 			return err
 		}
 		if q.Once.given() {
-			_, _, err = q.doOnce(ctx, q.Dir, q.Once, id, moving(job, q.JobKey(id))...)
+			_, _, err = q.doOnce(ctx, q.Dir, q.Once, id, append(moving(job, q.JobKey(id)), tidy...)...)
 		} else {
-			err = q.move(ctx, nil, job, q.JobKey(id))
+			err = q.move(ctx, nil, job, q.JobKey(id), tidy...)
 		}
 		if !q.cause(err).Gone() {
 			return err
@@ -100,25 +86,30 @@ func (q Queue) Retry(ctx context.Context, id string) error {
 
 // Drop removes a job that was set aside.
 func (q Queue) Drop(ctx context.Context, id string) error {
-	job, err := q.failedJob(ctx, id)
+	job, tidy, err := q.failedJob(ctx, id)
 	if err != nil {
 		return err
 	}
-	if err = q.Write(ctx, Op{Kind: Delete, Key: job.Key, PrevIndex: job.Modified}); q.cause(err).Gone() {
+	if err = q.Write(ctx, append(tidy, Op{Kind: Delete, Key: job.Key, PrevIndex: job.Modified})...); q.cause(err).Gone() {
 		return ErrNotFailed
 	}
 	return err
 }
 
-func (q Queue) failedJob(ctx context.Context, id string) (Node, error) {
+// failedJob returns a job that was set aside, and the removal of its reason if it has one.
+func (q Queue) failedJob(ctx context.Context, id string) (job Node, tidy []Op, _ error) {
 	if !isName(id) {
-		return Node{}, fmt.Errorf("%q is not the id of a job", id)
+		return job, nil, fmt.Errorf("%q is not the id of a job", id)
 	}
 	page, err := q.Get(ctx, q.key(failedDir, id), Read{Limit: 1})
-	if err == nil && (!page.Found || page.Node.Dir) {
-		err = ErrNotFailed
+	if err != nil || !page.Found || page.Node.Dir {
+		return job, nil, cmp.Or(err, ErrNotFailed)
 	}
-	return page.Node, err
+	op, err := q.lookup(reasonsDir, 1).clearing(ctx, id)
+	if op.Kind == Delete {
+		tidy = []Op{op}
+	}
+	return page.Node, tidy, err
 }
 
 // isName reports whether text is one part of a key.

@@ -16,7 +16,7 @@ const (
 	Topics    = "/v2/topics"
 )
 
-// HeaderIdempotencyKey makes a POST below one of those collections take effect once.
+// HeaderIdempotencyKey makes a POST below one of those collections, and some DELETEs of queues, take effect once.
 const HeaderIdempotencyKey = "Idempotency-Key"
 
 // named lists the collections below which a path is routed as it was sent: neither cleaned nor decoded.
@@ -61,17 +61,18 @@ func Names(r *http.Request) (names []string) {
 
 // Repeatable reports whether r may be sent again when its outcome is unknown.
 func Repeatable(r *http.Request) bool {
-	return OnlyReads(r) || r.Method == http.MethodPost && Of(r).Once && r.Header.Get(HeaderIdempotencyKey) != ""
+	return OnlyReads(r) || (r.Method == http.MethodPost || r.Method == http.MethodDelete) && Of(r).Once && r.Header.Get(HeaderIdempotencyKey) != ""
 }
 
 // useRoutes returns the rows of locks, elections, barriers, queues and topics. The last row of each
 // explains a path that matches no other.
 func useRoutes() (rows []*Route) {
-	add := func(collection, rest, methods string, waits Waits) {
+	add := func(collection, rest, methods string, waits Waits) *Route {
 		rows = append(rows, &Route{
 			Pattern: collection + rest, Methods: methods, Read: ByKey, Write: ByKey, Label: collection, Waits: waits,
 			Once: strings.Contains(methods, http.MethodPost),
 		})
+		return rows[len(rows)-1]
 	}
 	add(Locks, "", "GET", Never)
 	add(Locks, "/{name}", "GET,POST", OnRequest)
@@ -81,10 +82,15 @@ func useRoutes() (rows []*Route) {
 	add(Elections, "/{name}/{id}", "GET,PUT,DELETE", Never)
 	add(Barriers, "/{name}", "POST", Always)
 	add(Queues, "", "GET", Never)
-	add(Queues, "/{name}", "GET", Never)
-	add(Queues, "/{name}/jobs", "POST", Never)
+	add(Queues, "/{name}", "GET,DELETE", Never).Once = true
+	add(Queues, "/{name}/jobs", "GET,POST", Never)
+	add(Queues, "/{name}/jobs/{id}", "GET,DELETE", Never).Once = true
+	add(Queues, "/{name}/batch/jobs", "POST", Never)
+	add(Queues, "/{name}/batch/claims", "POST", OnRequest)
+	add(Queues, "/{name}/batch/renew", "POST", Never)
+	add(Queues, "/{name}/batch/finish", "POST", Never)
 	add(Queues, "/{name}/claims", "POST", OnRequest)
-	add(Queues, "/{name}/claims/{id}", "GET,PUT,DELETE", Never)
+	add(Queues, "/{name}/claims/{id}", "GET,PUT,DELETE", Never).Once = true
 	add(Queues, "/{name}/failed", "GET", Never)
 	add(Queues, "/{name}/failed/{id}", "DELETE", Never)
 	add(Queues, "/{name}/failed/{id}/retry", "POST", Never)

@@ -50,7 +50,7 @@ type Route struct {
 	// Backup marks a response that is a backup or a snapshot. See BackupTimeouts.
 	Backup bool
 
-	// Once says that the handler of POST reads HeaderIdempotencyKey.
+	// Once says that the handlers of POST and DELETE read HeaderIdempotencyKey.
 	Once bool
 
 	// Effect is what a gRPC method may do to the cluster.

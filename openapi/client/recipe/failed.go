@@ -13,8 +13,9 @@ var ErrNotFailed = coord.ErrNotFailed
 
 // FailedJob is a job that was set aside; see [Queue.MaxTries].
 type FailedJob struct {
-	ID    string `json:"id"`
-	Value string `json:"value"`
+	ID     string `json:"id"`
+	Value  string `json:"value"`
+	Reason string `json:"reason,omitempty"` // see [Job.SetAside]
 }
 
 // Fail ends the lease of a job that could not be done. After the last of [Queue.MaxTries] it sets the
@@ -33,11 +34,27 @@ func (j *Job) FailAfter(ctx context.Context, delay time.Duration) (setAside bool
 	return err == nil && outcome == coord.Failed, err
 }
 
+// SetAside ends the lease and sets the job aside at once; see [Queue.SetAside].
+func (j *Job) SetAside(ctx context.Context, reason string) error {
+	defer j.Detach()
+	return j.claim.SetAside(ctx, reason)
+}
+
+// SetAside sets a claimed job aside, whatever tries it has left, for a reason of up to 1,024 bytes.
+// If the claim is gone it returns [ErrLost]. Witan only.
+func (q Queue) SetAside(ctx context.Context, receipt, reason string) error {
+	claim, err := q.rules().ClaimOf(receipt)
+	if err != nil {
+		return err
+	}
+	return claim.SetAside(ctx, reason)
+}
+
 // Failed yields the jobs that are set aside, oldest first. An error ends the sequence.
 func (q Queue) Failed(ctx context.Context) iter.Seq2[FailedJob, error] {
 	return func(yield func(FailedJob, error) bool) {
 		for n, err := range q.rules().Failed(ctx, coord.Read{Limit: 1000}) {
-			if !yield(FailedJob{ID: n.Name(), Value: n.Value}, err) {
+			if !yield(FailedJob{ID: n.ID, Value: n.Value, Reason: n.Reason}, err) {
 				return
 			}
 		}

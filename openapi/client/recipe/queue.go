@@ -32,6 +32,10 @@ type Queue struct {
 	TTL    time.Duration // how long a dead worker keeps its job
 
 	MaxTries int // how often a job is handed out before it is set aside; 0 means for ever
+
+	// MaxDepth, unless it is 0, makes a push return [ErrFull] if more jobs would then be ready, claimed or
+	// delayed. A member does the counting, so Dir must be /queues/NAME. Witan only.
+	MaxDepth int
 }
 
 // Job is a claimed job. End it with [Job.Ack] or [Job.Fail], or give it back with Release.
@@ -39,7 +43,8 @@ type Job struct {
 	*Lease
 	ID    string
 	Value string
-	Try   int // 1 for the first claim that was counted; 0 without MaxTries
+	Try   int    // 1 for the first claim that was counted; 0 without MaxTries, except in a batch
+	Dir   string // of the job's queue
 
 	claim *coord.Claim
 }
@@ -52,21 +57,24 @@ func (q Queue) Push(ctx context.Context, value string) (string, error) {
 
 // PushAfter is Push for a job that is not handed out before delay is over. Witan only.
 func (q Queue) PushAfter(ctx context.Context, value string, delay time.Duration) (string, error) {
-	return q.rules().Push(ctx, value, delay)
+	ids, err := q.PushBatch(ctx, []string{value}, delay)
+	if err != nil {
+		return "", err
+	}
+	return ids[0], nil
 }
 
 // Pop waits for a job and claims it.
-func (q Queue) Pop(ctx context.Context) (*Job, error) { return q.pop(ctx, coord.Forever) }
+func (q Queue) Pop(ctx context.Context) (*Job, error) { return only(q.PopBatch(ctx, 1)) }
 
 // TryPop is like Pop, but returns [ErrEmpty] instead of waiting.
-func (q Queue) TryPop(ctx context.Context) (*Job, error) { return q.pop(ctx, coord.NoWait) }
+func (q Queue) TryPop(ctx context.Context) (*Job, error) { return only(q.TryPopBatch(ctx, 1)) }
 
-func (q Queue) pop(ctx context.Context, until time.Time) (*Job, error) {
-	j, err := q.rules().Claim(ctx, until)
+func only(jobs []*Job, err error) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Job{Lease: &Lease{j.Lease}, ID: j.JobID, Value: j.Value, Try: j.Try, claim: &j.Claim}, nil
+	return jobs[0], nil
 }
 
 // Receipt names the claim, so that another process can call [Queue.Ack]. It is

@@ -10,14 +10,30 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
+
+func failCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "fail NAME RECEIPT REASON",
+		Short:   "Set a claimed job aside",
+		Long:    "Set a job aside, whatever tries it has left. If its claim has expired, the job stays and the exit code is 76.",
+		Example: `  witanctl queue fail mail "$receipt" 'no such mailbox'`,
+		Args:    nameAnd(2, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				return lost(newQueue(c, args[0]).SetAside(ctx, args[1], args[2]))
+			})
+		},
+	}
+}
 
 func failedCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "failed NAME",
 		Short:   "List the jobs that are set aside",
-		Long:    "Print id and value of each job that 'queue pop --max-tries' has moved to /queues/NAME/failed.",
+		Long:    "Print id and value of each job in /queues/NAME/failed, and the reason if its worker gave one.",
 		Example: "  witanctl queue failed mail",
 		Args:    nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -25,12 +41,16 @@ func failedCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			table := app.Table("ID", "VALUE")
+			table := app.Table("ID", "VALUE", "REASON")
 			for job, err := range newQueue(c, args[0]).Failed(cmd.Context()) {
 				if err == nil && app.JSON() {
 					err = app.PrintJSON(job)
 				} else if err == nil {
-					table.Row(cli.Printable(job.ID), app.Preview(job.Value))
+					row := []any{cli.Printable(job.ID), app.Preview(job.Value)}
+					if job.Reason != "" || app.Pretty() { // scripts may take the rest of the line for the value
+						row = append(row, cli.Printable(job.Reason))
+					}
+					table.Row(row...)
 				}
 				if err != nil {
 					return cmp.Or(table.Flush(), err)
@@ -70,7 +90,7 @@ func retryCommand(app *cli.App) *cobra.Command {
 			}
 			for _, id := range ids {
 				// With --all, somebody else may have put a job back meanwhile.
-				if err := retryJob(ctx, app, q, id); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
+				if err := changeJob(ctx, app, q, id, q.Retry); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
 					return err
 				}
 			}
@@ -81,10 +101,11 @@ func retryCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func retryJob(ctx context.Context, app *cli.App, q recipe.Queue, id string) error {
+// changeJob applies change to a job of q, and prints its id.
+func changeJob(ctx context.Context, app *cli.App, q recipe.Queue, id string, change func(context.Context, string) error) error {
 	ctx, cancel := app.Bounded(ctx)
 	defer cancel()
-	if err := q.Retry(ctx, id); err != nil {
+	if err := change(ctx, id); err != nil {
 		return fmt.Errorf("job %s of %s: %w", cli.Printable(id), cli.Printable(q.Dir), err)
 	}
 	return app.Result(map[string]string{"id": id}, "%s", cli.Printable(id))

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -22,7 +24,8 @@ func queueCommand(app *cli.App) *cobra.Command {
 		Long: `A queue in /queues/NAME hands out jobs, oldest first. A job that is not
 acknowledged is handed out again, so each is done at least once.`,
 	}
-	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app), failedCommand(app), retryCommand(app))
+	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app), failCommand(app), failedCommand(app), retryCommand(app),
+		jobsCommand(app), showJobCommand(app), cancelCommand(app), purgeCommand(app))
 	return cmd
 }
 
@@ -32,11 +35,14 @@ func newQueue(c *client.Client, name string) recipe.Queue {
 
 func pushCommand(app *cli.App) *cobra.Command {
 	var delay delayFlag
+	var maxDepth countFlag
+	var lines bool
 	cmd := &cobra.Command{
 		Use:   "push NAME [VALUE]",
 		Short: "Add a job and print its id",
 		Example: `  witanctl queue push mail ops@example.com
   witanctl queue push mail < message.json
+  witanctl queue push mail --lines --max-depth 10000 < addresses.txt
   witanctl queue push reminders 4711 --delay 10m`,
 		Args:        nameAnd(0, 1),
 		Annotations: map[string]string{cli.TakesValue: ""},
@@ -52,22 +58,53 @@ func pushCommand(app *cli.App) *cobra.Command {
 				}
 				args = append(args, string(input))
 			}
-			ctx, cancel := app.Bounded(cmd.Context())
-			defer cancel()
-			id, err := newQueue(c, args[0]).PushAfter(ctx, args[1], delay.Duration)
-			if err != nil {
-				return err
+			values := args[1:]
+			if lines {
+				values = strings.FieldsFunc(args[1], func(r rune) bool { return r == '\n' })
 			}
-			return app.Result(map[string]string{"id": id}, "%s", id)
+			q := newQueue(c, args[0])
+			q.MaxDepth = int(maxDepth)
+			return push(cmd.Context(), app, q, values, delay.Duration)
 		},
 	}
+	cmd.Flags().BoolVar(&lines, "lines", false, "add each line that is not empty as a job, in batches")
+	cmd.Flags().Var(&maxDepth, "max-depth", "exit with 75 rather than let the queue have more jobs than this")
 	cmd.Flags().Var(&delay, "delay", "hand the job out only after this time")
 	return cmd
 }
 
+// pushedBytes is the size of values in a batch. However JSON escapes them, they fit the default of --max-batch-bytes.
+const pushedBytes = 128 << 10
+
+// push adds jobs in batches. It prints the id of each job that is added, also if a later batch fails.
+func push(ctx context.Context, app *cli.App, q recipe.Queue, values []string, delay time.Duration) error {
+	for len(values) > 0 {
+		n := 1
+		for size := len(values[0]); n < min(len(values), recipe.MaxBatch, cmp.Or(q.MaxDepth, recipe.MaxBatch)); n++ {
+			if size += len(values[n]); size > pushedBytes {
+				break
+			}
+		}
+		bounded, cancel := app.Bounded(ctx)
+		ids, err := q.PushBatch(bounded, values[:n], delay)
+		if cancel(); errors.Is(err, recipe.ErrFull) {
+			return cli.Failf(exitNotAcquired, "%w; jobs not added: %d", err, len(values))
+		}
+		for _, id := range ids {
+			err = cmp.Or(err, app.Result(map[string]string{"id": id}, "%s", id))
+		}
+		if err != nil {
+			return err
+		}
+		values = values[n:]
+	}
+	return nil
+}
+
 func popCommand(app *cli.App) *cobra.Command {
 	h := &holder{app: app}
-	var maxTries countFlag
+	var maxTries, count countFlag
+	var also []string
 	var retryDelay delayFlag
 	cmd := &cobra.Command{
 		Use:   "pop NAME [-- COMMAND [ARG...]]",
@@ -77,17 +114,22 @@ if the command succeeds, and goes back to the queue otherwise: at once, or after
 --retry-delay.
 
 Without one, print a receipt on the first line and then the job. Pass the
-receipt to 'queue ack' within --ttl.
+receipt to 'queue ack' within --ttl. With --count or --also, print a line of
+JSON for each job instead. A command gets the job's queue in WITAN_JOB_QUEUE.
 
 With --max-tries N, a job that was handed out N times and never acknowledged is
 set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 		Example: `  while witanctl queue pop mail -- ./send.sh; do :; done
   witanctl queue pop mail --ttl 5m --wait 0
+  witanctl queue pop urgent --also mail -- ./send.sh
   witanctl queue pop mail --max-tries 3 --retry-delay 30s -- ./send.sh`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if retryDelay.Duration > 0 && !h.command.Given() {
 				return cli.Usagef("--retry-delay needs a command, whose failure it delays")
+			}
+			if count > 0 && h.command.Given() {
+				return cli.Usagef("--count cannot be used with a command, which takes one job")
 			}
 			c, err := app.RetryingClient(cmd.Context())
 			if err != nil {
@@ -95,32 +137,62 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 			}
 			q := newQueue(c, args[0])
 			q.TTL, q.MaxTries = h.ttl.Duration, int(maxTries)
-			job, err := acquire(cmd, h, q.Pop, q.TryPop)
+			n, dirs := max(int(count), 1), make([]string, len(also))
+			for i, name := range also {
+				if client.CleanKey(name) == "/" {
+					return cli.Usagef("--also needs the name of a queue")
+				}
+				dirs[i] = newQueue(c, name).Dir
+			}
+			jobs, err := acquire(cmd, h,
+				func(ctx context.Context) ([]*recipe.Job, error) { return q.PopBatch(ctx, n, dirs...) },
+				func(ctx context.Context) ([]*recipe.Job, error) { return q.TryPopBatch(ctx, n, dirs...) })
 			if err != nil {
 				return err
 			}
+			from := args[0]
+			if i := slices.Index(dirs, jobs[0].Dir); i >= 0 {
+				from = also[i]
+			}
 			if h.command.Given() {
-				return h.work(cmd.Context(), job, retryDelay.Duration)
+				return h.work(cmd.Context(), jobs[0], from, retryDelay.Duration)
 			}
-			job.Detach()
-			result := map[string]any{"id": job.ID, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
-			if job.Try > 0 {
-				result["try"] = job.Try
-			}
-			if err = app.Result(result, "%s\n%s", job.Receipt(), job.Value); err != nil {
-				h.release(cmd.Context(), job.Lease) // nobody has the receipt
+			for _, job := range jobs {
+				switch job.Detach(); {
+				case err != nil:
+				case count > 0 || also != nil:
+					err = app.PrintJSON(claimJSON(job, from))
+				default:
+					err = app.Result(claimJSON(job, from), "%s\n%s", job.Receipt(), job.Value)
+				}
+				if err != nil {
+					h.release(cmd.Context(), job.Lease) // nobody has the receipt
+				}
 			}
 			return err
 		},
 	}
+	cmd.Flags().StringArrayVar(&also, "also", nil, "take from this queue if those before it are empty (may be repeated)")
+	cmd.Flags().Var(&count, "count", "claim up to this many jobs, at most 100")
 	h.bind(cmd, recipe.DefaultTTL)
 	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside after this many tries (default: never)")
 	cmd.Flags().Var(&retryDelay, "retry-delay", "after the command has failed, hand the job out again only after this time")
 	return cmd
 }
 
-func (h *holder) work(ctx context.Context, job *recipe.Job, retryDelay time.Duration) error {
-	env := []string{"WITAN_JOB_ID=" + job.ID}
+func claimJSON(job *recipe.Job, queue string) map[string]any {
+	result := map[string]any{"id": job.ID, "queue": queue, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
+	if job.Try > 0 {
+		result["try"] = job.Try
+	}
+	if !utf8.ValidString(job.Value) {
+		result["valueBase64"] = []byte(job.Value)
+	}
+	return result
+}
+
+func (h *holder) work(ctx context.Context, job *recipe.Job, queue string, retryDelay time.Duration) error {
+	env := []string{"WITAN_JOB_ID=" + job.ID, "WITAN_JOB_QUEUE=" + queue}
 	if job.Try > 0 {
 		env = append(env, fmt.Sprint("WITAN_JOB_TRY=", job.Try))
 	}
@@ -158,14 +230,22 @@ func (j failingJob) Release(ctx context.Context) error {
 
 func ackCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:     "ack NAME RECEIPT",
-		Short:   "Acknowledge a job",
-		Long:    "Acknowledge a job, which removes it. If its claim has expired, the job stays and the exit code is 76.",
+		Use:     "ack NAME RECEIPT...",
+		Short:   "Acknowledge jobs",
+		Long:    "Acknowledge up to 100 jobs, which removes them. If a claim has expired, its job stays and the exit code is 76.",
 		Example: `  witanctl queue ack mail "$receipt"`,
-		Args:    nameAnd(1, 1),
+		Args:    nameAnd(1, recipe.MaxBatch),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return lost(newQueue(c, args[0]).Ack(ctx, args[1]))
+				q := newQueue(c, args[0])
+				if len(args) == 2 { // this also works with etcd
+					return lost(q.Ack(ctx, args[1]))
+				}
+				gone, err := q.AckBatch(ctx, args[1:])
+				if len(gone) > 0 && err == nil {
+					err = fmt.Errorf("%w: %s", recipe.ErrLost, strings.Join(gone, " "))
+				}
+				return lost(err)
 			})
 		},
 	}

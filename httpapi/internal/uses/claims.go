@@ -1,0 +1,191 @@
+package uses
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
+	"github.com/witan-kv/witan/internal/coord"
+)
+
+// claim is the JSON of a claim. Only the response that makes it has the job's value.
+type claim struct {
+	held
+	Queue string `json:"queue"`
+	Job   string `json:"job"`
+	Try   int    `json:"try"`
+	value
+}
+
+func claimOf(c coord.Claim, token uint64) claim {
+	return claim{
+		held:  held{ID: c.Receipt(), TTL: coord.Seconds(c.TTL), Token: token, Key: c.Key, Check: check{Op: "check", Key: c.Key, PrevValue: c.Value}},
+		Queue: path.Base(c.QueueDir()), Job: c.JobID, Try: c.Try,
+	}
+}
+
+func claimWithValue(j *coord.Job) claim {
+	shown := claimOf(j.Claim, j.Lease.Token)
+	shown.value = valueOf(j.Value)
+	return shown
+}
+
+// maxAlso is how many more queues a claim may name. It waits in the line of each.
+const maxAlso = 9
+
+// also returns the directories of the other queues of a claim.
+func (c *call) also() (dirs []string) {
+	names := c.all("also")
+	if len(names) > maxAlso {
+		c.fail(`"also" may be given at most %d times`, maxAlso)
+		return nil
+	}
+	for i, name := range names {
+		if c.checkName(`"also"`, name); name == c.name || slices.Contains(names[:i], name) {
+			c.fail("the queue %.40q is named twice", name)
+		}
+		dirs = append(dirs, coord.QueuesDir+"/"+name)
+	}
+	return dirs
+}
+
+// takeJobs reads the options of a request that claims jobs, and claims them. If there is none, it responds and returns nil.
+func (c *call) takeJobs(count int) ([]*coord.Job, error) {
+	q := c.queue()
+	q.TTL, q.MaxTries, q.Once = c.ttl(), c.number("maxTries", 0, maxNumber), c.once()
+	until, also := c.until(), c.also()
+	if err := c.begin(); err != nil {
+		return nil, err
+	}
+	for _, dir := range also { // now, and not only once the queues before it are empty
+		claims := coord.Queue{Dir: dir}.ClaimsDir()
+		_, err := c.store.Get(c.ctx, dir, coord.Read{Limit: 1, KeysOnly: true, Stale: true})
+		if err = cmp.Or(err, c.checkWrites(claims), c.checkWrites(q.ClaimsDir())); err != nil {
+			return nil, err
+		}
+	}
+	jobs, err := q.Claim(c.ctx, until, count, also...)
+	if errors.Is(err, coord.ErrEmpty) {
+		c.setIndex(c.keys.index.Load())
+		c.w.WriteHeader(http.StatusNoContent)
+		return nil, nil
+	}
+	return jobs, err
+}
+
+func claimJob(c *call) error {
+	raw := c.isSet("raw")
+	jobs, err := c.takeJobs(1)
+	if jobs == nil {
+		return err
+	}
+	shown := claimWithValue(jobs[0])
+	c.w.Header()["Location"] = []string{c.locationOf(shown)}
+	if !raw {
+		return c.respond(http.StatusCreated, shown)
+	}
+	body, h := []byte(jobs[0].Value), c.w.Header()
+	for name, value := range map[string]any{
+		"Claim": shown.ID, "Job": shown.Job, "Queue": shown.Queue, "Tries": shown.Try, "Token": shown.Token, "TTL": shown.TTL,
+	} {
+		h.Set("X-Witan-"+name, url.PathEscape(fmt.Sprint(value)))
+	}
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Length", strconv.Itoa(len(body)))
+	rawvalue.Protect(h)
+	c.setIndex(c.keys.index.Load())
+	c.memory.Force(len(body))
+	c.w.WriteHeader(http.StatusCreated)
+	reply.Body(c.w, body)
+	return nil
+}
+
+// locationOf returns the URL of a new claim. Behind a proxy it is relative, as that of created.
+func (c *call) locationOf(shown claim) string {
+	queue := route.Queues + "/" + shown.Queue
+	if v2api.ShowsProxy(c.r.Header) {
+		if queue = "."; shown.Queue != c.name {
+			queue = "../" + shown.Queue
+		}
+	}
+	return (&url.URL{Path: queue + "/claims/" + shown.ID}).EscapedPath()
+}
+
+// claim begins a request for the claim in the path.
+func (c *call) claim(q coord.Queue) (coord.Claim, error) {
+	held, err := q.ClaimOf(c.id)
+	if err != nil {
+		c.fail(`%.80q is not the id of a claim: send the "id" that the claim has returned, and not that of the job`, c.id)
+	}
+	return held, c.begin()
+}
+
+func showClaim(c *call) error {
+	held, err := c.claim(c.queue())
+	if err != nil {
+		return err
+	}
+	n, err := held.Read(c.ctx)
+	if err != nil {
+		return orLost(err)
+	}
+	shown := claimOf(held, n.Created)
+	shown.TTL = n.TTL
+	return c.respond(http.StatusOK, shown)
+}
+
+func renewClaim(c *call) error {
+	q := c.queue()
+	q.TTL = c.ttl()
+	held, err := c.claim(q)
+	if err != nil {
+		return err
+	}
+	n, err := held.Refresh(c.ctx)
+	if err != nil {
+		return orLost(err)
+	}
+	return c.respond(http.StatusOK, claimOf(held, n.Created))
+}
+
+func endClaim(c *call) error {
+	q := c.queue()
+	if q.Once = c.once(); q.Once.Name != "" { // older releases ignore the key here, so a client may use one for many claims
+		q.Once.Name = digest(q.Once.Name, c.id)
+	}
+	delay, retry := c.duration("retry", 0)
+	reason, fail := c.text("fail")
+	if fail && retry {
+		c.fail(`give either "retry" or "fail"`)
+	}
+	if len(reason) > coord.MaxReasonBytes || !utf8.ValidString(reason) {
+		c.fail(`"fail" must be UTF-8 of at most %d bytes`, coord.MaxReasonBytes)
+	}
+	held, err := c.claim(q)
+	if err != nil {
+		return err
+	}
+	state := coord.Done
+	switch {
+	case fail:
+		state, err = coord.Failed, held.SetAside(c.ctx, reason)
+	case retry:
+		state, err = held.Fail(c.ctx, delay)
+	default:
+		err = held.Finish(c.ctx)
+	}
+	if err != nil {
+		return orLost(err)
+	}
+	return c.respond(http.StatusOK, jobState{held.JobID, state})
+}
