@@ -49,12 +49,12 @@ func LowWater(groups int, size uint64) uint64 {
 // The check runs periodically and before every write to the log or a store. Its result is not
 // cached: it costs two system calls, and one allocation can fill the disk.
 type DiskSpace struct {
-	lock   *Lock
-	groups int
-	halt   func(error)
-	log    zerolog.Logger
-	low    atomic.Bool
-	near   atomic.Bool
+	lock    *Lock
+	groups  int
+	halt    func(error)
+	log     zerolog.Logger
+	low     atomic.Bool
+	percent atomic.Uint64
 
 	mu       sync.Mutex // taken under locks of the raft log and the stores; takes no other lock
 	reserved bool       // the reserve file exists, or the file system cannot allocate it
@@ -73,8 +73,8 @@ func NewDiskSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) 
 // Low reports whether the free space is below the low-water mark, or has just been.
 func (s *DiskSpace) Low() bool { return s.low.Load() }
 
-// NearReserve reports whether the free space is below 1.5 times that at which the reserve is given back.
-func (s *DiskSpace) NearReserve() bool { return s.near.Load() }
+// PercentFree returns the free space of the last check, in percent of the low-water mark and at most 100.
+func (s *DiskSpace) PercentFree() int { return int(s.percent.Load()) }
 
 // CheckBackupDir returns an error if the disk of dir has less than twice the low-water mark free.
 func (s *DiskSpace) CheckBackupDir(dir string) error {
@@ -138,7 +138,7 @@ func (s *DiskSpace) Check() error {
 	if !s.reserved && free >= low+low/reserveDivisor+low/ampleDivisor {
 		s.reserveLocked(low / reserveDivisor)
 	}
-	s.near.Store(free < low/criticalDivisor*3/2)
+	s.percent.Store(100 * min(free, low) / max(low, 1))
 	if free < low {
 		s.lastLow = time.Now()
 	}

@@ -14,8 +14,15 @@ var ErrReadOnly = errors.New("etcdserver: the member is read-only: its disk is n
 // Disk is the member's free space; see datadir.DiskSpace.
 type Disk interface {
 	Low() bool
-	NearReserve() bool
+	PercentFree() int
 }
+
+// The least Disk.PercentFree for a write other than a delete. The reserve is given back at 25. Large values
+// stop first, so that they cannot crowd out renewals.
+const (
+	smallWritesPercent = 33
+	largeWritesPercent = 50
+)
 
 // fitsDisk reports whether the free space allows cmd. Deletes always pass, because they make room. On a low
 // disk, so does what keeps clients alive and lets them work off a backlog. That still grows the log and the
@@ -34,7 +41,7 @@ func (g *Group) fitsDisk(disk Disk, cmd *store.Command) bool {
 	for i := range ops {
 		switch op := &ops[i]; {
 		case deletes(op) || op.Op == store.OpCheck:
-		case disk.NearReserve():
+		case disk.PercentFree() < smallWritesPercent, disk.PercentFree() < largeWritesPercent && g.isLarge(op):
 			return false
 		case g.renews(op) || g.keepsBooks(op):
 		case op.Op == store.OpCreate && coord.IsJob(op.Key.String()):
@@ -48,6 +55,11 @@ func (g *Group) fitsDisk(disk Disk, cmd *store.Command) bool {
 
 func deletes(op *store.Command) bool {
 	return op.Op == store.OpDelete || op.Op == store.OpCompareAndDelete
+}
+
+// isLarge reports whether op carries or stores a large value. A refresh stores the value again.
+func (g *Group) isLarge(op *store.Command) bool {
+	return len(op.Value)+len(op.PrevValue) > maxRenewalBytes || op.Refresh && len(g.node(op.Key).Value) > maxRenewalBytes
 }
 
 // renews reports whether op refreshes a key, or writes a small key with a TTL again.
