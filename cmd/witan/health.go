@@ -37,9 +37,9 @@ It prints one line for each endpoint, and ends with status 1 unless all are heal
 The local member is found by the WITAN_* and ETCD_* variables and the configuration
 file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
 If that is https or unixs, the member's own certificate files or cluster key are used.
-Without such variables it asks the https member of /etc/witan/witan.conf, or else the
-https URLs in WITANCTL_ENDPOINTS. For those URLs and for --endpoints it also reads
-WITANCTL_CA_FILE, WITANCTL_CERT_FILE and WITANCTL_KEY_FILE.
+Without such variables it asks the https member of /etc/witan/witan.conf or
+/etc/etcd/etcd.conf, or else the https URLs in WITANCTL_ENDPOINTS. For those URLs and for
+--endpoints it also reads WITANCTL_CA_FILE, WITANCTL_CERT_FILE and WITANCTL_KEY_FILE.
 `
 
 const (

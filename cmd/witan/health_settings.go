@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"maps"
 	"net"
 	"net/url"
 	"os"
@@ -13,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
-// serviceFiles hold the environment of the packages' service. A later file wins.
-var serviceFiles = []string{"/etc/witan/witan.conf"}
+// serviceFiles hold the environment of the packages' services, witan.service and etcd.service.
+var serviceFiles = []string{"/etc/witan/witan.conf", "/etc/etcd/etcd.conf"}
 
 // complete takes the options that no flag has set from the settings of the local member, or else
 // from the variables of witanctl. A container's health check has the environment of its main
@@ -35,8 +36,7 @@ func (o *healthOptions) complete(env, files []string) error {
 			return err
 		}
 		// Only for TLS, where the default URL cannot be what the caller means.
-		service, _, err := config.Parse(o.settings, slices.Concat(readVariables(files), env))
-		if err == nil && slices.ContainsFunc(service.ListenClient, config.IsHTTPS) {
+		if service, ok := serviceWithTLS(env, files); ok {
 			c = service
 		} else if urls := variable(env, "WITANCTL_ENDPOINTS"); config.IsHTTPS(urls) {
 			o.useClientVariables(env)
@@ -63,16 +63,20 @@ func variable(env []string, name string) string {
 // assignmentLine is a line of an environment file whose value may be in quotes.
 var assignmentLine = regexp.MustCompile(`(?m)^[ \t\x{feff}]*(\w+)[ \t]*=[ \t]*(?:"(.*)"|'(.*)'|(.*?))[ \t\r]*$`)
 
-// readVariables returns the assignments in those of the files that can be read.
-func readVariables(files []string) (env []string) {
+// serviceWithTLS returns the settings in the first of the files that can be read and has an https URL.
+func serviceWithTLS(env, files []string) (config.Config, bool) {
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
+		last := map[string]string{} // the last assignment to each variable
 		for _, m := range assignmentLine.FindAllStringSubmatch(string(text), -1) {
-			env = slices.DeleteFunc(env, func(earlier string) bool { return strings.HasPrefix(earlier, m[1]+"=") })
-			env = append(env, m[1]+"="+m[2]+m[3]+m[4])
+			last[m[1]] = m[1] + "=" + m[2] + m[3] + m[4]
+		}
+		c, _, err := config.Parse(nil, append(slices.Collect(maps.Values(last)), env...))
+		if err == nil && slices.ContainsFunc(c.ListenClient, config.IsHTTPS) {
+			return c, true
 		}
 	}
-	return env
+	return config.Config{}, false
 }
 
 // localEndpoint returns where a member serves health checks.

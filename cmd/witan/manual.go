@@ -63,6 +63,9 @@ The command snapshot has those of etcdutl: 128 for wrong arguments, 4 for an unk
 .I /etc/witan/witan.conf
 The environment of witan.service.
 .TP
+.I /etc/etcd/etcd.conf
+The environment of etcd.service, from the package witan\-etcd.
+.TP
 .I /var/lib/witan
 The data of witan.service.
 .SH SEE ALSO
