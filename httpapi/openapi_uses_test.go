@@ -45,7 +45,11 @@ func TestDocumentHasTheOptionsOfEachUse(t *testing.T) {
 				return e.Cause
 			}
 
-			rejection := cause("&unknown=1", "")
+			var valid []byte // a batch reads its body before its options
+			if strings.Contains(path, "/batch/") && op.RequestBody != nil {
+				valid, _ = json.Marshal(op.RequestBody.Value.Content["application/json"].Schema.Value.Example)
+			}
+			rejection := cause("&unknown=1", string(valid))
 			_, list, _ := strings.Cut(rejection, "which takes ")
 			got := slices.DeleteFunc(strings.Split(list, ", "), func(name string) bool { return name == "none" })
 			if slices.Sort(got); !slices.Equal(got, want) {
@@ -55,7 +59,7 @@ func TestDocumentHasTheOptionsOfEachUse(t *testing.T) {
 				t.Errorf("%s: a body is in the document %v, taken %v", op.OperationID, has, takes)
 			}
 			has := parameters.GetByInAndName(openapi3.ParameterInHeader, route.HeaderIdempotencyKey) != nil
-			if reads := strings.Contains(cause("", "", route.HeaderIdempotencyKey+": "+strings.Repeat("k", 256)), route.HeaderIdempotencyKey); has != reads {
+			if reads := strings.Contains(cause("", string(valid), route.HeaderIdempotencyKey+": "+strings.Repeat("k", 256)), route.HeaderIdempotencyKey); has != reads {
 				t.Errorf("%s: %s is in the document %v, read %v", op.OperationID, route.HeaderIdempotencyKey, has, reads)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 // TestJobs has the routes of a queue's owner, priorities and batches.
 func TestJobs(t *testing.T) {
 	t.Parallel()
-	onUses(t, testListAndCancel, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
+	onUses(t, testEmptiedQueuesGo, testListAndCancel, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
 		testRacingBatches, testLargeJobs, testBadJobRequests, testJobPermissions)
 }
 
@@ -100,6 +100,18 @@ func testPurge(u *usesCluster) {
 	u.m0.expect("POST "+q+"/jobs new", 201)
 	u.m2.keyed("purge").expect("DELETE "+q+"?all=true", 200)
 	u.m0.expect("POST "+q+"/claims", 201, `"value":"new"`)
+}
+
+func testEmptiedQueuesGo(u *usesCluster) {
+	u.m0.expect("DELETE "+u.m0.expect("POST /v2/queues/cancelled/jobs", 201).url, 200)
+	u.fillQueue("/v2/queues/purged")
+	u.m0.expect("DELETE /v2/queues/purged?all=true", 200)
+	waiter := u.m1.begin("POST /v2/queues/purged/batch/claims?also=cancelled&wait=true")
+	time.Sleep(15 * time.Second)
+	u.m0.expect("GET /v2/keys/queues/cancelled", 404)
+	u.m0.expect("GET /v2/keys/queues/purged", 404)
+	u.m0.expect("POST /v2/queues/cancelled/jobs?maxDepth=1", 201)
+	waiter.expect(201)
 }
 
 func testRawClaim(u *usesCluster) {

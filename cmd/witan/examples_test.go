@@ -34,6 +34,8 @@ func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
 func TestCoordinationPage(t *testing.T) { runCurlPage(t, "../../docs/coordination.md", 2) }
 
 // TestPubSubPage does the same for the page about topics.
+func TestQueuesPage(t *testing.T) { runCurlPage(t, "../../docs/queues.md", 5) }
+
 func TestPubSubPage(t *testing.T) { runCurlPage(t, "../../docs/pubsub.md", 2) }
 
 // TestV3Page does the same for the page about the v3 API.

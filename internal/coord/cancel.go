@@ -12,7 +12,7 @@ func (q Queue) Cancel(ctx context.Context, id string) error {
 		job, err := q.Job(ctx, id)
 		if errors.Is(err, ErrNoJob) {
 			if earlier, err := q.recall(ctx, q.Dir, q.Once); earlier != nil || unknown || err != nil {
-				return err
+				return q.emptied(ctx, err)
 			}
 		}
 		if err != nil {
@@ -27,7 +27,7 @@ func (q Queue) Cancel(ctx context.Context, id string) error {
 			ops = append(ops, op)
 		}
 		if _, err = q.repeatOnce(ctx, &unknown, id, ops...); !q.cause(err).conflict() {
-			return err
+			return q.emptied(ctx, err)
 		}
 	}
 }
@@ -49,9 +49,17 @@ func (q Queue) Purge(ctx context.Context) error {
 			ops = append(ops, op)
 		}
 		if _, _, err := q.doOnce(ctx, q.Dir, q.Once, "purged", ops...); !q.cause(err).conflict() {
-			return err
+			return q.emptied(ctx, err)
 		}
 	}
+}
+
+// emptied returns the error of a removal, which may have taken the last job.
+func (q Queue) emptied(ctx context.Context, err error) error {
+	if err == nil {
+		q.leaveTrace(ctx)
+	}
+	return err
 }
 
 // repeatOnce is doOnce, which a client repeats. It sets unknown if a failed attempt may have been applied.

@@ -17,7 +17,7 @@ const SweepName = "_sweep"
 // Collections are the directories below which names are kept.
 var Collections = []string{LocksDir, ElectionsDir, BarriersDir, QueuesDir, TopicsDir}
 
-var queueDirs = []string{jobsDir, claimsDir, triesDir, failedDir, failedDir + "/_reasons", delayedDir}
+var queueDirs = []string{jobsDir, claimsDir, triesDir, failedDir, reasonsDir, delayedDir}
 
 // Name is the directory of a lock, an election, a barrier, a queue or a topic.
 type Name struct{ Collection, Dir string }
@@ -63,7 +63,7 @@ func (n Name) Needs(node Node) bool {
 	case n.Collection == TopicsDir:
 		return inName != "_last"
 	case n.Collection == QueuesDir:
-		return inName != delayedDir+"/_id" && path.Dir(inName) != triesDir && path.Dir(inName) != failedDir+"/_reasons"
+		return inName != delayedDir+"/_id" && path.Dir(inName) != triesDir && path.Dir(inName) != reasonsDir
 	}
 	return true
 }

@@ -75,7 +75,7 @@ func (p *producers) push(c *call, values ...string) ([]string, error) {
 func (c *call) checkWrites(dir string) error {
 	grant, err := c.server.config.Guard.CallerOf(c.ctx).Grant(c.ctx)
 	if err == nil && !grant.Writes(store.ParseKey(dir)).Below {
-		return reply.V2(access.Denied())
+		return reply.V2(access.Lacks(c.ctx, "write", store.ParseKey(dir+"/*")))
 	}
 	return err
 }

@@ -110,7 +110,7 @@ const inOrderDigits = 20
 func (m *v2ends) noteNumbered(key string) {
 	if k, ok := coord.ParseNumbered(m.destination.absolute(key)); ok && !m.toV3 {
 		m.warnOncef("Note: queues and topics, such as %q, keep the ids of the source. Before you use them at the destination, "+
-			"see \"Copies of queues and topics\" in docs/coordination.md.", k.Dir)
+			"see \"Copies of queues and topics\" in docs/queues.md.", k.Dir)
 	}
 }
 

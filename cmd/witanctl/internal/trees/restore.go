@@ -29,7 +29,7 @@ from a backup, with all of that and its indexes, run "witan restore" on each mem
 
 FILE may be a snapshot in etcd's format, if the server's program is beside witanctl
 or on PATH. Jobs and messages keep their order, and in another cluster may get new
-ids; see "Copies of queues and topics" in docs/coordination.md.`,
+ids; see "Copies of queues and topics" in docs/queues.md.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
