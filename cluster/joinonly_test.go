@@ -197,3 +197,18 @@ func TestRequireAuthInAHeldCluster(t *testing.T) {
 		begin(t, c, 0).failsWith("needs auth")
 	})
 }
+
+func TestRestartNamesMembersThatJoinedLater(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := prepareJoinOnly(t, 3)
+		c.Restart(0, 1)
+		c.Restart(2)
+		time.Sleep(time.Second) // for the promotions
+		for i := range c.Nodes {
+			c.Stop(i)
+		}
+		alone := begin(t, c, 1)
+		alone.waits(alone.log, "waiting for a quorum", "m0=", "m2=")
+	})
+}

@@ -179,7 +179,7 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 	// Try even so: members that have never started are listed, but do not count for the quorum.
 	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf, Nonce: w.nonce})
 	switch {
-	case err == nil || responding < quorum:
+	case err == nil || responding < quorum || ctx.Err() != nil || errors.As(err, new(*peer.RefusedError)):
 	case w.nonce != 0:
 		first, _, _ := strings.Cut(err.Error(), "\n") // each member gives its reason
 		w.warn(first, "it keeps trying")

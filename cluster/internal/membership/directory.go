@@ -140,10 +140,10 @@ func (d *Directory) Instance(member uint64) uint64 {
 }
 
 // Others lists the other members, each named as by NameOf. A member that has joined uses its
-// contacts until it has caught up.
+// contacts until its table is as new, and so has the member itself.
 func (d *Directory) Others() []peer.Member {
 	var out []peer.Member
-	if len(d.id.Contacts) > 0 && !d.life.Reached(lifecycle.Serving) {
+	if self, _ := d.state.Record(d.id.MemberID); self.Instance == 0 && len(d.id.Contacts) > 0 && !d.life.Reached(lifecycle.Serving) {
 		for _, c := range d.id.Contacts {
 			out = append(out, peer.Member{ID: c.ID, Name: c.Name, PeerURLs: c.PeerURLs})
 		}
