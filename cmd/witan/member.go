@@ -269,7 +269,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		NoConsole:     !s.cfg.Console,
 		Pprof:         s.cfg.EnablePprof,
 
-		UnprotectedAPI: s.cfg.UnprotectedAPI,
+		UnprotectedAPI: s.cfg.UnprotectedAPI, ClusterKey: s.cfg.ClusterKey != "",
 
 		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
 		WatchProgressInterval: s.cfg.V3.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
