@@ -12,8 +12,9 @@ RUN ["go", "build", "-trimpath", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan",
 
 FROM scratch
 
-# An empty directory: a new volume takes its owner from it.
+# Empty directories for the data and the cluster key: a new volume takes its owner from them.
 COPY --from=build --chown=65532:65532 /volume /var/lib/witan
+COPY --from=build --chown=65532:65532 /volume /etc/witan
 COPY --from=build /out/ /usr/local/bin/
 COPY deployments/links/ /usr/local/bin/
 

@@ -42,7 +42,7 @@ release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a 
 
 .PHONY: deploytest
 deploytest: PKG := ./scripts/deploytest
-deploytest: ## run the packages, the Compose demo, the pods of the StatefulSet and the clients of DNS; it needs root and Docker
+deploytest: ## run the packages, docs/operations.md, the Compose demo, the pods of the StatefulSet and the clients of DNS; it needs root and Docker
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
 
 .PHONY: manifests

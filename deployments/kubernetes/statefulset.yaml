@@ -61,7 +61,7 @@ spec:
             - --initial-cluster=witan-0=http://witan-0.$(DOMAIN):2380,witan-1=http://witan-1.$(DOMAIN):2380,witan-2=http://witan-2.$(DOMAIN):2380
             - --initial-cluster-state=auto
             - --replace-lost-self
-            # networkpolicy.yaml protects the peer port; docs/security.md shows TLS.
+            # networkpolicy.yaml protects the peer port; secure/ has TLS and users.
             - --peer-insecure
             # Keep serving until the Service has stopped sending clients here.
             - --shutdown-delay=5s

@@ -2,6 +2,7 @@
 #
 #   prometheus --config.file deployments/prometheus/prometheus.yml
 #
+# For a cluster with TLS, use prometheus-tls.yml.
 # The rules expect one job for each cluster, with "witan" in its name.
 global:
   scrape_interval: 15s

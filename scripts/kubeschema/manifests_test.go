@@ -13,6 +13,7 @@ import (
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
@@ -28,12 +29,13 @@ func decode(document string) (runtime.Object, error) {
 	return runtime.Decode(decoder, []byte(document))
 }
 
-// find decodes all manifests and returns the object with the given type and name.
+// find decodes all manifests and returns the object with the given type and name, which may begin with "secure/".
 func find[T interface{ GetName() string }](t *testing.T, name string) T {
 	t.Helper()
+	dir, name := filepath.Split(name)
 	var found []T
-	files, _ := filepath.Glob("../../deployments/kubernetes/*.yaml")
-	offline, _ := filepath.Glob("../../deployments/kubernetes/offline/*.yaml")
+	files, _ := filepath.Glob("../../deployments/kubernetes/" + dir + "*.yaml")
+	offline, _ := filepath.Glob("../../deployments/kubernetes/" + dir + "offline/*.yaml")
 	for _, file := range append(files, offline...) {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -111,6 +113,29 @@ func TestOfflinePodsFitTheStatefulSet(t *testing.T) {
 		}
 		if labels.Set(set.Selector.MatchLabels).AsSelector().Matches(labels.Set(pod.Labels)) {
 			t.Errorf("the services and the disruption budget take %s for a member", name)
+		}
+	}
+}
+
+func TestSecureManifestsDifferOnlyInArgumentsAndKey(t *testing.T) {
+	withoutKey := func(secure *core.PodSpec, plain core.PodSpec) {
+		c, last := &secure.Containers[0], len(secure.Volumes)-1
+		if key := secure.Volumes[last]; key.Name != c.VolumeMounts[1].Name || key.Secret.SecretName != "witan" || *key.Secret.DefaultMode != 0o440 {
+			t.Errorf("the pod with %v does not mount the Secret for its group alone", c.Args)
+		}
+		secure.Volumes, c.VolumeMounts = secure.Volumes[:last], c.VolumeMounts[:1]
+		c.Args = plain.Containers[0].Args
+	}
+	plain, secure := find[*apps.StatefulSet](t, "witan"), find[*apps.StatefulSet](t, "secure/witan")
+	if withoutKey(&secure.Spec.Template.Spec, plain.Spec.Template.Spec); !equality.Semantic.DeepEqual(plain, secure) {
+		t.Error("the StatefulSets differ")
+	}
+	restore := find[*core.Pod](t, "witan-restore").Spec
+	for name, stdin := range map[string]bool{"secure/witan-restore": true, "secure/witan-init": false} {
+		pod := find[*core.Pod](t, name).Spec
+		restore.Containers[0].Stdin, restore.Containers[0].StdinOnce = stdin, stdin
+		if withoutKey(&pod, restore); !equality.Semantic.DeepEqual(pod, restore) {
+			t.Errorf("%s differs from the plain pod for a restore", name)
 		}
 	}
 }

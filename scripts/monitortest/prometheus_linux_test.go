@@ -24,7 +24,7 @@ import (
 var realTime = flag.Bool("real-time", false, `keep the "for" durations of the alerts, which takes ten minutes`)
 
 func TestE2ERules(t *testing.T) {
-	for _, args := range []string{"check config prometheus.yml", "test rules alerts_test.yml"} {
+	for _, args := range []string{"check config prometheus.yml prometheus-tls.yml", "test rules alerts_test.yml"} {
 		cmd := exec.Command(witantest.Program(t, "promtool"), strings.Fields(args)...)
 		cmd.Dir = "../../deployments/prometheus"
 		if out, err := cmd.CombinedOutput(); err != nil {
