@@ -18,7 +18,7 @@ func request(method, url string, answer any) error {
 	if err != nil {
 		return err
 	}
-	client := http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: trusted.Load()}}
 	resp, err := client.Do(req)
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ package deploytest
 
 import (
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -45,4 +46,27 @@ func TestE2EDockerfilesAgree(t *testing.T) {
 	release := strings.Join(strings.Split(run(t, "go", "list", "-m", "-f", "{{.GoVersion}}"), ".")[:2], ".")
 	wantText(t, read("deployments/Dockerfile"), "GO_IMAGE=golang:"+release+"\n")
 	wantText(t, read("deployments/docker-compose.yml"), "${GO_IMAGE:-golang:"+release+"}")
+}
+
+// TestLongComposeSecure runs deployments/secure as docs/containers.md says.
+func TestLongComposeSecure(t *testing.T) {
+	d := newDemo(t)
+	image := "IMAGE=" + d.project + ":latest"
+	d.dir, d.env = "deployments/secure", append(d.env, image)
+	run(t, "make", "image", image)
+	t.Cleanup(func() { d.compose(t, "down", "--volumes") })
+	files := t.TempDir()
+	run(t, "install", "bin/linux-"+runtime.GOARCH+"/witanctl", files)
+	d.shell(t, "cd "+files+"; PATH=$PWD:$PATH\n"+codeBlocks(t, "containers.md", "TLS and users under Compose")[0])
+	login := trust(t, files, "")
+	for i := range d.urls {
+		d.urls[i] = strings.Replace(d.urls[i], "http://", login, 1)
+	}
+	d.verify(t)
+	wantClosed(t, d.urls...)
+
+	d.compose(t, "down")
+	run(t, "docker", "volume", "rm", d.project+"_witan1")
+	d.compose(t, "up", "-d")
+	d.verify(t, 0)
 }

@@ -155,7 +155,7 @@ func (d *demo) loseVolume(t *testing.T) {
 // shell runs commands of docs/containers.md in an empty directory, on the test's project.
 func (d *demo) shell(t *testing.T, script string) string {
 	t.Helper()
-	file, err := filepath.Abs(repository + "/deployments/docker-compose.yml")
+	file, err := filepath.Abs(repository + "/" + d.dir + "/docker-compose.yml")
 	must(t, err)
 	program := strings.Join(d.program, " ") + " "
 	script = strings.NewReplacer("witan-demo", d.project, "docker-compose exec witan", program+"exec -T witan", "docker-compose ", program).Replace(script)

@@ -1,5 +1,6 @@
 // Package deploytest runs what is in deployments: the Compose demo, the Debian
-// package and the pods of the StatefulSet, the proxies of docs/proxy.md and the resolvers of docs/dns.md.
+// package and the pods of the StatefulSet, the steps of docs/operations.md,
+// the proxies of docs/proxy.md and the resolvers of docs/dns.md.
 // The proxies belong to `make e2e`, and the tests named TestLong to `make deploytest`.
 //
 // The demo needs a Docker engine. The other tests need root on Linux; they run

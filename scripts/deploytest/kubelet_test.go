@@ -60,18 +60,22 @@ type pod struct {
 type kubelet struct {
 	root      *testing.T // outlives the steps, and prints the pods' logs
 	binary    string
+	imageEnv  []string
 	service   string
 	security  map[string]any
 	container container
 	pods      []*pod
 	starts    int
+
+	clientPrefix string // of the client URLs, up to the host
 }
 
-func newKubelet(t *testing.T, binary string) *kubelet {
+func newKubelet(t *testing.T, binary, manifest string) *kubelet {
 	var set statefulSet
-	readManifest(t, "statefulset.yaml", &set)
-	k := &kubelet{root: t, binary: binary, service: set.Spec.Service, security: set.Spec.Template.Spec.Security, container: set.Spec.Template.Spec.Containers[0]}
+	readManifest(t, manifest, &set)
+	k := &kubelet{root: t, clientPrefix: "http://", binary: binary, service: set.Spec.Service, security: set.Spec.Template.Spec.Security, container: set.Spec.Template.Spec.Containers[0]}
 	run(t, "sh", "-ec", "ip link add pods up address 02:00:00:00:00:01 type bridge; ip address add 10.244.0.254/24 dev pods")
+	k.imageEnv = strings.Fields(run(t, "grep", "-oE", "ETCD_[A-Z_]+=[^ ]+", "deployments/Dockerfile"))
 	syscall.Umask(0o022) // the pods' user must be able to read their files
 	for range set.Spec.Replicas {
 		k.addPod(t)
@@ -111,12 +115,12 @@ func (k *kubelet) scale(t *testing.T, n int) {
 	}
 }
 
-// runPod runs a manifest of deployments/kubernetes/offline on the volume of p, and returns its output.
+// runPod runs a manifest of deployments/kubernetes on the volume of p, and returns its output.
 func (k *kubelet) runPod(t *testing.T, manifest string, p *pod, stdin io.Reader) string {
 	var job struct {
 		Spec struct{ Containers []container }
 	}
-	readManifest(t, "offline/"+manifest, &job)
+	readManifest(t, manifest, &job)
 	cmd := k.command(job.Spec.Containers[0], p)
 	cmd.Stdin = stdin
 	out, err := cmd.CombinedOutput()
@@ -135,6 +139,11 @@ func (k *kubelet) volume(p *pod) string { return p.root + k.container.Mounts[0][
 // mountVolume gives the pod an empty volume, the only place where it can write.
 func (k *kubelet) mountVolume(t *testing.T, p *pod) {
 	run(t, "mount", "-t", "tmpfs", "-o", fmt.Sprint("mode=2775,gid=", k.security["fsGroup"]), "tmpfs", k.volume(p))
+}
+
+// mountSecret adds a file to the pod's second volume, with the owner and mode of a Secret's.
+func (k *kubelet) mountSecret(t *testing.T, p *pod, file string) {
+	run(t, "install", "-D", "-m", "0440", "-g", fmt.Sprint(k.security["fsGroup"]), "-t", p.root+k.container.Mounts[1]["mountPath"], file)
 }
 
 func (k *kubelet) replaceVolume(t *testing.T, pods ...*pod) {
@@ -161,18 +170,14 @@ func (k *kubelet) start(t *testing.T, pods ...*pod) {
 func (k *kubelet) plug(t *testing.T, p *pod) {
 	k.starts++
 	p.address = fmt.Sprint("10.244.0.", k.starts)
-	run(t, "sh", "-ec", fmt.Sprintf(`ip netns add %[1]s
-		ip link add %[1]s up master pods type veth peer name eth0 netns %[1]s
-		ip -n %[1]s address add %[2]s/24 dev eth0
-		ip -n %[1]s link set eth0 up
-		ip -n %[1]s link set lo up`, p.name, p.address))
+	connect(t, p.name, "pods", p.address)
 	k.publishNames(t)
 }
 
 // command returns the process of a container in the root directory of p, with each $(NAME) replaced.
 func (k *kubelet) command(c container, p *pod, prefix ...string) *exec.Cmd {
 	command := append(prefix, "chroot", fmt.Sprintf("--userspec=%v:%v", k.security["runAsUser"], k.security["runAsGroup"]), p.root)
-	env := []string{"PATH=" + os.Getenv("PATH")}
+	env := append([]string{"PATH=" + os.Getenv("PATH")}, k.imageEnv...)
 	fields := map[string]string{"metadata.name": p.name, "metadata.namespace": namespace}
 	var known []string
 	for _, v := range c.Env {
@@ -221,18 +226,18 @@ func (k *kubelet) publishNames(t *testing.T) {
 	}
 }
 
-func (k *kubelet) url(p *pod, portName string) string {
+func (k *kubelet) hostPort(p *pod, portName string) string {
 	i := slices.IndexFunc(k.container.Ports, func(port map[string]string) bool { return port["name"] == portName })
-	return "http://" + p.address + ":" + k.container.Ports[i]["containerPort"]
+	return p.address + ":" + k.container.Ports[i]["containerPort"]
 }
 
 func (k *kubelet) probeURL(p *pod, probe probe) string {
-	return k.url(p, probe.Get.Port) + probe.Get.Path
+	return "http://" + k.hostPort(p, probe.Get.Port) + probe.Get.Path
 }
 
 func (k *kubelet) urls() (urls []string) {
 	for _, p := range k.pods {
-		urls = append(urls, k.url(p, "client"))
+		urls = append(urls, k.clientPrefix+k.hostPort(p, "client"))
 	}
 	return urls
 }

@@ -5,6 +5,7 @@ package deploytest
 import (
 	"net/http"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -14,11 +15,8 @@ import (
 // address at each start, and a hosts file stands for the headless service. The
 // steps are those of docs/containers.md.
 func TestLongKubernetes(t *testing.T) {
-	isolated(t, func(t *testing.T, dir string) {
-		run(t, "make", "build")
-		run(t, "install", "bin/witan", dir)
-	}, func(t *testing.T, dir string) {
-		k := newKubelet(t, dir+"/witan")
+	isolated(t, buildServer, func(t *testing.T, dir string) {
+		k := newKubelet(t, dir+"/witan", "statefulset.yaml")
 		var w writes
 		var ids []string
 		step(t, "first start", func(t *testing.T) {
@@ -64,7 +62,7 @@ func TestLongKubernetes(t *testing.T) {
 		})
 		step(t, "recover from witan-2", func(t *testing.T) {
 			k.delete(t, k.pods...)
-			k.runPod(t, "recover.yaml", k.pods[2], nil)
+			k.runPod(t, "offline/recover.yaml", k.pods[2], nil)
 			k.replaceVolume(t, k.pods[0], k.pods[1])
 			k.start(t, k.pods...)
 			verify(t, 0, 1)
@@ -77,9 +75,59 @@ func TestLongKubernetes(t *testing.T) {
 			in, err := os.Open(backup)
 			must(t, err)
 			defer in.Close()
-			wantText(t, k.runPod(t, "restore.yaml", k.pods[0], in), "nodes restored")
+			wantText(t, k.runPod(t, "offline/restore.yaml", k.pods[0], in), "nodes restored")
 			k.start(t, k.pods...)
 			verify(t, 0, 1, 2)
 		})
 	})
+}
+
+// TestLongKubernetesSecure does the same with the manifests in secure/.
+func TestLongKubernetesSecure(t *testing.T) {
+	isolated(t, buildServer, func(t *testing.T, dir string) {
+		k := newKubelet(t, dir+"/witan", "secure/statefulset.yaml")
+		run(t, "env", "-C", dir, "PATH="+dir+":"+os.Getenv("PATH"), "sh", "-ec", codeBlocks(t, "containers.md", "TLS and users under Kubernetes")[0])
+		k.clientPrefix = trust(t, dir, "witan."+namespace+".svc")
+		k.mountSecret(t, k.pods[0], dir+"/root.env")
+		for _, p := range k.pods {
+			k.mountSecret(t, p, dir+"/cluster.key")
+		}
+		var w writes
+		var ids []string
+		start := func(t *testing.T, replaced ...int) {
+			k.start(t, k.pods...)
+			w.add(t, k.urls()[0])
+			before := ids
+			ids = w.verify(t, k.urls()...)
+			wantReplaced(t, before, ids, replaced...)
+			wantClosed(t, k.urls()...)
+		}
+		step(t, "first start", func(t *testing.T) {
+			k.runPod(t, "secure/offline/init.yaml", k.pods[0], nil)
+			start(t)
+		})
+		step(t, "new addresses and a lost volume", func(t *testing.T) {
+			k.delete(t, k.pods...)
+			k.replaceVolume(t, k.pods[0])
+			start(t, 0)
+		})
+		step(t, "recover from witan-2", func(t *testing.T) {
+			k.delete(t, k.pods...)
+			k.runPod(t, "offline/recover.yaml", k.pods[2], nil)
+			k.replaceVolume(t, k.pods[0], k.pods[1])
+			start(t, 0, 1)
+		})
+		step(t, "restore", func(t *testing.T) {
+			backup := fetch(t, http.MethodGet, k.urls()[1]+"/v2/backup", "")
+			k.delete(t, k.pods...)
+			k.replaceVolume(t, k.pods...)
+			k.runPod(t, "secure/offline/restore.yaml", k.pods[0], strings.NewReader(backup))
+			start(t, 0, 1, 2)
+		})
+	})
+}
+
+func buildServer(t *testing.T, dir string) {
+	run(t, "make", "build")
+	run(t, "install", "bin/witan", dir)
 }

@@ -4,6 +4,7 @@ package deploytest
 
 import (
 	"net"
+	"net/http"
 	"os/exec"
 	"runtime"
 	"strconv"
@@ -16,8 +17,9 @@ import (
 )
 
 const (
-	unitFile   = "/usr/lib/systemd/system/witan.service"
-	defaultURL = "http://127.0.0.1:2379"
+	unitFile     = "/usr/lib/systemd/system/witan.service"
+	etcdUnitFile = "/usr/lib/systemd/system/etcd.service"
+	defaultURL   = "http://127.0.0.1:2379"
 )
 
 func TestLongPackages(t *testing.T) {
@@ -26,19 +28,20 @@ func TestLongPackages(t *testing.T) {
 		run(t, "make", "packages", "PACKAGES="+dir+"/old")
 		run(t, "scripts/packages.sh", "v999.0.0-rc1-3-gabc", runtime.GOARCH, dir+"/new")
 	}, func(t *testing.T, dir string) {
-		s := newSystem(t, dir)
+		s := newSystem(t, "system", dir)
 		step(t, "install to first write", s.install)
 		step(t, "files", s.checkFiles)
-		step(t, "systemd-analyze verify", s.verifyUnit)
 		step(t, "upgrade", s.upgrade)
 		step(t, "links", s.installLinks)
+		step(t, "systemd-analyze verify", s.verifyUnit)
+		step(t, "etcd.service", s.startAsEtcd)
 		step(t, "remove", s.remove)
 		step(t, "rpm", s.installRPM)
 	})
 }
 
 // system is a copy-on-write copy of the machine's root file system, with the
-// packages in /packages/old and /packages/new.
+// packages in /packages.
 type system struct {
 	root   string
 	test   *testing.T // outlives the steps, and prints the logs
@@ -47,16 +50,17 @@ type system struct {
 	writes writes
 }
 
-func newSystem(t *testing.T, dir string) *system {
-	s := &system{root: "/run/root", test: t}
-	run(t, "mkdir", s.root, "/run/upper", "/run/work")
-	needPrivilege(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/,upperdir=/run/upper,workdir=/run/work", "overlay", s.root)
+func newSystem(t *testing.T, name, dir string) *system {
+	base := "/run/" + name
+	s := &system{root: base + "/root", test: t}
+	run(t, "mkdir", "-p", s.root, base+"/upper", base+"/work")
+	needPrivilege(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/,upperdir="+base+"/upper,workdir="+base+"/work", "overlay", s.root)
 	run(t, "mount", "--bind", "/dev", s.root+"/dev")
 	run(t, "mount", "-t", "proc", "proc", s.root+"/proc")
 	run(t, "mount", "-t", "tmpfs", "tmpfs", s.root+"/run")
 	run(t, "cp", "-rT", dir, s.root+"/packages")
 	// The machine may have witan installed, or be told not to install manual pages.
-	s.sh(t, "rm -f /etc/dpkg/dpkg.cfg.d/* /var/lib/man-db/auto-update; dpkg --purge witan-etcd witan; rm -rf /etc/witan /var/lib/witan")
+	s.sh(t, "rm -f /etc/dpkg/dpkg.cfg.d/* /var/lib/man-db/auto-update; dpkg --purge witan-etcd witan; rm -rf /etc/witan /etc/etcd /var/lib/witan /var/lib/etcd")
 	return s
 }
 
@@ -68,8 +72,8 @@ func (s *system) sh(t *testing.T, script string) string {
 
 // start does what systemd would: it runs the unit's ExecStart with its user,
 // directory and environment, and waits for the notifications.
-func (s *system) start(t *testing.T) {
-	setting := func(name string) string { return s.sh(t, "sed -n 's/^"+name+"=//p' "+unitFile) }
+func (s *system) start(t *testing.T, unit string) {
+	setting := func(name string) string { return s.sh(t, "sed -n 's/^"+name+"=//p' "+unit) }
 	id := func(database, name string) uint32 {
 		n, err := strconv.ParseUint(strings.Split(s.sh(t, "getent "+database+" "+name), ":")[2], 10, 32)
 		must(t, err)
@@ -78,7 +82,7 @@ func (s *system) start(t *testing.T) {
 	var err error
 	s.notify, err = net.ListenPacket("unixgram", "@notify")
 	must(t, err)
-	cmd := exec.Command("/bin/sh", "-aec", ". "+setting("EnvironmentFile")+"; exec "+setting("ExecStart"))
+	cmd := exec.Command("/bin/sh", "-aec", s.sh(t, "cat "+setting("EnvironmentFile"))+"\nexec "+setting("ExecStart"))
 	cmd.Env = append(strings.Fields(setting("Environment")), "NOTIFY_SOCKET=@notify", "WATCHDOG_USEC="+setting("WatchdogSec")+"000000")
 	cmd.Dir = setting("WorkingDirectory")
 	cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -109,7 +113,7 @@ func (s *system) awaitNotification(t *testing.T, want string) {
 
 func (s *system) install(t *testing.T) {
 	s.sh(t, "dpkg --install /packages/old/witan_*.deb")
-	s.start(t)
+	s.start(t, unitFile)
 	s.writes.add(t, defaultURL)
 }
 
@@ -133,7 +137,7 @@ func (s *system) checkFiles(t *testing.T) {
 func (s *system) verifyUnit(t *testing.T) {
 	need(t, "systemd-analyze", "systemd-analyze", "--version")
 	// For an unknown setting it prints a line, but does not fail.
-	if out := s.sh(t, "systemd-analyze verify --man=no "+unitFile); strings.Contains(out, "witan") {
+	if out := s.sh(t, "systemd-analyze verify --man=no "+unitFile+" "+etcdUnitFile); strings.Contains(out, "witan") || strings.Contains(out, "etcd") {
 		t.Error(out)
 	}
 }
@@ -144,7 +148,7 @@ func (s *system) upgrade(t *testing.T) {
 	wantText(t, s.sh(t, "dpkg --install /packages/new/witan_*.deb; dpkg --status witan"), "Version: 999.0.0~rc1+3.gabc-1")
 	s.writes.add(t, defaultURL) // the old process still serves
 	s.stop(t)
-	s.start(t)
+	s.start(t, unitFile)
 	wantReplaced(t, before, s.writes.verify(t, defaultURL))
 	s.sh(t, "witan health --wait 1m --endpoints http://127.0.0.1:2381") // the edited file was kept
 }
@@ -159,10 +163,23 @@ func (s *system) installLinks(t *testing.T) {
 	wantText(t, s.sh(t, "etcdutl version; zcat /usr/share/man/man1/etcdutl.1.gz"), "etcdutl version: 3.", ".SS snapshot")
 }
 
+// startAsEtcd starts the same member with etcd.service, and then with the data where etcd's guides put it.
+func (s *system) startAsEtcd(t *testing.T) {
+	for _, change := range []string{"", `cp -a /var/lib/witan/data /var/lib/etcd/default.etcd
+		printf '%s\n' ETCD_NAME=edited ETCD_DATA_DIR=/var/lib/etcd/default.etcd >>/etc/etcd/etcd.conf`} {
+		s.stop(t)
+		s.sh(t, change)
+		s.start(t, etcdUnitFile)
+		s.writes.verify(t, defaultURL)
+	}
+	wantText(t, fetch(t, http.MethodGet, defaultURL+"/v2/stats/self", ""), `"edited"`)
+	wantText(t, s.sh(t, "grep -E '^(Assert|ReadWritePaths)' "+etcdUnitFile), "/witan.service", "/var/lib/etcd")
+}
+
 func (s *system) remove(t *testing.T) {
 	s.stop(t)
 	s.sh(t, "dpkg --remove witan-etcd witan; test ! -e /usr/bin/witan; test ! -L /usr/bin/etcd; test ! -L /usr/bin/etcdutl; ls /etc/witan/witan.conf")
-	s.sh(t, "dpkg --purge witan; test ! -e /etc/witan; ls /var/lib/witan/data/identity.json")
+	s.sh(t, "dpkg --purge witan-etcd witan; test ! -e /etc/witan; test ! -e /etc/etcd; ls /var/lib/etcd/default.etcd /var/lib/witan/data/identity.json")
 }
 
 // installRPM starts the rpm's member on the data that the deb has left.
@@ -170,7 +187,7 @@ func (s *system) installRPM(t *testing.T) {
 	need(t, "rpm", "rpm", "--version")
 	const rpm = "rpm --dbpath /run/rpmdb --nodeps " // this database knows no other packages
 	s.sh(t, rpm+"--install /packages/old/*.rpm; "+rpm+"--upgrade /packages/new/*.rpm; "+rpm+"--verify witan witan-etcd")
-	s.start(t)
+	s.start(t, unitFile)
 	s.writes.verify(t, defaultURL)
 	s.stop(t)
 	s.sh(t, rpm+"--erase witan-etcd witan; test ! -e /usr/bin/witan; ls /var/lib/witan/data/identity.json")

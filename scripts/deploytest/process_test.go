@@ -115,6 +115,15 @@ func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 	must(t, err)
 }
 
+// connect makes a network namespace with an address on a bridge.
+func connect(t *testing.T, name, bridge, address string) {
+	run(t, "sh", "-ec", fmt.Sprintf(`ip netns add %[1]s
+		ip link add %[1]s up master %[2]s type veth peer name eth0 netns %[1]s
+		ip -n %[1]s address add %[3]s/24 dev eth0
+		ip -n %[1]s link set eth0 up
+		ip -n %[1]s link set lo up`, name, bridge, address))
+}
+
 // stop sends SIGTERM to all, and fails unless that is what ends them.
 func stop(t *testing.T, all ...*launch.Child) {
 	t.Helper()

@@ -86,7 +86,7 @@ func open(t *testing.T, method, url, form string) *http.Response {
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(form))
 	must(t, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := (&http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	resp, err := (&http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: trusted.Load()}}).Do(req)
 	must(t, err)
 	t.Cleanup(func() { _ = resp.Body.Close() })
 	if resp.StatusCode/100 != 2 {
