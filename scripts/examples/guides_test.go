@@ -74,7 +74,7 @@ func TestGuidesQuoteTheirExamples(t *testing.T) {
 // A guide shows curl on the routes before witanctl, and never rebuilds a route from its keys.
 func TestGuidesBeginWithCurl(t *testing.T) {
 	const uses = `(locks|elections|barriers|queues|topics|services)/`
-	route, rawKey := regexp.MustCompile(`curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
+	route, rawKey := regexp.MustCompile(`(?s)curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
 	for _, name := range names(t) {
 		guide := read(t, "../../docs/guides/"+name+".md")
 		if first := shellBlock.FindString(guide); !route.MatchString(first) || strings.Contains(first, "witanctl") {
