@@ -66,6 +66,7 @@ func (s *service) openTLS(memory memlimit.Limit) (err error) {
 	if s.credentials == nil {
 		cr.metrics = new(tlsMetrics)
 		s.observer.Register(cr.metrics)
+		s.observer.Register(accessSettings(s.cfg))
 	} else { // the member has fallen back to being a gateway
 		cr.metrics = s.credentials.metrics
 	}

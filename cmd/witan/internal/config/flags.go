@@ -120,7 +120,7 @@ type Config struct {
 	MaxValueBytes   int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
 	MaxBatchBytes   int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
 	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default what the cgroup or the machine allows)"`
-	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with auto: a member that lost its data takes its own place again"`
+	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
 
 	DNS    DNS
 	Limits Limits

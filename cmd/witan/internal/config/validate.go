@@ -57,7 +57,7 @@ func (c *Config) Validate() error {
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
 	warnings := slices.Concat(c.tlsWarnings(), c.V3.warnings(), c.GRPC.warnings(), c.dnsWarnings(), c.spaceWarnings(), c.recipientWarnings())
-	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
+	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) && c.ClusterKey == "" {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}
 	for name, urls := range map[string][]string{
