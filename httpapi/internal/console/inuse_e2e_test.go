@@ -241,10 +241,13 @@ func (u inUse) queues() {
 		if err := json.Unmarshal([]byte(send(u.t, "POST", mail+"/claims?maxTries=1", "")), &claim); err != nil {
 			u.t.Fatal(err)
 		}
-		send(u.t, "DELETE", mail+"/claims/"+url.PathEscape(claim.ID)+"?retry=0", "")
+		send(u.t, "DELETE", mail+"/claims/"+url.PathEscape(claim.ID)+"?fail="+url.QueryEscape("bounced "+markupName), "")
 	}
-	for _, request := range []string{"/jobs", "/jobs", "/jobs", "/jobs", "/jobs?delay=1h", "/claims?ttl=600"} {
-		send(u.t, "POST", mail+request, "")
+	long := "M\xfcller\n" + strings.Repeat("lorem ipsum ", 20) + "regards"
+	for _, request := range [][2]string{
+		{"/jobs", "welcome"}, {"/jobs", "invoice"}, {"/jobs", long}, {"/jobs", ""}, {"/jobs?delay=1h", "reminder"}, {"/claims?ttl=600", ""},
+	} {
+		send(u.t, "POST", mail+request[0], request[1])
 	}
 
 	u.click("Queues")
@@ -253,6 +256,10 @@ func (u inUse) queues() {
 	u.filter("thumb")
 	u.see("1 queue")
 	u.click("thumbnails")
+	u.see("10,052 jobs", "00049")
+	u.click("Next")
+	u.see("00050", "51 to 100")
+	u.click("Failed jobs")
 	u.see("Ready 10,001", "51 failed jobs", "f49")
 	u.click("Next")
 	u.see("f50", "51 to 51")
@@ -262,7 +269,26 @@ func (u inUse) queues() {
 
 	u.open("#/in-use?list=queues&name=mail")
 	u.see("Ready 3 Claimed 1 Delayed 1 Failed 2", markupName)
+	for value, state := range map[string]string{"welcome": "Claimed 1", "invoice": "Ready 0", "reminder": "Delayed 0", "ada@": "Failed"} {
+		u.row(value).see(state)
+	}
+	u.row("reminder").see("Due at 2")
 	u.shot("in-use-queue")
+	u.row(`M\xfcller`).click("Show")
+	u.within("dialog").see(`M\xfcller lorem`, "regards")
+	u.picture("in-use-job")
+	if _, content := u.download("Download"); string(content) != long {
+		u.t.Errorf("downloaded %q", content)
+	}
+	u.click("Close")
+	u.row("reminder").click("Drop")
+	u.submitDialog("Drop")
+	u.see("6 jobs")
+	u.has("/v2/queues/mail", `"delayed":0`)
+
+	u.click("Failed jobs")
+	u.row("ada@").see("bounced " + markupName)
+	u.picture("in-use-failed")
 	u.row("ada@").click("Retry")
 	u.submitDialog("Retry")
 	u.see("Ready 4", "1 failed job")
@@ -282,7 +308,7 @@ func (u inUse) topics() {
 		{"PUT", "deploys/subscribers/audit"}, {"POST", "deploys/messages"}, {"POST", "deploys/messages"},
 		{"PUT", "deploys/subscribers/chat"}, {"POST", "deploys/messages"}, {"POST", "alerts/messages"},
 	} {
-		send(u.t, request[0], u.base+"/v2/topics/"+request[1], "")
+		send(u.t, request[0], u.base+"/v2/topics/"+request[1], map[string]string{"POST": markupName}[request[0]])
 	}
 	u.click("Topics")
 	u.see("2 topics", "alerts 1 0 0", "deploys 3 2 3")
@@ -290,10 +316,24 @@ func (u inUse) topics() {
 	u.filter("dep")
 	u.see("1 topic")
 	u.click("deploys")
+	u.see("3 messages", markupName)
+	u.picture("in-use-messages")
+	u.click("Subscribers")
 	u.see("Messages 3 Subscribers 2 Most lag 3", "audit 3", "chat 1")
 	u.picture("in-use-topic")
 	u.filter("ch")
 	u.see("1 subscriber")
+
+	for i := range 6 { // five fill a response
+		send(u.t, "POST", u.base+"/v2/topics/scans/messages", fmt.Sprintf("scan-%d ", i)+strings.Repeat("x", 900<<10))
+	}
+	u.open("#/in-use?list=topics&name=scans")
+	u.see("6 messages", "scan-4", "1 to 5")
+	u.click("Next")
+	u.see("scan-5", "6 to 6")
+	u.click("Show")
+	u.within("dialog").see("The first 64 KiB of 900 KiB", "scan-5")
+	u.click("Close")
 }
 
 func (u inUse) leases() {

@@ -35,7 +35,7 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.click("Queues")
 	p.see("1 queue", "mail 1 0 0 1")
 	p.click("mail")
-	p.see("1 failed job", "To retry or drop a job, sign in")
+	p.see("2 jobs", "To retry or drop a job, sign in")
 	if p.offers("Retry") || p.offers("Drop") {
 		t.Error("alice is offered to change a job")
 	}

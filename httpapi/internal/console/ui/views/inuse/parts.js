@@ -1,15 +1,15 @@
 // What the lists and pages of "In use" share: names, cells, figures and actions.
 
 import { fetchJSON, send, urlOf } from "../../core/api.js";
-import { fromBase64, percentEncode, printable, toKey } from "../../core/bytes.js";
+import { fromBase64, percentEncode, printable, toBytes, toKey } from "../../core/bytes.js";
 import { countdown, deadlineIn } from "../../core/countdown.js";
 import { curlButton, quote } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
 import { h } from "../../core/dom.js";
-import { formatCount } from "../../core/format.js";
+import { formatBytes, formatCount } from "../../core/format.js";
 import { href, keyHref } from "../../core/router.js";
 import { callers, mayBelow, readable } from "../../core/session.js";
-import { badge, command, empty, notice } from "../../core/widgets.js";
+import { badge, command, empty, linkGroup, notice, saveFile } from "../../core/widgets.js";
 import { explained, select } from "./list.js";
 
 /** @typedef {import("../../core/dom.js").Child} Child */
@@ -21,7 +21,7 @@ import { explained, select } from "./list.js";
  * @property {string} id
  * @property {string} title
  * @property {() => import("./list.js").List<any>} list
- * @property {(name: string) => import("./list.js").List<any>} page
+ * @property {(name: string, part?: string) => import("./list.js").List<any>} page
  */
 
 // Counting reads every key, so a count ends at the server's default in a list, and later on the page of one item.
@@ -71,6 +71,36 @@ export const short = (text) => printable(text.replace(/^(.{120}).+/su, "$1…"))
 
 /** @type {(item: Valued) => string} of bytes, only the first */
 export const valueOf = ({ value, valueBase64 = "" }) => value ?? toKey(fromBase64(valueBase64.slice(0, 800)));
+
+const SHOWN_BYTES = 64 << 10;
+
+/**
+ * @param {string} noun
+ * @param {Valued & {id: string}} item a job or a message, whose value never changes
+ * @returns {HTMLElement} a button that shows more of the value than a row does, and offers it as a file
+ */
+export function showButton(noun, { id, value, valueBase64 = "" }) {
+  const title = `The ${noun} ${short(id)}`;
+  const onclick = () => {
+    const bytes = value === undefined ? fromBase64(valueBase64) : toBytes(value);
+    const text = toKey(bytes.subarray(0, SHOWN_BYTES)).replace(/[^\n\t]+/g, printable);
+    const size = h("small", {}, bytes.length > SHOWN_BYTES && `The first ${formatBytes(SHOWN_BYTES)} of `, formatBytes(bytes.length));
+    const aside = h("button", { type: "button", class: "quiet", onclick: () => saveFile(`${noun}-${id}`, bytes) }, "Download");
+    openDialog({ title, content: [size, h("pre", { class: "whole-value", tabindex: 0 }, text)], aside, wide: true });
+  };
+  return h("button", { title, onclick }, "Show");
+}
+
+/**
+ * @param {string} id of a use
+ * @param {string} name
+ * @param {Record<string, string | undefined>} parts by their titles
+ * @param {string} [current]
+ * @returns {HTMLElement} the choice between the lists of one item
+ */
+export function partLinks(id, name, parts, current) {
+  return linkGroup("List", Object.entries(parts).map(([title, part]) => [title, href("in-use", { list: id, name, part }), part === current]), "segments");
+}
 
 /** @type {(ttl?: number) => Child} */
 export const timeLeft = (ttl) => (ttl === undefined ? "none" : countdown(deadlineIn(ttl)));

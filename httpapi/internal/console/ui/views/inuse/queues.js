@@ -1,11 +1,14 @@
-// Queues, and the failed jobs of one.
+// Queues, and the jobs of one.
 
 import { fetchJSON } from "../../core/api.js";
 import { h } from "../../core/dom.js";
+import { formatDuration, formatTime } from "../../core/format.js";
 import { mayBelow } from "../../core/session.js";
-import { empty } from "../../core/widgets.js";
+import { badge, empty } from "../../core/widgets.js";
 import { ROWS } from "./list.js";
-import { LIST_COUNT, PAGE_COUNT, actionButton, alarming, byName, capped, figures, keyLink, noneYet, pageLink, pathOf, readOnly, short, valueOf } from "./parts.js";
+import {
+  LIST_COUNT, PAGE_COUNT, actionButton, alarming, byName, capped, figures, keyLink, noneYet, pageLink, partLinks, pathOf, readOnly, short, showButton, valueOf,
+} from "./parts.js";
 
 /** @type {import("./parts.js").Use} */
 export const queues = {
@@ -19,28 +22,65 @@ export const queues = {
     },
     none: () => noneYet("queues", "No queue to list", "queue push mail hello"),
   }),
-  page: (name) => ({
-    noun: "failed job", columns: ["Value", "Job", ""], nameOf: ({ id }) => id,
+  page: (name, part) => jobList(name, part === "failed"),
+};
+
+/** @typedef {import("./parts.js").Valued & {id: string, state: string, tries: number, age?: number, due?: string, reason?: string}} Job */
+
+/** @type {Record<string, [import("../../core/widgets.js").Tone, string]>} */
+const STATES = { ready: ["plain", "Ready"], claimed: ["good", "Claimed"], delayed: ["info", "Delayed"], failed: ["bad", "Failed"] };
+
+/**
+ * @param {string} name of the queue
+ * @param {boolean} onlyFailed
+ * @returns {import("./list.js").List<Job>}
+ */
+function jobList(name, onlyFailed) {
+  const part = onlyFailed ? "failed" : undefined, dir = `/queues/${name}`;
+  return {
+    noun: onlyFailed ? "failed job" : "job",
+    columns: ["Value", "Job", "State", "Tries", "Age", ""],
     async read(cursor, signal) {
       const [queue, { jobs, after }] = await Promise.all([
         fetchJSON({ path: pathOf("queues", name), query: { maxCount: PAGE_COUNT } }, signal),
-        fetchJSON({ path: pathOf("queues", name, "failed"), query: { after: cursor.after, limit: ROWS } }, signal)]);
+        fetchJSON({ path: pathOf("queues", name, part ?? "jobs"), query: { after: cursor.after, limit: ROWS } }, signal)]);
       const [Ready, Claimed, Delayed, Failed] = counts(queue, PAGE_COUNT);
-      return { items: jobs, after, total: queue.failed, above: [figures({ Ready, Claimed, Delayed, Failed }), readOnly(`/queues/${name}`, "retry or drop a job")] };
+      const total = queue.failed + (onlyFailed ? 0 : queue.ready + queue.claimed + queue.delayed);
+      return {
+        items: jobs, after, total: queue.atLeast ? undefined : total,
+        above: [figures({ Ready, Claimed, Delayed, Failed }), readOnly(dir, "retry or drop a job"),
+          partLinks("queues", name, { "All jobs": undefined, "Failed jobs": "failed" }, part)],
+      };
     },
-    row(job, refresh) {
-      const path = pathOf("queues", name, "failed", job.id), value = short(valueOf(job));
-      /** @type {(action: string, means: string, call: import("../../core/api.js").Call) => HTMLElement} */
-      const button = (action, means, call) => actionButton({
-        action, danger: call.method === "DELETE", title: `${action} the job ${short(job.id)}`, content: [h("pre", {}, value), h("p", {}, means)], call: () => call,
-      }, refresh);
-      return [h("span", { class: "mono" }, value), keyLink("v2", `/queues/${name}/failed/${job.id}`, job.id), mayBelow("v2", "write", `/queues/${name}`) && [
-        button("Retry", "The job returns to the queue, and a worker can claim it at once.", { method: "POST", path: `${path}/retry` }),
-        button("Drop", "The job is deleted, and no worker will run it.", { method: "DELETE", path })]];
-    },
-    none: () => empty("No job has failed"),
-  }),
-};
+    row: (job, refresh) => [
+      [h("span", { class: "mono" }, short(valueOf(job))), job.reason && h("p", { class: "muted reason" }, "Reason: ", short(job.reason)),
+        job.due && h("p", { class: "muted" }, "Due at ", formatTime(new Date(job.due)))],
+      job.state === "failed" ? keyLink("v2", `${dir}/failed/${job.id}`, job.id) : h("span", { class: "mono" }, short(job.id)),
+      badge(...STATES[job.state] ?? ["plain", job.state]), job.tries, job.age === undefined ? "unknown" : formatDuration(job.age),
+      [showButton("job", job), ...(mayBelow("v2", "write", dir) ? actions(name, job, refresh) : [])]],
+    none: () => empty(onlyFailed ? "No job has failed" : "The queue has no job"),
+  };
+}
+
+/**
+ * @param {string} name of the queue
+ * @param {Job} job
+ * @param {() => void} refresh
+ * @returns {HTMLElement[]}
+ */
+function actions(name, job, refresh) {
+  /** @type {(action: string, means: string, call: import("../../core/api.js").Call) => HTMLElement} */
+  const button = (action, means, call) => actionButton({
+    action, danger: call.method === "DELETE", title: `${action} the job ${short(job.id)}`, content: [h("pre", {}, short(valueOf(job))), h("p", {}, means)], call: () => call,
+  }, refresh);
+  if (job.state !== "failed") {
+    return [button("Drop", "The job is deleted. A worker that has claimed it goes on until its next renewal.", { method: "DELETE", path: pathOf("queues", name, "jobs", job.id) })];
+  }
+  const path = pathOf("queues", name, "failed", job.id); // 404 if somebody has retried the job meanwhile
+  return [
+    button("Retry", "The job returns to the queue, and a worker can claim it at once.", { method: "POST", path: `${path}/retry` }),
+    button("Drop", "The job is deleted, and no worker will run it.", { method: "DELETE", path })];
+}
 
 /**
  * @param {{ready: number, claimed: number, delayed: number, failed: number, atLeast?: boolean}} queue

@@ -1,4 +1,4 @@
-// The view "In use": a tab for each use, with its list or the page of one item. The URL has list and name, or
+// The view "In use": a tab for each use, with its list or the page of one item. The URL has list, name and part, or
 // api and lock for a lock that has no route; and q for the filter.
 
 import { printable } from "../../core/bytes.js";
@@ -45,7 +45,7 @@ export function mount(root, first, signal) {
 
     const use = place.lock ? locks : USES.find(({ id }) => id === place.list) ?? USES.find(mayList) ?? services;
     const { heading, content } = place.lock ? lockPage(place.api === "v2" ? "v2" : "v3", place.lock)
-      : place.name ? itemPage(use, place.name)
+      : place.name ? itemPage(use, place.name, place.part)
         : { heading: undefined, content: mayList(use) ? use.list() : noAccess(use === leases ? "v3" : "v2", use.id) };
     const typed = (/** @type {string} */ text) => go(href("in-use", { ...place, q: text || undefined }), { replace: true });
     listing = content instanceof HTMLElement ? undefined : showList(content, q, typed, life.signal);
@@ -64,16 +64,17 @@ export function mount(root, first, signal) {
 /**
  * @param {Use} use
  * @param {string} name
+ * @param {string} [part]
  * @returns {{heading: HTMLElement[], content: Content}}
  */
-function itemPage(use, name) {
+function itemPage(use, name, part) {
   const title = h("h2", {}, printable(name)), dir = clean("v2", `/${use.id}/${name}`);
   if (use === leases) return { heading: [title], content: mayList(use) ? use.page(name) : noAccess("v3", "leases") };
   // A service may have instances in v3, so the server decides about it.
   if (!mayBelow("v2", "read", dir) && !(use === services && mayList(use))) return { heading: [title], content: refused("v2", use.id, `${dir}/*`) };
   return {
     heading: [title, keysLink("v2", dir, "Keys")],
-    content: isName(name) ? use.page(name) : empty("This name has no page", h("p", {}, "A name with a slash is shown only among the keys.")),
+    content: isName(name) ? use.page(name, part) : empty("This name has no page", h("p", {}, "A name with a slash is shown only among the keys.")),
   };
 }
 
