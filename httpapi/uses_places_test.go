@@ -58,12 +58,13 @@ func testOptionsInJSON(u *usesCluster) {
 func testConflictNamesHolder(u *usesCluster) {
 	for _, take := range []string{"POST /v2/locks/busy", "POST /v2/elections/busy"} {
 		held := u.m1.expect(take+" holder", 201)
+		u.expectNoChange(func() { u.m1.expect(take, 409, `"value":"holder"`) })
 		u.hooked(func(c store.Command) error {
 			if c.Op == store.OpDelete {
 				<-u.m1.send("DELETE " + held.url).done
 			}
 			return nil
-		}).expect(take, 409, `"value":"holder"`)
+		}).expect(take+"?wait=true&timeout=10ms", 409, `"value":"holder"`)
 	}
 }
 

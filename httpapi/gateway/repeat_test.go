@@ -11,7 +11,7 @@ func TestWhichRequestsAreRepeated(t *testing.T) {
 	for want, lines := range map[bool][]string{
 		true: {
 			"PUT /v2/locks/n/id", "PUT /v2/elections/n/id", "PUT /v2/queues/n/claims/id", "PUT /v2/topics/n/subscribers/s",
-			"PUT /v2/services/n/id", "POST /v3/lease/keepalive", "POST /v3/kv/range",
+			"PUT /v2/services/n/id", "POST /v3/lease/keepalive", "POST /v3/kv/range", "POST /v2/queues/n/batch/renew",
 			"GET /v2/keys/k?wait=true", "GET /v2/topics/n/messages?after=now", "GET /v2/topics/n/messages?wait=true&subscriber=s",
 			"GET /v2/elections/n?wait=true&token=0", "GET /v2/events?wait=true&since=0", "GET /v2/services/n?wait=true&waitIndex=10",
 			"GET /v3/keys/k?wait=true&revision=1",

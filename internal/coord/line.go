@@ -43,8 +43,15 @@ func (k Line) Acquire(ctx context.Context, until time.Time) (*Lease, error) {
 		cache = k.Local.lines.enter(k.Dir)
 		defer k.Local.lines.leave(k.Dir, 0)
 	}
+	tries := k.inMember() && Passed(until) && !k.Once.given() // a repeat may be the holder itself
+	taken := (tries || k.waitsShort()) && k.holdersIfFull(ctx, cache, 0) != nil
+	if tries && taken {
+		if err := k.refuse(ctx, cache); err != nil {
+			return nil, err
+		}
+	}
 	for losses := 0; ; losses++ {
-		own, err := k.join(ctx, suffix, k.waitsShort() && !k.seemsFree(ctx, cache))
+		own, err := k.join(ctx, suffix, k.waitsShort() && taken) // a free lock gets its whole TTL in one write
 		if err != nil {
 			return nil, err
 		}
@@ -68,11 +75,32 @@ func (k Line) Acquire(ctx context.Context, until time.Time) (*Lease, error) {
 	}
 }
 
-// seemsFree guesses whether a new contender would hold at once. Its key then gets the whole TTL, which saves a write.
-func (k Line) seemsFree(ctx context.Context, cache *slot[lineCache]) bool {
-	free := false
-	err := k.look(ctx, cache, 0, func(l Listing) { free = len(l.Nodes) < k.Limit })
-	return err == nil && free
+// holdersIfFull returns the holders if a new contender would have to wait. Its callers only save writes with it,
+// so it leaves errors to the look that follows the join.
+func (k Line) holdersIfFull(ctx context.Context, cache *slot[lineCache], since uint64) (holders []Node) {
+	_ = k.look(ctx, cache, since, func(l Listing) {
+		if len(l.Nodes) >= k.Limit {
+			holders = slices.Clone(l.Nodes[:CountHolders(l.Nodes)])
+		}
+	})
+	return holders
+}
+
+// refuse returns a *LockedError without joining the line, or nil if the lock may be free. A key that joins only
+// to leave can be the oldest for a moment, and others would take it for the holder.
+func (k Line) refuse(ctx context.Context, cache *slot[lineCache]) error {
+	// There is no such key. But a caller that may not write must hear that, and not that the lock is held.
+	if err := k.Write(ctx, Op{Kind: Delete, Key: child(k.Dir, "_sync")}); !k.cause(err).Gone() {
+		return err
+	}
+	index, err := k.Sync(ctx, k.Dir)
+	if err != nil {
+		return err
+	}
+	if holders := k.holdersIfFull(ctx, cache, index); holders != nil {
+		return k.lockedBy(ctx, holders)
+	}
+	return nil
 }
 
 // again returns the lease that an earlier copy of the request was granted. Join has renewed it.
