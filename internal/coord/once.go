@@ -102,20 +102,11 @@ func (s Store) doOnce(ctx context.Context, dir string, o Once, note string, ops 
 	}
 }
 
-// appendOnce is doOnce for an Append, and returns the name of the key. It passes over names that are taken.
+// appendOnce is appendAll for one key.
 func (s Store) appendOnce(ctx context.Context, dir string, o Once, op Op) (string, error) {
-	nodes, earlier, err := s.doOnce(ctx, dir, o, "", op)
-	for n := 1; s.cause(err).Reason == Exists; n = min(2*n, maxSkip) {
-		if err := s.skipIDs(ctx, op.Key, n); err != nil {
-			return "", err
-		}
-		nodes, earlier, err = s.doOnce(ctx, dir, o, "", op)
-	}
-	switch {
-	case err != nil:
+	names, err := s.appendAll(ctx, dir, o, op)
+	if err != nil {
 		return "", err
-	case earlier != nil:
-		return ID(earlier.middle()), nil
 	}
-	return nodes[0].Name(), nil
+	return names[0], nil
 }
