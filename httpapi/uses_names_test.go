@@ -39,6 +39,9 @@ func TestUnusedNames(t *testing.T) {
 		} {
 			m.expect(line, 201)
 		}
+		m.expect("DELETE /v2/queues/cancelled/jobs/"+m.expect("POST /v2/queues/cancelled/jobs", 201).ID, 200)
+		m.expect("POST /v2/queues/purged/jobs", 201)
+		m.expect("DELETE /v2/queues/purged?all=true", 200)
 		m.expect("POST /v2/barriers/once?count=2", 200)
 		m.expect("DELETE "+m.expect("POST /v2/queues/n/claims?wait=true", 201).url, 200)
 		m.expect("PUT /v2/keys/topics/n/_links?dir=true&prevExist=true&ttl=1", 200) // in place of five minutes
@@ -51,7 +54,7 @@ func TestUnusedNames(t *testing.T) {
 			m.expect("POST /v2/locks/busy?ttl=1", 201)
 		}
 		m.expect("GET /v2/keys/locks/busy", 200, fmt.Sprintf(`"createdIndex":%d}}`, busy.Token))
-		m.expectKeys(404, "/locks/n", "/elections/n", "/barriers/n", "/queues/n", "/topics/n", "/locks/a/b")
+		m.expectKeys(404, "/locks/n", "/elections/n", "/barriers/n", "/queues/n", "/topics/n", "/locks/a/b", "/queues/cancelled", "/queues/purged")
 		needed := []string{"/locks/held", "/locks/noted", "/queues/later", "/topics/subscribed", "/barriers/once", "/services/web"}
 		m.expectKeys(200, append(needed, "/barriers/paused", "/locks/plain", "/queues/plain", "/topics/plain")...)
 		expectSame(t, "queues", m.expect("GET /v2/queues", 200).Queues, "later")

@@ -5,6 +5,7 @@ package main
 import (
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -224,5 +225,46 @@ func TestE2ELargeDeleteKeepsItsUndo(t *testing.T) {
 				t.Errorf("the deleted value is gone: %.200s", body)
 			}
 		})
+	}
+}
+
+// TestE2EConsumersWorkOnAFullDisk takes a job through its states, and renews, until the reserve is near.
+func TestE2EConsumersWorkOnAFullDisk(t *testing.T) {
+	dir := smallDisk(t)
+	m := startProcess(t, dir)
+	do := func(method, path string) string {
+		t.Helper()
+		status, body := send(t, method, m.url+"/v2/"+path)
+		var made struct{ ID string }
+		if err := json.Unmarshal([]byte(body), &made); err != nil || status >= http.StatusMultipleChoices {
+			t.Fatalf("%s %s: %d %s", method, path, status, body)
+		}
+		return made.ID
+	}
+	awaitRefusal := func(method, path string) {
+		poll.Until(t, path+" is refused", func() bool {
+			_, body := send(t, method, m.url+"/v2/"+path)
+			return strings.Contains(body, "read-only")
+		})
+	}
+	job, lock := do("POST", "queues/q/jobs"), "locks/l/"+do("POST", "locks/l?ttl=600")
+	_, lease := post(t, m.url+"/v3/lease/grant", `{"ID":1,"TTL":600}`)
+	free := fillDisk(t, dir, 40<<20)
+	awaitRefusal("POST", "queues/other/jobs")
+
+	do("PUT", lock)
+	do("DELETE", "queues/q/claims/"+do("POST", "queues/q/claims")+"?retry=1ms")
+	do("DELETE", "queues/q/claims/"+do("POST", "queues/q/claims?wait=true")+"?fail=why")
+	do("POST", "queues/q/failed/"+job+"/retry")
+	claim := "queues/q/claims/" + do("POST", "queues/q/claims")
+	do("PUT", claim)
+	do("DELETE", claim)
+
+	free()
+	fillDisk(t, dir, 15<<20)
+	awaitRefusal("PUT", lock)
+	do("DELETE", "queues/q?all=true")
+	if _, body := post(t, m.url+"/v3/lease/keepalive", `{"ID":1}`); !strings.Contains(body, `"TTL":"600"`) {
+		t.Errorf("renewing %s: %s", lease, body)
 	}
 }
