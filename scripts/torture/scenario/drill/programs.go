@@ -28,7 +28,7 @@ var (
 	//go:embed poller.py
 	pollerPy string
 
-	workerLoop = regexp.MustCompile("```sh\n(while true; do\n +claim=[^`]*)```")
+	workerLoop = regexp.MustCompile("```sh\n([^`]*/claims\\?[^`]*)```")
 )
 
 // program is a client of the cluster that is never restarted. It works if a new token shows in its result.
