@@ -143,9 +143,17 @@ func (ff fileFiller) leave(free int64) error {
 	if err := errors.Join(unix.Fstatfs(int(f.Fd()), &st), unix.Fstat(int(f.Fd()), &own)); err != nil {
 		return fmt.Errorf("fill the disk: %w", err)
 	}
-	size := own.Blocks*512 + int64(st.Bavail)*st.Bsize - free
-	if err := unix.Fallocate(int(f.Fd()), 0, 0, max(size, 1)); err != nil && !errors.Is(err, unix.ENOSPC) {
-		return fmt.Errorf("fill the disk: %w", err)
+	// The member writes meanwhile, so the end may not fit, and tmpfs undoes all of a call that fails.
+	end := own.Size + int64(st.Bavail)*st.Bsize - free
+	for at, step := own.Size, int64(smallDiskSize/16); at < end && step >= st.Bsize; {
+		switch err := unix.Fallocate(int(f.Fd()), 0, at, min(step, end-at)); {
+		case err == nil:
+			at += step
+		case errors.Is(err, unix.ENOSPC):
+			step /= 2
+		case !errors.Is(err, unix.EINTR):
+			return fmt.Errorf("fill the disk: %w", err)
+		}
 	}
 	return nil
 }
