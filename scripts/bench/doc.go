@@ -15,7 +15,7 @@
 //	make bench-v3 ARGS=--auth                   what its auth costs
 //	make bench-v3 ARGS=--everyday               few writes in both APIs, a slow disk and an idle lease
 //	make bench-dns                              DNS queries, and the time until a change shows
-//	make bench-uses                             locks and queues over HTTP
+//	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags

@@ -55,6 +55,9 @@ func describeHost(ctx context.Context, products []product, dir string) (host, er
 
 // versionOf extracts the version of a product and its Go version from the output of --version.
 func versionOf(product, text string) string {
+	if version, ok := strings.CutPrefix(text, "nats-server: v"); ok {
+		return strings.TrimSpace(version)
+	}
 	found := make(map[string]string)
 	for line := range strings.Lines(text) {
 		if name, version, ok := strings.Cut(line, " Version: "); ok {

@@ -14,25 +14,25 @@ import (
 
 // options are the flags.
 type options struct {
-	etcd, witan      string // binaries
-	against          string // another witan to compare with, "" = none
-	servers          []string
-	workloads        []string
-	replace          parameters // those that are not 0 replace the workloads' own
-	scale            int        // multiplies the keys, watchers and jobs
-	memoryLimit      string     // of witan; "" = its default
-	restart          bool       // before each workload is measured
-	groups, rounds   int
-	warmUp, duration time.Duration
-	sizing, v3, auth bool
-	dns, uses        bool
-	replacing        bool
-	everyday         bool
-	sizes            []int  // numbers of keys, for sizing
-	profiles         string // directory; "" = none
-	dir              string
-	json, write      bool
-	timeout          time.Duration
+	etcd, nats, witan string // binaries
+	against           string // another witan to compare with, "" = none
+	servers           []string
+	workloads         []string
+	replace           parameters // those that are not 0 replace the workloads' own
+	scale             int        // multiplies the keys, watchers and jobs
+	memoryLimit       string     // of witan; "" = its default
+	restart           bool       // before each workload is measured
+	groups, rounds    int
+	warmUp, duration  time.Duration
+	sizing, v3, auth  bool
+	dns, uses         bool
+	replacing         bool
+	everyday          bool
+	sizes             []int  // numbers of keys, for sizing
+	profiles          string // directory; "" = none
+	dir               string
+	json, write       bool
+	timeout           time.Duration
 }
 
 func parseFlags(args []string, stderr io.Writer) (options, error) {
@@ -40,6 +40,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
 	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, --everyday and --uses, "+etcd37+")")
+	fs.StringVar(&o.nats, "nats", natsBinary, "the NATS `binary`, for --uses")
 	fs.StringVar(&o.witan, "binary", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
@@ -70,7 +71,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.everyday, "everyday", false, "measure 3 and 100 writes a second, a slow disk and an idle lease, beside etcd 3.7")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
-	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes and etcd 3.7's Lock")
+	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes, NATS JetStream and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
@@ -127,7 +128,7 @@ func (o options) validate() error {
 	}
 	check(len(o.servers) > 0 && len(o.workloads) > 0, "an empty list leaves nothing to measure")
 	for _, s := range o.servers {
-		check(slices.Contains([]string{etcdName, otherName, witanName}, s), "--servers: there is no %q", s)
+		check(slices.Contains([]string{etcdName, otherName, witanName}, s) || o.uses && s == natsName, "--servers: there is no %q", s)
 		check(s != otherName || o.against != "", "--servers: %q needs --against", s)
 	}
 	for _, w := range o.workloads {

@@ -16,6 +16,7 @@ import (
 // Names of the products.
 const (
 	etcdName  = "etcd"
+	natsName  = "nats"
 	witanName = "witan"
 	otherName = "other" // another witan
 
@@ -50,6 +51,10 @@ func productsOf(o options) ([]product, error) {
 		case etcdName:
 			if p.binary, err = exec.LookPath(o.etcd); err != nil && p.v3 {
 				err = fmt.Errorf("%w (make %s makes it; --etcd names another)", err, etcd37)
+			}
+		case natsName:
+			if p.binary, err = exec.LookPath(o.nats); err != nil {
+				err = fmt.Errorf("%w (apt-get install nats-server installs it; --nats names another)", err)
 			}
 		case witanName:
 			p.binary, err = exec.LookPath(o.witan)
@@ -93,6 +98,8 @@ func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 		if p.name == etcdName {
 			config.Kind = procs.Etcd37
 		}
+	case p.name == natsName:
+		config.Args = natsArgs
 	case p.name == etcdName:
 		config.Kind, config.Extra = procs.Etcd, []string{"--logger", "capnslog"} // etcd's default
 	}

@@ -25,11 +25,14 @@ func (c *cluster) start(ctx context.Context) error {
 	return nil
 }
 
-// awaitRead repeats a quorum read until m serves it.
+// awaitRead repeats a quorum read until m serves it. NATS is asked for its queue instead.
 func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	err := m.Await(ctx, retryPause, func(ctx context.Context) error {
+		if c.product.name == natsName {
+			return createNATSQueue(procs.Address(m.Client), len(c.Members))
+		}
 		if c.product.v3 {
 			return getOnce(ctx, procs.Address(m.Client))
 		}

@@ -10,7 +10,7 @@ const mostPerPut = 1.5
 
 // baseline is what a row of --uses is compared with. It has a cluster of its own, and takes turns with the row's.
 type baseline struct {
-	server string     // baselineName or etcdName
+	server string     // baselineName, etcdName or natsName
 	label  string     // like that of a workload
 	sizes  parameters // those that are not 0 replace the row's
 	most   float64    // the highest ratio of the costs that meets the target; 0 = no target
@@ -38,7 +38,7 @@ func (w workload) on(server string) workload {
 // usesWorkloads returns the rows of --uses, in the order in which they run. The rows of a series have
 // their baselines on the same server.
 func usesWorkloads() []workload {
-	return slices.Concat(cycleWorkloads(),
+	return slices.Concat(cycleWorkloads(), natsWorkloads(),
 		crowdWorkloads("lock", "release", "{waiters} on a lock", joinLock),
 		crowdWorkloads("queue", "new job", "{waiters} on a queue", joinQueue),
 		claimWorkloads(), contendedWorkloads())
@@ -59,6 +59,21 @@ func cycleWorkloads() (list []workload) {
 		list = append(list, row("lock", "take and release a free lock", 2, passFreeLock), row("job", "add, claim and finish a job", 3, passOneJob))
 	}
 	return list
+}
+
+// natsWorkloads returns the rows that compare a job with a job in NATS JetStream.
+func natsWorkloads() []workload {
+	row := func(name, how string, m measurement, b baseline) workload {
+		b.server = natsName
+		return workload{name: name, label: "a job, " + how + ", {connections}", series: natsName,
+			parameters: parameters{members: 3, connections: usualConnections, valueSize: 64}, measure: m, baseline: &b}
+	}
+	inBatches, batches := fmt.Sprint("in batches of ", jobsAtOnce), perJob(jobsAtOnce, loop(passJobBatch))
+	return []workload{
+		row("nats-single", "single", loop(passOneJob), baseline{label: "NATS, single", measure: natsJobs(1)}),
+		row("nats-target", inBatches, batches, baseline{label: "NATS, single", measure: natsJobs(1), most: 1}),
+		row("nats-batch", inBatches, batches, baseline{label: "NATS, " + inBatches, measure: natsJobs(jobsAtOnce)}),
+	}
 }
 
 // crowdWorkloads returns the rows of many requests that wait for one lock or queue.
@@ -96,11 +111,13 @@ func contendedWorkloads() []workload {
 }
 
 // usesServers returns the servers whose binaries the selected rows of --uses need.
-func (o options) usesServers() []string {
-	if slices.ContainsFunc(o.selected(), func(w workload) bool { return w.baseline != nil && w.baseline.server == etcdName }) {
-		return []string{etcdName, witanName}
+func (o options) usesServers() (names []string) {
+	for _, name := range []string{etcdName, natsName} {
+		if slices.ContainsFunc(o.selected(), func(w workload) bool { return w.baseline != nil && w.baseline.server == name }) {
+			names = append(names, name)
+		}
 	}
-	return []string{witanName}
+	return append(names, witanName)
 }
 
 // productsFor returns the products that take turns in w.
@@ -112,8 +129,8 @@ func (s *session) productsFor(w workload) []product {
 	switch {
 	case w.baseline == nil:
 		return []product{witan}
-	case w.baseline.server == etcdName:
-		return s.products
+	case w.baseline.server != baselineName:
+		return []product{s.products[slices.Index(s.servers, w.baseline.server)], witan}
 	}
 	return []product{{name: baselineName, binary: witan.binary}, witan}
 }
