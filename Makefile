@@ -154,7 +154,7 @@ simulate: ## check the guarantees under random faults, for hours of simulated ti
 	$(SIMULATE) -run TestPromises -seeds 4 -simulate 1h $(ARGS)
 
 .PHONY: mutants
-mutants: ## put four faults into the server, and fail unless the simulation finds each
+mutants: ## put faults into the server, and fail unless the simulation finds each
 	$(SIMULATE) -run TestMutants -mutants
 
 .PHONY: fuzz
@@ -292,7 +292,7 @@ bench-dns: build bin/bench ## measure DNS with 1,000 services, in under a minute
 	bin/bench --dns $(ARGS)
 
 .PHONY: bench-uses
-bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, in about five minutes
+bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, in about five minutes (needs nats-server)
 	bin/bench --uses $(ARGS)
 
 .PHONY: sizing

@@ -14,6 +14,7 @@ import (
 // except where noted.
 type Cluster struct {
 	Members []*Member
+	Gateway *Member // nil without Config.Gateway; the caller starts it
 
 	config       Config
 	added        int // number of members ever added; IDs are not reused
@@ -33,7 +34,31 @@ func New(c Config) (*Cluster, error) {
 	for _, m := range cl.Members {
 		m.Initial = cl.Initial()
 	}
+	if c.Gateway {
+		if err := cl.addGateway(); err != nil {
+			cl.Close()
+			return nil, err
+		}
+	}
 	return cl, nil
+}
+
+func (c *Cluster) addGateway() error {
+	url, err := c.reserveURL(c.config.HTTPS)
+	files, config := filepath.Join(c.config.Dir, "gateway"), c.config
+	config.Args = func(m *Member) []string {
+		return append([]string{"--proxy=on", "--data-dir", m.DataDir, "--listen-client-urls", m.Client, "--initial-cluster", c.Initial()}, config.Extra...)
+	}
+	c.Gateway = &Member{Name: "gateway", Client: url, DataDir: files + ".data", Log: files + ".log", config: &config}
+	return err
+}
+
+// processes returns AllMembers and the gateway.
+func (c *Cluster) processes() []*Member {
+	if c.Gateway == nil {
+		return c.AllMembers()
+	}
+	return append(c.AllMembers(), c.Gateway)
 }
 
 // Add creates another member with its own ports and directories, but does not start it. The caller
@@ -122,7 +147,7 @@ func (c *Cluster) Kill() error {
 // Close kills all processes and releases the ports. It keeps the data and logs. It may be called at
 // any time and more than once.
 func (c *Cluster) Close() {
-	for _, m := range c.AllMembers() {
+	for _, m := range c.processes() {
 		m.destroy()
 	}
 	for _, release := range c.releasePorts {

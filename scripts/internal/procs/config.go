@@ -31,6 +31,7 @@ type Config struct {
 	Extra         []string   // more flags for every member; they override the built-in ones
 	Links         *links.Net // proxies in front of the peer ports; may be nil
 	HTTPS         bool       // for clients and peers; Extra has the certificates
+	Gateway       bool       // the cluster has a gateway, which gets Extra too
 	Token         string     // sent with the requests of v3.go; see Cluster.SetToken
 
 	// Args, if not nil, returns the whole command line of a server that is neither witan nor etcd.

@@ -72,7 +72,7 @@ func (m *Member) WithLog(err error) error {
 // data race.
 func (c *Cluster) Crashes() ([]string, error) {
 	var out []string
-	for _, m := range c.AllMembers() {
+	for _, m := range c.processes() {
 		m.Running() // records an exit
 		if m.unexpectedExit != "" {
 			out = append(out, m.Name+" ended by itself: "+m.unexpectedExit)

@@ -59,6 +59,12 @@ func Flags(dir string) ([]string, error) {
 	return flags, nil
 }
 
+// GatewayFlags returns what a gateway needs beside Flags: the certificate with which it forwards requests.
+func GatewayFlags(dir string) []string {
+	file := filepath.Join(dir, "tls.pem")
+	return []string{"--client-cert-file", file, "--client-key-file", file}
+}
+
 // EnableAuth makes the users and turns v2's authentication on, through the member at base.
 func EnableAuth(ctx context.Context, base string) error {
 	for _, step := range [][2]string{

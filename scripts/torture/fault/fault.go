@@ -52,7 +52,7 @@ var (
 func families() []family {
 	return []family{
 		processFaults(), memberFaults(), diskFaults(), networkFaults(), clockFaults(),
-		leadershipFaults(), snapshotFaults(), limitFaults(), bitRotFaults(),
+		leadershipFaults(), snapshotFaults(), limitFaults(), bitRotFaults(), gatewayFaults(),
 	}
 }
 

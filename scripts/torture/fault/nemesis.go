@@ -71,13 +71,14 @@ type activeFault struct {
 	ends time.Duration // on the clock of the run
 }
 
-// NewNemesis selects the faults and adds the disks and links they need to c. The caller then boots
+// NewNemesis selects the faults and adds the disks, links and gateway they need to c. The caller then boots
 // the cluster from c.
 func NewNemesis(clients *workload.Driver, opt NemesisOptions, c *procs.Config) (*Nemesis, error) {
 	nem := &Nemesis{
 		Run: clients.Run, clients: clients, opt: opt, rng: clients.Rand(1 << 34),
 		busy: map[*procs.Member]string{},
 	}
+	c.Gateway = nem.Config.Uses
 	if err := nem.selectKinds(c); err != nil {
 		return nil, err
 	}

@@ -34,7 +34,11 @@ func (r *Run) Boot(ctx context.Context, c procs.Config) error {
 	if err := cluster.Start(); err != nil {
 		return err
 	}
-	return r.WaitReady(ctx)
+	if err := r.WaitReady(ctx); err != nil || cluster.Gateway == nil {
+		return err
+	}
+	r.Endpoints.Gateway = cluster.Gateway.Client
+	return cluster.Gateway.Start()
 }
 
 // BootSecure is like Boot, with mutual TLS on all ports and v2's authentication enabled. That
@@ -43,6 +47,9 @@ func (r *Run) BootSecure(ctx context.Context, c procs.Config) error {
 	flags, err := secure.Flags(c.Dir)
 	if err != nil {
 		return err
+	}
+	if c.Gateway {
+		flags = append(flags, secure.GatewayFlags(c.Dir)...)
 	}
 	c.HTTPS, c.Extra = true, append(flags, c.Extra...)
 	if c.Links != nil {

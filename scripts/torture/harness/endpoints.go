@@ -9,7 +9,8 @@ import (
 // Endpoints lists the client URLs of the members by member number (procs.Member.ID). Numbers are
 // never reused. It is safe for concurrent use.
 type Endpoints struct {
-	apiclient.Dialer // makes the clients of these URLs
+	apiclient.Dialer        // makes the clients of these URLs
+	Gateway          string // URL, or ""; set before the first client starts
 
 	mu   sync.RWMutex
 	urls []string // "" for a member that has left

@@ -69,6 +69,9 @@ func (s *long) parts() []Scenario {
 	if s.Kind == procs.Witan && s.OtherBinary == "" { // earlier releases fail it
 		parts = append(parts, newSmallDisk())
 	}
+	if s.Uses {
+		parts = append(parts, newDeadWaiters())
+	}
 	return parts
 }
 

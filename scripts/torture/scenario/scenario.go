@@ -30,7 +30,7 @@ type Scenario interface {
 // All returns every scenario with its default options, in the order of the README.
 func All() []Scenario {
 	return []Scenario{
-		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newRootWatch(), newLitmus(),
+		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newDeadWaiters(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newSmallDisk(), newBitRot(),
 		newPartition(), newNemesis(), newSoak(), newDrills(),

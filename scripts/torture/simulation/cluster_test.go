@@ -16,14 +16,16 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 )
 
 // servers is a cluster whose members serve both APIs. It implements harness.Subject. Only the test's goroutine may
-// call its methods, apart from dial.
+// call its methods, apart from dial and resolve.
 type servers struct {
 	t     *testing.T
 	world *simtest.World
@@ -31,7 +33,10 @@ type servers struct {
 	logs  io.Writer
 	seats []*seat
 
-	addresses sync.Map // of the members' client ports, by the HOST:PORT of their seats
+	gateway     *gateway.Gateway // nil while it is stopped
+	gatewayHost *simtest.Host
+
+	addresses sync.Map // of the client ports, by the HOST:PORT that clients know or that members advertise
 }
 
 // seat is a member as clients know it. Its URL stays when another member takes its place, like a name in DNS.
@@ -44,9 +49,9 @@ type seat struct {
 // startServers starts a cluster, and makes it the subject of run. The members write their logs to logs.
 func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
 	c := run.Config
-	s := &servers{t: t, world: simtest.Of(t), logs: logs}
+	s := &servers{t: t, world: simtest.Of(t), logs: logs, gatewayHost: simtest.Of(t).NewHost()}
 	s.nodes = clustertest.Prepare(t, clustertest.Options{Members: c.Members, Groups: c.Groups, SnapshotCount: uint64(c.SnapshotCount)})
-	run.Subject, run.Endpoints = s, &harness.Endpoints{Dialer: s.dial}
+	run.Subject, run.Endpoints = s, &harness.Endpoints{Dialer: s.dial, Gateway: "http://" + gatewayName}
 	for i := range c.Members {
 		name := fmt.Sprint("m", i)
 		s.seats = append(s.seats, &seat{Member: harness.Member{ID: i, Name: name, Client: "http://" + name + ":2379"}, node: i})
@@ -56,6 +61,7 @@ func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
 	}
 	t.Cleanup(func() {
 		s.world.Heal()
+		s.stopGateway()
 		for _, m := range s.seats {
 			m.closeServer()
 		}
@@ -81,8 +87,15 @@ func (s *servers) node(m *seat) *cluster.Node { return s.nodes.Nodes[m.node] }
 func (s *servers) host(m *seat) *simtest.Host { return s.nodes.Host(m.node) }
 
 func (s *servers) dial(ctx context.Context, name string) (net.Conn, error) {
-	address, _ := s.addresses.Load(name)
-	return s.world.Client.Dial(ctx, address.(string))
+	return s.world.Client.Dial(ctx, s.resolve(name))
+}
+
+// resolve returns the address of a client port, and any other address as it is.
+func (s *servers) resolve(name string) string {
+	if address, ok := s.addresses.Load(name); ok {
+		return address.(string)
+	}
+	return name
 }
 
 // serve opens the client port of a member that runs.
@@ -92,14 +105,19 @@ func (s *servers) serve(m *seat) {
 	go func() { _ = server.Serve(l) }() // clients notice if it ends
 	m.server = server
 	s.addresses.Store(m.Name+":2379", l.Addr().String())
+	s.addresses.Store(procs.Address(s.nodes.Config(m.node).AdvertiseClientURLs[0]), l.Addr().String())
 }
 
-// closeServer aborts the requests in progress.
+// abort closes a server without waiting for the requests in progress.
+func abort(closeServer func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+	defer cancel()
+	_ = closeServer(ctx) // it reports that it aborted them
+}
+
 func (m *seat) closeServer() {
 	if m.server != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
-		defer cancel()
-		_ = m.server.Close(ctx) // it reports that it aborted them
+		abort(m.server.Close)
 		m.server = nil
 	}
 }
@@ -175,6 +193,7 @@ func (s *servers) Heal(ctx context.Context) error {
 	for _, m := range stopped {
 		s.serve(m)
 	}
+	s.startGateway()
 	return poll.For(harness.ConvergeTimeout, func() error {
 		for _, m := range s.seats {
 			if err := s.whole(ctx, s.node(m)); err != nil {

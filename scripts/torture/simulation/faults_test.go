@@ -47,6 +47,13 @@ var faults = []fault{
 		n.world.Client.SetLink(n.host(m), cut)
 		return "both ways"
 	}},
+	{name: "cut answers to the gateway", inject: func(n *nemesis, m *seat) any { // it repeats what has taken effect
+		for _, other := range n.others(m) {
+			other.SetLink(n.gatewayHost, cut)
+		}
+		return "from all others"
+	}},
+	{name: "stop the gateway", inject: func(n *nemesis, _ *seat) any { n.stopGateway(); return "" }},
 	{name: "delay", slow: true, inject: func(n *nemesis, m *seat) any {
 		l := simtest.Link{Delay: n.between(10*ms, 200*ms)}
 		return n.link(m, l, l)

@@ -35,6 +35,26 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 		`return o.Name != ""`, "return false",
 		"job-doubled|message-doubled", // the effect, and not only the answer that once compares
 	},
+	{
+		"the gateway drops the Idempotency-Key", "httpapi/gateway/forward.go",
+		"out.URL = &target", `out.URL, out.Header = &target, out.Header.Clone(); out.Header.Del("Idempotency-Key")`,
+		"once|job-doubled|message-doubled",
+	},
+	{
+		"a purge leaves the delayed jobs", "internal/coord/cancel.go",
+		"triesDir, delayedDir, failedDir", "triesDir, failedDir",
+		"job-removed|queue-model",
+	},
+	{
+		"maxDepth counts jobs that are gone", "internal/coord/depth.go",
+		"t.jobs--", "",
+		"queue-model",
+	},
+	{
+		"a dead member's waiter stays for its TTL", "internal/coord/join.go",
+		"t.TTL > placeTTL", "false",
+		"dead-waiter",
+	},
 }
 
 // TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,
@@ -57,7 +77,7 @@ func TestMutants(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(mutated, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", "TestPromises", ".", "-seeds", "5").CombinedOutput()
+			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", "TestPromises|TestWaiters", ".", "-seeds", "5").CombinedOutput()
 			violation := regexp.MustCompile(`(?m)^ +(` + m.checks + `): .*`).Find(out)
 			if err == nil || violation == nil {
 				t.Fatalf("no violation of %s: %v\n%s", m.checks, err, out)

@@ -41,8 +41,13 @@ var required = []string{
 	"batches ok", "listed", "events", "events of random watches", "locks held", "appended", "hash pairs", "leases", "renewals",
 	"v3 operations", "v3 events", "v3 progress reports", "v3 locks held", "v3 compactions", "v3 leases expired", "v3 times to live", "v3 HashKV pairs",
 	"lines held", "lines held by recipe", "jobs added", "jobs claimed", "jobs finished", "repeats of a success",
-	"messages published", "messages received", "messages received by recipe",
+	"messages published", "messages received", "messages received by recipe", "responses predicted", "responses through the gateway",
 }
+
+// rare are the counts that only a run of longRun is sure to have.
+var rare = []string{"clients died", "jobs added in batches", "jobs claimed in batches", "jobs claimed by also", "jobs set aside", "jobs cancelled", "purges"}
+
+const longRun = time.Hour
 
 func TestPromises(t *testing.T) {
 	for i := range *seeds {
@@ -93,7 +98,11 @@ func simulate(t *testing.T, seed uint64, dir string) {
 		n.round(number, n.calm)
 		time.Sleep(min(*calm, *length-run.Now()))
 	}
-	for _, what := range required {
+	needed := required
+	if *length >= longRun {
+		needed = slices.Concat(required, rare)
+	}
+	for _, what := range needed {
 		if total.Checked[what] == 0 && len(total.Violations) == 0 {
 			total.MarkInconclusive("the count of %q is 0", what)
 		}

@@ -27,15 +27,16 @@ type Uses struct {
 	drift   float64
 	clients int // so far
 
-	mu       sync.Mutex // guards the observations below until Stop
-	outcomes []history.Outcome
-	posts    []*check.Post
-	holds    []check.Hold
-	newest   map[string]uint64 // the highest token that was granted, by lock or job
-	waits    []check.Wait
-	queues   []*check.Queue
-	topic    check.Topic
-	readers  []*topicReader
+	mu        sync.Mutex // guards the observations below until Stop
+	outcomes  []history.Outcome
+	forwarded int // responses of members that came through the gateway
+	posts     []*check.Post
+	holds     []check.Hold
+	newest    map[string]uint64 // the highest token that was granted, by lock or job
+	waits     []check.Wait
+	queues    []*check.Queue
+	topic     check.Topic
+	readers   []*topicReader
 }
 
 // StartUses starts the Uses workload, unless the run is without it. Check verifies its results. drift is the fraction by which
@@ -120,6 +121,9 @@ func (u *Uses) check(final history.Listing) {
 	if compared == 0 || len(u.holds) == 0 || len(holds) == len(u.holds) || len(u.topic.Kept) == 0 {
 		rep.MarkInconclusive("the uses had %d repeats of a success, %d holders, %d claims and %d messages",
 			compared, len(u.holds), len(holds)-len(u.holds), len(u.topic.Kept))
+	}
+	if rep.Count("responses through the gateway", u.forwarded); u.forwarded == 0 {
+		rep.MarkInconclusive("no response came through the gateway")
 	}
 	u.driver.SaveJSONOnFailure("uses", map[string]any{"posts": u.posts, "holds": u.holds, "waits": u.waits, "queues": u.queues, "topic": u.topic})
 }

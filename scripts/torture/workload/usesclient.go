@@ -1,12 +1,14 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
@@ -23,10 +25,13 @@ const (
 
 	useTimeout = useWait + DefaultTimeout // of a request
 	maxCopies  = 6                        // of a POST; far less time passes than a member remembers its key
+
+	gatewayOneIn = 4  // of the connections
+	deathOneIn   = 25 // of the requests for a lock, a leadership or jobs
 )
 
 // useClient is a client of the Uses workload. It talks to one member at a time, and moves to the next when a request fails.
-// It is not safe for concurrent use.
+// Some of its connections go to the gateway instead. It is not safe for concurrent use.
 type useClient struct {
 	*Uses
 	id        int
@@ -79,9 +84,17 @@ func (c *useClient) disconnect() {
 
 func (c *useClient) connection() *apiclient.Client {
 	if c.http == nil {
-		c.http = c.driver.Endpoints.NewClient(c.driver.Endpoints.URL(c.member), useTimeout)
+		c.http = c.driver.Endpoints.NewClient(cmp.Or(c.drawGateway(), c.driver.Endpoints.URL(c.member)), useTimeout)
 	}
 	return c.http
+}
+
+// drawGateway returns the URL of the gateway now and then, and otherwise "".
+func (c *useClient) drawGateway() string {
+	if c.rng.IntN(gatewayOneIn) > 0 {
+		return ""
+	}
+	return c.driver.Endpoints.Gateway
 }
 
 // moveOn makes the next request go to the next member.
@@ -103,38 +116,88 @@ func (u *Uses) exchange(ctx context.Context, conn *apiclient.Client, r apiclient
 	case a.Status < http.StatusBadRequest:
 		outcome = history.OK
 	}
+	if a.Status != 0 && conn.Base == u.driver.Endpoints.Gateway {
+		u.observe(func() { u.forwarded++ })
+	}
 	u.observe(func() { u.outcomes = append(u.outcomes, outcome) })
 	return a
 }
 
 // send makes one attempt at a request without a body. See exchange for the result.
 func (c *useClient) send(ctx context.Context, method, path string, expected ...int) apiclient.UseAnswer {
-	a := c.exchange(ctx, c.connection(), apiclient.UseRequest{Method: method, Path: path}, expected)
+	return c.sendBody(ctx, method, path, "", expected...)
+}
+
+func (c *useClient) sendBody(ctx context.Context, method, path, body string, expected ...int) apiclient.UseAnswer {
+	a := c.exchange(ctx, c.connection(), apiclient.UseRequest{Method: method, Path: path, Body: body}, expected)
 	if a.Status == 0 {
 		c.moveOn()
 	}
 	return a
 }
 
-// post sends a POST with an Idempotency-Key to one member after another, until one answers. It returns that answer, and
+// post is repeat for a POST.
+func (c *useClient) post(ctx context.Context, path, body string, ttl time.Duration, expected ...int) (a apiclient.UseAnswer, sent time.Duration) {
+	return c.repeat(ctx, apiclient.UseRequest{Method: http.MethodPost, Path: path, Body: body}, ttl, expected...)
+}
+
+// delete sends a DELETE of a queue's route: half of the time by repeat, and otherwise once.
+func (c *useClient) delete(ctx context.Context, path string) history.Outcome {
+	if c.rng.IntN(2) == 0 {
+		return outcomeOf(c.send(ctx, http.MethodDelete, path, http.StatusOK, http.StatusNotFound))
+	}
+	a, _ := c.repeat(ctx, apiclient.UseRequest{Method: http.MethodDelete, Path: path}, 0, http.StatusOK, http.StatusNotFound)
+	return outcomeOf(a)
+}
+
+func outcomeOf(a apiclient.UseAnswer) history.Outcome {
+	switch {
+	case a.Status == 0:
+		return history.Unknown
+	case a.Status < http.StatusBadRequest:
+		return history.OK
+	}
+	return history.Fail
+}
+
+// copyOf returns what all copies of a request must agree on.
+func copyOf(a apiclient.UseAnswer) check.Copy {
+	c := check.Copy{Status: a.Status, ID: a.ID + strings.Join(a.Lost, " "), Token: a.Token}
+	for _, job := range a.Jobs {
+		c.ID += " " + job.ID
+	}
+	for _, claim := range a.Claims {
+		c.Claims = append(c.Claims, claim.ID)
+	}
+	return c
+}
+
+// repeat sends r with an Idempotency-Key to one member after another, until one answers. It returns that answer, and
 // when that copy was sent. ttl is that of what the request takes, if anything.
 //
 // Half of the requests lose their first response on purpose. The client ignores it, or hangs up, or repeats the request
-// while the first copy still runs. check.Repeats sees the answers to all copies.
-func (c *useClient) post(ctx context.Context, path, body string, ttl time.Duration, expected ...int) (a apiclient.UseAnswer, sent time.Duration) {
-	r := apiclient.UseRequest{Method: http.MethodPost, Path: path, Body: body, Key: c.unique()}
-	p := &check.Post{Path: path, Key: r.Key, TTL: ttl}
+// while the first copy still runs. check.Repeats sees the answers to all copies. Now and then the client dies
+// while it asks for something: the connection stays open, and nobody renews or ends what is granted.
+func (c *useClient) repeat(ctx context.Context, r apiclient.UseRequest, ttl time.Duration, expected ...int) (a apiclient.UseAnswer, sent time.Duration) {
+	r.Key = c.unique()
+	p := &check.Post{Path: r.Path, Key: r.Key, TTL: ttl}
 	c.observe(func() { c.posts = append(c.posts, p) })
 	prepare := func() func(context.Context) apiclient.UseAnswer {
 		conn, member, call := c.connection(), c.member, c.now()
 		sent = call
 		return func(ctx context.Context) apiclient.UseAnswer {
 			a := c.exchange(ctx, conn, r, expected)
-			if answered := (check.Copy{Member: member, Call: call, Return: c.now(), Status: a.Status, ID: a.ID, Token: a.Token}); a.Status != 0 {
+			if answered := copyOf(a); a.Status != 0 {
+				answered.Member, answered.Call, answered.Return = member, call, c.now()
 				c.observe(func() { p.Copies = append(p.Copies, answered) })
 			}
 			return a
 		}
+	}
+	if ttl > 0 && c.steps > 1 && c.rng.IntN(deathOneIn) == 0 { // drain takes no steps, and a short run needs the first
+		c.abandon(ctx, prepare())
+		c.driver.Report.Count("clients died", 1)
+		return a, sent
 	}
 	if c.rng.IntN(2) == 0 {
 		c.lose(ctx, prepare())
@@ -160,12 +223,7 @@ func (c *useClient) lose(ctx context.Context, send func(context.Context) apiclie
 		defer cancel()
 		send(ctx)
 	case 1:
-		conn := c.http
-		c.http = nil
-		c.done.Go(func() {
-			defer conn.Close()
-			send(ctx)
-		})
+		c.abandon(ctx, send)
 		_ = harness.Sleep(ctx, patience-100*time.Microsecond)
 	default:
 		send(ctx)
@@ -174,9 +232,22 @@ func (c *useClient) lose(ctx context.Context, send func(context.Context) apiclie
 	c.moveOn()
 }
 
+// abandon leaves the present connection to a request, and does not wait for the response.
+func (c *useClient) abandon(ctx context.Context, send func(context.Context) apiclient.UseAnswer) {
+	conn := c.http
+	c.http = nil
+	c.done.Go(func() {
+		defer conn.Close()
+		send(ctx)
+	})
+}
+
 // call calls a recipe with a Go client that begins at the client's member, and reports whether it has succeeded.
 func (c *useClient) call(ctx context.Context, do func(context.Context, *client.Client) error) bool {
 	var urls []string
+	if gateway := c.drawGateway(); gateway != "" {
+		urls = append(urls, gateway)
+	}
 	for i, all := 0, c.driver.Endpoints; i < all.Len(); i++ {
 		if url := all.URL((c.member + i) % all.Len()); url != "" {
 			urls = append(urls, url)

@@ -10,20 +10,29 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/apiclient"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
+
+// purgedQueue is the only shared queue whose jobs are cancelled and purged, because a purge can hide the loss of a job.
+const purgedQueue = "/queues/purged"
 
 // startQueues starts a queue with maxTries and one without, because recipe claims their jobs in different ways. A queue's
 // name is its directory and its route.
 func (u *Uses) startQueues(ctx context.Context) {
 	limited := &check.Queue{Name: "/queues/limited", MaxTries: 2, Revivals: map[string]int{}}
-	u.queues = []*check.Queue{limited, {Name: "/queues/endless"}}
-	for _, q := range u.queues {
+	endless, purged := &check.Queue{Name: "/queues/endless"}, &check.Queue{Name: purgedQueue}
+	u.queues = []*check.Queue{limited, endless, purged}
+	for _, q := range []*check.Queue{limited, endless} {
 		u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.push(ctx, q) })
 		u.start(ctx, 3, func(ctx context.Context, c *useClient) { c.takeJob(ctx, q) })
 	}
 	u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.revive(ctx, limited) })
+	u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.takeBatch(ctx, limited) })
+	u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.takeBatch(ctx, purged, endless) })
+	u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.pushAndRemove(ctx, purged) })
+	u.start(ctx, 1, followModel)
 }
 
 func queueOf(api *client.Client, q *check.Queue) recipe.Queue {
@@ -36,6 +45,10 @@ func (c *useClient) drawDelay() time.Duration {
 }
 
 func (c *useClient) push(ctx context.Context, q *check.Queue) {
+	if c.steps%4 == 0 {
+		c.pushBatch(ctx, q)
+		return
+	}
 	s := check.Sent{Value: c.unique(), Call: c.now(), Delay: c.drawDelay()}
 	if c.byRoute() {
 		a, _ := c.post(ctx, fmt.Sprintf("%s/jobs?delay=%v", q.Name, s.Delay), s.Value, 0, http.StatusCreated)
@@ -54,16 +67,32 @@ func (c *useClient) push(ctx context.Context, q *check.Queue) {
 
 // claimByRoute returns a claim and its id, which is "" if it has got none.
 func (c *useClient) claimByRoute(ctx context.Context, q *check.Queue, wait bool) (check.Claim, string) {
-	path, asked := q.Name+"/claims"+waitQuery(wait), c.now()
-	if q.MaxTries > 0 {
-		path += fmt.Sprint("&maxTries=", q.MaxTries)
-	}
-	a, sent := c.post(ctx, path, "", useTTL, http.StatusCreated, http.StatusNoContent, http.StatusGone)
-	h := check.Hold{Lock: q.Name + "/" + a.Job, Token: a.Token, Asked: asked, Kept: sent}
-	return check.Claim{Hold: h, Item: check.Item{ID: a.Job, Value: a.Value}, Try: a.Try}, a.ID
+	target, asked := fmt.Sprint(q.Name, "/claims", claimQuery(q, wait), "&raw=", c.rng.IntN(3) == 0), c.now()
+	a, sent := c.post(ctx, target, "", shortestClaim(q), http.StatusCreated, http.StatusNoContent, http.StatusGone)
+	return claimOf(q, a, asked, sent), a.ID
 }
 
-// takeJob claims a job, and finishes it or gives it back. Any claim may be finished by its route or by recipe.
+func claimQuery(q *check.Queue, wait bool) string {
+	if q.MaxTries > 0 {
+		return fmt.Sprint(waitQuery(wait), "&maxTries=", q.MaxTries)
+	}
+	return waitQuery(wait)
+}
+
+// shortestClaim returns how long a claim lasts at least, unless its worker ends it.
+func shortestClaim(q *check.Queue) time.Duration {
+	if q.Name == purgedQueue {
+		return time.Nanosecond
+	}
+	return useTTL
+}
+
+func claimOf(q *check.Queue, a apiclient.UseAnswer, asked, sent time.Duration) check.Claim {
+	h := check.Hold{Lock: q.Name + "/" + a.Job, Token: a.Token, Asked: asked, Kept: sent}
+	return check.Claim{Hold: h, Item: check.Item{ID: a.Job, Value: a.Value}, Try: a.Try}
+}
+
+// takeJob claims a job, and finishes it, gives it back or sets it aside. Any claim may be finished by its route or by recipe.
 func (c *useClient) takeJob(ctx context.Context, q *check.Queue) {
 	var claim check.Claim
 	var receipt string
@@ -84,7 +113,7 @@ func (c *useClient) takeJob(ctx context.Context, q *check.Queue) {
 	url := q.Name + "/claims/" + receipt
 	c.work(ctx, &claim.Hold, url, lease, 6)
 	c.count("jobs claimed")
-	switch c.rng.IntN(5) {
+	switch c.rng.IntN(7) {
 	case 0, 1:
 		if delay := c.drawDelay(); c.giveBack(ctx, url, job, delay) && (q.MaxTries == 0 || claim.Try < q.MaxTries) {
 			claim.PutOff = delay
@@ -94,8 +123,12 @@ func (c *useClient) takeJob(ctx context.Context, q *check.Queue) {
 		if c.call(ctx, func(ctx context.Context, api *client.Client) error { return queueOf(api, q).Ack(ctx, receipt) }) {
 			claim.Finished = history.OK
 		}
+	case 3:
+		if claim.SetAside = c.delete(ctx, url+"?fail=torture") == history.OK; claim.SetAside {
+			c.driver.Report.Count("jobs set aside", 1)
+		}
 	default:
-		claim.Finished = c.finish(ctx, url)
+		claim.Finished = c.delete(ctx, url)
 	}
 	c.recordClaim(q, claim)
 }
@@ -111,20 +144,10 @@ func (c *useClient) recordClaim(q *check.Queue, claim check.Claim) {
 	c.observe(func() { q.Claims = append(q.Claims, claim) })
 }
 
-func (c *useClient) finish(ctx context.Context, url string) history.Outcome {
-	switch c.send(ctx, http.MethodDelete, url, http.StatusOK, http.StatusNotFound).Status {
-	case http.StatusOK:
-		return history.OK
-	case http.StatusNotFound:
-		return history.Fail
-	}
-	return history.Unknown
-}
-
 // giveBack ends the claim at url, or that of job if it is not nil, and reports whether that was acknowledged.
 func (c *useClient) giveBack(ctx context.Context, url string, job *recipe.Job, delay time.Duration) bool {
 	if job == nil {
-		return c.send(ctx, http.MethodDelete, fmt.Sprint(url, "?retry=", delay), http.StatusOK, http.StatusNotFound).Status == http.StatusOK
+		return c.delete(ctx, fmt.Sprint(url, "?retry=", delay)) == history.OK
 	}
 	return c.call(ctx, func(ctx context.Context, _ *client.Client) error {
 		_, err := job.FailAfter(ctx, delay)
@@ -150,6 +173,25 @@ func (c *useClient) revive(ctx context.Context, q *check.Queue) {
 	c.count("jobs revived")
 }
 
+// pushAndRemove adds jobs. While workers may take them, it cancels a job from the listing or purges the queue.
+func (c *useClient) pushAndRemove(ctx context.Context, q *check.Queue) {
+	c.pushBatch(ctx, q)
+	jobs := c.send(ctx, http.MethodGet, q.Name+"/jobs", http.StatusOK).Jobs
+	if len(jobs) == 0 || harness.Sleep(ctx, c.drawDelay()/4) != nil {
+		return
+	}
+	r, target, what := check.Removal{Call: c.now()}, q.Name+"?all=true", "purges"
+	if c.rng.IntN(3) > 0 {
+		r.ID = jobs[c.rng.IntN(len(jobs))].ID
+		target, what = q.Name+"/jobs/"+r.ID, "jobs cancelled"
+	}
+	r.Outcome = c.delete(ctx, target)
+	if r.Return = c.now(); r.Outcome == history.OK {
+		c.driver.Report.Count(what, 1)
+	}
+	c.observe(func() { q.Removals = append(q.Removals, r) })
+}
+
 // drainQueue finishes jobs while it gets any. It returns nil if each job that is due has a claim then.
 func (c *useClient) drainQueue(ctx context.Context, q *check.Queue) error {
 	for {
@@ -158,7 +200,7 @@ func (c *useClient) drainQueue(ctx context.Context, q *check.Queue) error {
 			break
 		}
 		claim.Holder, claim.TTL, claim.From, claim.Ended = c.id, useTTL, c.now(), c.now()
-		claim.Finished = c.finish(ctx, q.Name+"/claims/"+receipt)
+		claim.Finished = c.delete(ctx, q.Name+"/claims/"+receipt)
 		c.recordClaim(q, claim)
 	}
 	l, err := c.connection().List(ctx, q.Name, true)

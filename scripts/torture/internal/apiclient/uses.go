@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -24,18 +25,22 @@ type UseRequest struct {
 
 // UseAnswer has the fields of the responses of all those routes.
 type UseAnswer struct {
-	Status int `json:"-"`
+	Status    int    `json:"-"`
+	NextQuery string `json:"-"` // of the next page, or ""
 
-	ID, Value string
-	Token     uint64
-	Job       string
-	Try       int
-	Leader    *UseAnswer
-	Jobs      []UseAnswer
-	Messages  []UseAnswer
-	Missed    int
-	Position  string
-	Cause     string
+	ID, Value     string
+	Token         uint64
+	Queue, Job    string
+	Try, Tries    int
+	State, Reason string
+	Claims        []UseAnswer
+	Lost          []string
+	Leader        *UseAnswer
+	Jobs          []UseAnswer
+	Messages      []UseAnswer
+	Missed        int
+	Position      string
+	Cause         string
 }
 
 // Use sends a request and reads the answer. An error means that no complete answer arrived.
@@ -59,7 +64,15 @@ func (c *Client) Use(ctx context.Context, r UseRequest) (UseAnswer, error) {
 	defer resp.Body.Close()
 	a := UseAnswer{Status: resp.StatusCode}
 	body, err := io.ReadAll(resp.Body)
-	if err == nil && a.Status != http.StatusNoContent {
+	link, _, _ := strings.Cut(resp.Header.Get("Link"), ">")
+	_, a.NextQuery, _ = strings.Cut(link, "?")
+	switch h := resp.Header; {
+	case err != nil || a.Status == http.StatusNoContent:
+	case a.Status == http.StatusCreated && req.URL.Query().Get("raw") == "true":
+		a.ID, a.Job, a.Queue, a.Value = h.Get("X-Witan-Claim"), h.Get("X-Witan-Job"), h.Get("X-Witan-Queue"), string(body)
+		a.Try, _ = strconv.Atoi(h.Get("X-Witan-Tries")) // the checks object to a 0
+		a.Token, _ = strconv.ParseUint(h.Get("X-Witan-Token"), 10, 64)
+	default:
 		err = json.Unmarshal(body, &a)
 	}
 	if err != nil {

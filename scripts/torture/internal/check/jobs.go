@@ -2,7 +2,9 @@ package check
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -27,6 +29,14 @@ type Claim struct {
 	Try      int             // 0 if it was not counted
 	Finished history.Outcome // of saying that the job is done; "" if the worker did not
 	PutOff   time.Duration   // the delay with which the job was given back, if that was acknowledged
+	SetAside bool            // the worker has set the job aside, and that was acknowledged
+}
+
+// Removal is the attempt to cancel a job or to purge a queue.
+type Removal struct {
+	ID           string // "" for a purge
+	Call, Return time.Duration
+	Outcome      history.Outcome
 }
 
 // Queue is all that is known of a queue.
@@ -35,6 +45,7 @@ type Queue struct {
 	MaxTries int // of all workers; 0 means for ever
 	Pushes   []Sent
 	Claims   []Claim
+	Removals []Removal
 	Revivals map[string]int // by ID: the requests to retry a failed job, whatever their outcome
 	Left     []Item         // the jobs that it has at the end: due, delayed or failed
 }
@@ -47,8 +58,8 @@ type job struct {
 	ids    map[string]bool
 }
 
-// Jobs checks that each job is added once, is not lost, is finished once and by its last claim, and is tried no more
-// often than allowed. If the wall clocks were right, it also checks that no job is handed out before it is due.
+// Jobs checks that each job is added once, is not lost, does not outlive its removal, is finished once and by its last claim,
+// and is tried no more often than allowed. If the wall clocks were right, it also checks that no job is handed out before it is due.
 func (q *Queue) Jobs(clocksRight bool) (out []Violation) {
 	jobs := map[string]*job{}
 	of := func(i Item) *job {
@@ -81,7 +92,8 @@ func (q *Queue) Jobs(clocksRight bool) (out []Violation) {
 			report("job-doubled", "is there more often than it was added")
 			continue
 		}
-		report("job-lost", j.lost())
+		report("job-lost", j.lost(q))
+		report("job-removed", j.outlivedRemoval(q))
 		report("job-finished", j.finishedWrongly())
 		report("job-tries", j.triedTooOften(q))
 		if clocksRight {
@@ -91,14 +103,36 @@ func (q *Queue) Jobs(clocksRight bool) (out []Violation) {
 	return out
 }
 
-func (j *job) lost() string {
+func (j *job) lost(q *Queue) string {
 	if len(j.ids) == 0 || j.left > 0 {
 		return ""
 	}
 	if n := len(j.claims); n > 0 && (j.claims[n-1].Finished == history.OK || j.claims[n-1].Finished == history.Unknown) {
 		return ""
 	}
+	for _, r := range q.Removals {
+		if (r.ID == "" || j.ids[r.ID]) && (r.Outcome == history.Unknown || r.Outcome == history.OK && r.Return >= j.push.Call) {
+			return ""
+		}
+	}
 	return "is gone, and its last worker has not finished it"
+}
+
+// outlivedRemoval also objects if a job was said to be missing while it moved between two states.
+func (j *job) outlivedRemoval(q *Queue) string {
+	for _, r := range q.Removals {
+		purged := r.ID == "" && j.push.ID != "" && j.push.Return < r.Call
+		if r.Outcome == history.Unknown || !purged && !j.ids[r.ID] {
+			continue
+		}
+		cancelled := !purged && r.Outcome == history.OK
+		if j.left > 0 || slices.ContainsFunc(j.claims, func(c Claim) bool {
+			return c.Kept > r.Return || c.Finished == history.OK && (cancelled || c.Ended > r.Return)
+		}) {
+			return fmt.Sprintf("has outlived %+v", r)
+		}
+	}
+	return ""
 }
 
 func (j *job) finishedWrongly() string {
@@ -124,6 +158,9 @@ func (j *job) triedTooOften(q *Queue) string {
 		}
 		if last = c.Try; restarts > q.Revivals[c.ID] || q.MaxTries > 0 && c.Try > q.MaxTries {
 			return "has a try too many, or one that was not counted"
+		}
+		if c.SetAside {
+			last = math.MaxInt // any further try needs a revival
 		}
 	}
 	return ""

@@ -2,6 +2,7 @@ package check
 
 import (
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -17,11 +18,16 @@ type Copy struct {
 	Member       int
 	Call, Return time.Duration
 	Status       int
-	ID           string
+	ID           string // of a batch: the new jobs or the lost claims
 	Token        uint64
+	Claims       []string // of a batch; a repeat leaves out those that have ended
 }
 
 func (c *Copy) succeeded() bool { return c.Status == http.StatusOK || c.Status == http.StatusCreated }
+
+func within(part, whole []string) bool {
+	return !slices.ContainsFunc(part, func(s string) bool { return !slices.Contains(whole, s) })
+}
 
 // Repeats checks that all copies of a request that succeed name the same effect, and that a copy succeeds if another
 // has done so before it was sent. It may get 410 instead once the TTL can be over, by clocks that are wrong by at most the
@@ -40,10 +46,10 @@ func Repeats(posts []*Post, drift float64) (out []Violation, compared int) {
 				continue
 			}
 			compared++
-			same := c.succeeded() && c.ID == first.ID && c.Token == first.Token
+			same := c.succeeded() && c.ID == first.ID && c.Token == first.Token && (within(c.Claims, first.Claims) || within(first.Claims, c.Claims))
 			expired := c.Status == http.StatusGone && p.TTL > 0 && c.Return >= (&Hold{Kept: first.Call, TTL: p.TTL}).until(drift)
 			if !same && !expired {
-				out = append(out, violation("once", nil, "POST %s with the key %s got %+v, and then %+v", p.Path, p.Key, *first, *c))
+				out = append(out, violation("once", nil, "%s with the key %s got %+v, and then %+v", p.Path, p.Key, *first, *c))
 			}
 		}
 	}

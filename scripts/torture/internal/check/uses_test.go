@@ -64,6 +64,8 @@ func TestRepeats(t *testing.T) {
 	}, []flaw[*check.Post]{
 		{"another id", "once", func(p *check.Post) { p.Copies[1].ID = "b" }},
 		{"another id at the same time", "once", func(p *check.Post) { p.Copies[1].ID, p.Copies[1].Call = "b", 0 }},
+		{"other claims", "once", func(p *check.Post) { p.Copies[0].Claims, p.Copies[1].Claims = []string{"a"}, []string{"b"} }},
+		{"fewer claims", "", func(p *check.Post) { p.Copies[0].Claims, p.Copies[1].Claims = []string{"a", "b"}, []string{"b"} }},
 		{"another token", "once", func(p *check.Post) { p.Copies[1].Token++ }},
 		{"refused after a success", "once", func(p *check.Post) { p.Copies[1].Status = 409 }},
 		{"refused at the same time", "", func(p *check.Post) { p.Copies[1].Status, p.Copies[1].Call = 409, ms(15) }},
@@ -82,8 +84,13 @@ func TestJobs(t *testing.T) {
 			Pushes: []check.Sent{{ID: "1", Value: "a", Delay: ms(10)}, {ID: "2", Value: "b"}, {Value: "unknown"}},
 			Claims: []check.Claim{
 				{Hold: check.Hold{Token: 5, From: ms(10), Ended: ms(20)}, Item: a, Try: 1, PutOff: ms(10)},
-				{Hold: check.Hold{Token: 8, From: ms(30)}, Item: a, Try: 2, Finished: history.OK},
+				{Hold: check.Hold{Token: 8, Kept: ms(28), From: ms(30)}, Item: a, Try: 2, Finished: history.OK},
 			},
+		}
+	}
+	remove := func(id string, at int, outcome history.Outcome, left ...check.Item) func(*check.Queue) {
+		return func(q *check.Queue) {
+			q.Removals, q.Left = []check.Removal{{ID: id, Call: ms(at), Return: ms(at + 1), Outcome: outcome}}, left
 		}
 	}
 	testFlaws(t, correct, func(q *check.Queue) []check.Violation { return q.Jobs(true) }, []flaw[*check.Queue]{
@@ -100,6 +107,18 @@ func TestJobs(t *testing.T) {
 		{"a third try", "job-tries", func(q *check.Queue) { q.Claims[1].Try = 3 }},
 		{"a try is forgotten", "job-tries", func(q *check.Queue) { q.Claims[1].Try = 1 }},
 		{"revived", "", func(q *check.Queue) { q.Claims[1].Try, q.Revivals["1"] = 1, 1 }},
+		{"tried after it was set aside", "job-tries", func(q *check.Queue) { q.Claims[0].SetAside = true }},
+		{"cancelled", "", remove("2", 40, history.OK)},
+		{"another job is cancelled", "job-lost", remove("3", 40, history.OK)},
+		{"gone after a refused cancel", "job-lost", remove("2", 40, history.Fail)},
+		{"cancelled and left", "job-removed", remove("2", 40, history.OK, b)},
+		{"not found and left", "job-removed", remove("2", 40, history.Fail, b)},
+		{"cancelled and finished", "job-removed", remove("1", 40, history.OK, b)},
+		{"purged", "", remove("", 40, history.OK)},
+		{"purged and left", "job-removed", remove("", 40, history.OK, b)},
+		{"claimed after a purge", "job-removed", remove("", 25, history.OK)},
+		{"gone by an earlier purge", "job-lost", remove("", -5, history.OK)},
+		{"gone by a purge of unknown outcome", "", remove("", -5, history.Unknown)},
 		{"before its delay", "job-early", func(q *check.Queue) { q.Claims[0].From = ms(9) }},
 		{"before its retry", "job-early", func(q *check.Queue) { q.Claims[1].From = ms(29) }},
 	})
