@@ -57,7 +57,8 @@ func TestLongComposeSecure(t *testing.T) {
 	t.Cleanup(func() { d.compose(t, "down", "--volumes") })
 	files := t.TempDir()
 	run(t, "install", "bin/linux-"+runtime.GOARCH+"/witanctl", files)
-	d.shell(t, "cd "+files+"; PATH=$PWD:$PATH\n"+codeBlocks(t, "containers.md", "TLS and users under Compose")[0])
+	enter, blocks := "cd "+files+"; PATH=$PWD:$PATH\n", codeBlocks(t, "containers.md", "TLS and users under Compose")
+	d.shell(t, enter+blocks[0])
 	login := trust(t, files, "")
 	for i := range d.urls {
 		d.urls[i] = strings.Replace(d.urls[i], "http://", login, 1)
@@ -69,4 +70,7 @@ func TestLongComposeSecure(t *testing.T) {
 	run(t, "docker", "volume", "rm", d.project+"_witan1")
 	d.compose(t, "up", "-d")
 	d.verify(t, 0)
+
+	d.shell(t, enter+". ./root.env; witanctl backup backup.wbk\n"+blocks[1])
+	d.verify(t, 0, 1, 2)
 }
