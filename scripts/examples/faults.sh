@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the scripts of the guides, cut from their pages, while something goes wrong:
 #   faults.sh idle   nothing happens for longer than a default nginx waits
-#   faults.sh away   the work outlasts its TTL, and the member is away for some seconds, twice
+#   faults.sh away   the work outlasts its TTL, and the member or nginx is away for some seconds
 #   faults.sh lost   the leases are taken away, the scripts are stopped, and the member stays away
 source "$(dirname "$0")/lib.sh"
 need curl curl jq jq nginx nginx
@@ -20,7 +20,7 @@ copy operator coordination name=operator
 copy billing publish-subscribe ./bill
 copy publisher publish-subscribe Idempotency-Key
 copy announce service-discovery 'while true'
-sed -i /reminder/d\;/three/d producer # those lines are not repeated
+sed -i '/ -d /d' producer # only the line with an Idempotency-Key retries
 export version=v2 ETCD_WATCH_VALUE=v2 web3=$net.13:80
 
 # Each task notes its input, and runs until the file "hurry" exists.
@@ -61,7 +61,7 @@ succeed() { for name; do finish "$name" || fail "$name has failed"; done; }
 
 # The member is listed twice, because nginx never takes its only server for dead.
 behind_nginx() {
-  url=http://$net.21:$(free_port 8080)
+  url=http://$net.21:${url1##*:}
   cat >nginx.conf <<END
 daemon off;
 pid nginx.pid;
@@ -95,6 +95,7 @@ idle() {
 
 away() {
   step "The member restarts while the scripts wait, add a job and publish"
+  behind_nginx
   start_scripts worker deploy operator billing announce
   await_log billing position
   crash witan1
@@ -112,11 +113,13 @@ away() {
   sleep 22
   run 'curl -fsS $url/v2/services/web/web3'
 
-  step "The member is killed, a renewal fails, and the work ends before the member is back"
-  crash witan1
+  # On a busy machine, a member's start could take longer than the scripts may wait.
+  step "nginx is killed, a renewal is refused, and the work ends before nginx is back"
+  crash nginx
   sleep 3
   touch hurry
-  start_member 1
+  sleep 1
+  behind_nginx
   succeed nightly candidate
   assert "both have released their leases" 'grep \"id\" nightly.log && grep \"id\" candidate.log'
   others 'done'

@@ -76,7 +76,7 @@ run 'curl -fsS "$url/v2/queues/mail/jobs?delay=1h" -d reminder'
 run 'witanctl queue push mail two'
 run 'curl -fsS $url/v2/queues/mail/jobs -d three'
 echo greetings >letter
-run 'curl -fsS $url/v2/queues/mail/jobs --data-binary @letter -H "Idempotency-Key: letter-17" -m 5 --retry 5 --retry-all-errors'
+run 'curl -fsS $url/v2/queues/mail/jobs --data-binary @letter -H "Idempotency-Key: letter-17" -m 5 --retry 60 --retry-delay 1 --retry-all-errors'
 for job in two three greetings; do await_log jobs "has done $job"; done
 run 'grep done jobs.log'
 

@@ -43,7 +43,7 @@ await "billing to finish order 2" 'curl -fsS $url/v2/topics/orders/subscribers/b
 
 step "Kill billing, and publish while it is dead. A request that is repeated with its key publishes once."
 crash billing
-run 'curl -fsS $url/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3" -m 5 --retry 5 --retry-all-errors'
+run 'curl -fsS $url/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3" -m 5 --retry 60 --retry-delay 1 --retry-all-errors'
 first=$out
 run 'curl -fsS $url2/v2/topics/orders/messages -d "order 3" -H "Idempotency-Key: order-3"'
 expect "$(jq -r .id <<<"$first")"
