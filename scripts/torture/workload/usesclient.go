@@ -207,7 +207,8 @@ func (c *useClient) repeat(ctx context.Context, r apiclient.UseRequest, ttl time
 		if a = prepare()(ctx); a.Status != 0 {
 			return a, sent
 		}
-		if c.moveOn(); copies == maxCopies || harness.Sleep(ctx, c.driver.redialPause()) != nil {
+		pause := c.driver.redialPause() + minRedialPause<<copies // handshakes must not starve members that are starting
+		if c.moveOn(); copies == maxCopies || harness.Sleep(ctx, pause) != nil {
 			return a, sent
 		}
 		c.driver.Report.Count("repeats after a fault", 1)
