@@ -33,7 +33,7 @@ IN_MEMORY := $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/
 
 LEAN := $(REUSE_MEMORY) $(IN_MEMORY)
 
-GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/uses/uses.gen.go docs/api.md docs/cli.md docs/configuration.md
+GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go docs/api.md docs/cli.md docs/configuration.md
 
 # The last release.
 RELEASE := $(shell awk '/^[0-9a-f]/ { last = $$1 } END { print last }' scripts/releases.txt 2>/dev/null)

@@ -703,6 +703,9 @@ type BatchResultAction string
 
 // Caller defines model for Caller.
 type Caller struct {
+	// ClusterKey The member runs with a cluster key, so the cluster has one set of users.
+	ClusterKey *bool `json:"clusterKey,omitempty"`
+
 	// Enabled Whether v2 has auth enabled.
 	Enabled bool `json:"enabled"`
 

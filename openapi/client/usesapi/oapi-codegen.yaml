@@ -1,5 +1,5 @@
-package: uses
-output: uses.gen.go
+package: usesapi
+output: usesapi.gen.go
 generate:
   models: true
   client: true
