@@ -160,6 +160,11 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 			return err
 		}
 	}
+	if gateway := nem.Cluster.Gateway; gateway != nil { // its idle connections would look like a member's leak
+		if err := errors.Join(gateway.Kill(), gateway.Start()); err != nil {
+			return err
+		}
+	}
 	return nem.CheckLeaks(ctx, start)
 }
 
