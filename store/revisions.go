@@ -18,6 +18,7 @@ type Revision struct {
 type RevisionQuery struct {
 	Before uint64 // only events with a lower index; 0 means all
 	Limit  int    // the most revisions to return, at least 1
+	After  uint64 // only events with a higher index
 }
 
 // RevisionPage is one page of a key's revisions.
@@ -82,16 +83,16 @@ func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match,
 	if h.Events == 0 {
 		return nil, 0, nil
 	}
-	end := h.Newest + 1
+	oldest, end := max(h.Oldest, q.After+1), h.Newest+1
 	if q.Before != 0 {
 		end = min(end, q.Before)
 	}
 	stride, events := (h.Newest-h.Oldest)/uint64(h.Events)+1, min(q.Limit, revisionRangeEvents)+1
-	for ranges := 0; end > h.Oldest && len(matches) <= q.Limit; ranges++ {
+	for ranges := 0; end > oldest && len(matches) <= q.Limit; ranges++ {
 		if ranges == revisionRanges {
 			return matches, end, nil
 		}
-		from := end - min(stride*uint64(events), end-h.Oldest)
+		from := end - min(stride*uint64(events), end-oldest)
 		events = min(2*events, revisionRangeEvents)
 		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: k}, Events: q.Limit + 1 - len(matches)})
 		if err != nil {

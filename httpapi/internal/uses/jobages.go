@@ -54,7 +54,7 @@ func (a *jobAges) of(ctx context.Context, b v2api.Backend, job coord.Node, now t
 
 // ageOf returns the time since the key of a job was written, if the history still has that write.
 func ageOf(ctx context.Context, b v2api.Backend, job coord.Node, now time.Time) (_ time.Duration, known bool) {
-	past, err := b.Get(ctx, cluster.Read{Key: store.ParseKey(job.Key), History: &store.RevisionQuery{Before: job.Modified + 1, Limit: 1}})
+	past, err := b.Get(ctx, cluster.Read{Key: store.ParseKey(job.Key), History: &store.RevisionQuery{After: job.Modified - 1, Before: job.Modified + 1, Limit: 1}})
 	if err == nil && len(past.History.Revisions) > 0 && past.History.Revisions[0].Time != 0 {
 		return max(0, now.Sub(time.UnixMilli(past.History.Revisions[0].Time))), true
 	}
