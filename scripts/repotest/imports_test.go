@@ -19,7 +19,7 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "cmd/witan/... httpapi/... cluster store/backup discovery offline startindex loneauth shell buildinfo durable writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster store/backup discovery offline startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
@@ -63,7 +63,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/admission", "httpserver reply route apierror", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},
 	{"httpapi/httpserver", "memqueue budget probe reply route apierror store v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
-	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
+	{"httpapi/tlsconn", "clusterkey durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
 	{"cluster/clustertest", "cluster offline datadir simtest poll", "tests use the public API; datadir only names the reserve"},
@@ -149,6 +149,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/writable", "shell", "it knows only permissions"},
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/agefile", "", "it knows only keys and streams"},
+	{"internal/clusterkey", "pemfile strictjson", "it signs certificates and makes no connection"},
 	{"internal/pemfile", "", "it knows only the formats"},
 	{"internal/tlserror", "", "it only explains"},
 	{"internal/simtest", "memnet freeport", "it knows nothing of witan"},
