@@ -1,5 +1,5 @@
 // Package rbac has etcdctl v3's commands for access control: user, role and auth.
-// The users and roles of v3 are not those of v2, which package v2/users manages.
+// Package users has the commands of etcdctl v2.
 package rbac
 
 import (
