@@ -43,3 +43,16 @@ func TestEventStreamWithoutMembers(t *testing.T) {
 		t.Errorf("got %d %q, want a stream that asks to reconnect", status, text)
 	}
 }
+
+func TestEventStreamGetsItsCharset(t *testing.T) {
+	member := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { httpserver.StartEventStream(w) })
+	_, base := startGateway(t, Config{}, member.URL)
+	resp, err := http.DefaultClient.Do(newRequest(t, "GET", base+"/v2/topics/t/messages", ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if got := resp.Header.Get("Content-Type"); got != "text/event-stream; charset=utf-8" {
+		t.Errorf("Content-Type: %s", got)
+	}
+}

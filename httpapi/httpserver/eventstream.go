@@ -31,10 +31,10 @@ func AcceptsEventStream(r *http.Request) bool {
 	return BoolParameter(r, "wait")
 }
 
-// StartEventStream sends the response header for server-sent events.
+// StartEventStream sends the response header for server-sent events, without a charset.
 func StartEventStream(w http.ResponseWriter) {
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Content-Type", EventStreamType+"; charset=utf-8") // without it, some libraries read Latin-1
+	w.Header().Set("Content-Type", EventStreamType)
 	w.WriteHeader(http.StatusOK)
 }
 

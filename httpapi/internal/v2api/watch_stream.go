@@ -35,7 +35,7 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	defer sub.close()
 	if req.Stream || p.read.timeout == 0 {
 		st := stream{server: s, w: w, sub: sub, options: p.read}
-		st.serve()
+		st.serve(r)
 	} else if err := s.awaitEvent(w, r, sub, p.read.base64); err != nil {
 		s.writeError(w, r, err)
 	}
@@ -66,7 +66,7 @@ func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscri
 func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err error) {
 	switch e := s.config.Failures.V2(r, err); {
 	case e.Code == apierror.V2EventIndexCleared:
-		httpserver.StartEventStream(w)
+		reply.StartEventStream(w, r)
 		reply.Body(w, append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
 	case e.Status >= http.StatusInternalServerError:
 		httpserver.RetryEventStream(w, e.Cause)
@@ -85,9 +85,9 @@ type stream struct {
 }
 
 // serve returns when the watch ends, the timeout is over or the client is gone.
-func (st *stream) serve() {
+func (st *stream) serve(r *http.Request) {
 	defer st.setDeadline() // for the end of the body
-	st.start()
+	st.start(r)
 	for st.err == nil {
 		e, err := st.next()
 		switch {
@@ -109,7 +109,7 @@ func (st *stream) serve() {
 	}
 }
 
-func (st *stream) start() {
+func (st *stream) start(r *http.Request) {
 	startResponse(st.w.Header(), st.sub.result, -1)
 	st.w.Header()["X-Accel-Buffering"] = noBuffering
 	if !st.options.eventStream {
@@ -117,7 +117,7 @@ func (st *stream) start() {
 		return
 	}
 	st.options.heartbeat = cmp.Or(st.options.heartbeat, eventStreamHeartbeat)
-	httpserver.StartEventStream(st.w)
+	reply.StartEventStream(st.w, r)
 	st.sendPosition(httpserver.EventStreamRetry)
 }
 

@@ -239,7 +239,7 @@ func (t *waiter) startEventStream() {
 	if !t.begun {
 		t.begun = true
 		t.w.Header().Set("X-Accel-Buffering", "no")
-		httpserver.StartEventStream(t.w)
+		reply.StartEventStream(t.w, t.r)
 	}
 }
 
