@@ -21,7 +21,7 @@ func testDelays(f fixture) {
 		due = time.Now().Add(shortDelay)
 		f.wantEqual(must(job.FailAfter(f.ctx, shortDelay)), try == 2)
 	}
-	f.wantEqual(f.failed(), []FailedJob{{id, "soon", ""}})
+	f.wantEqual(f.failed(), []FailedJob{{id, "soon"}})
 
 	must(q.Push(f.ctx, "put off"))
 	lost := must(q.TryPop(f.ctx))

@@ -13,9 +13,8 @@ var ErrNotFailed = coord.ErrNotFailed
 
 // FailedJob is a job that was set aside; see [Queue.MaxTries].
 type FailedJob struct {
-	ID     string `json:"id"`
-	Value  string `json:"value"`
-	Reason string `json:"reason,omitempty"` // see [Job.SetAside]
+	ID    string `json:"id"`
+	Value string `json:"value"`
 }
 
 // Fail ends the lease of a job that could not be done. After the last of [Queue.MaxTries] it sets the
@@ -53,8 +52,8 @@ func (q Queue) SetAside(ctx context.Context, receipt, reason string) error {
 // Failed yields the jobs that are set aside, oldest first. An error ends the sequence.
 func (q Queue) Failed(ctx context.Context) iter.Seq2[FailedJob, error] {
 	return func(yield func(FailedJob, error) bool) {
-		for n, err := range q.rules().Failed(ctx, coord.Read{Limit: 1000}) {
-			if !yield(FailedJob{ID: n.ID, Value: n.Value, Reason: n.Reason}, err) {
+		for n, err := range q.FailedJobs(ctx) {
+			if !yield(FailedJob{ID: n.ID, Value: n.Value}, err) {
 				return
 			}
 		}

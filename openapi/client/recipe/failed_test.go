@@ -48,7 +48,7 @@ func testSetAside(f fixture) {
 			f.wantEqual([]any{job.Value, job.Try, must(job.Fail(f.ctx))}, []any{value, try, try == 2})
 		}
 		f.wantError(errorOf(f.queue().TryPop(f.ctx)), ErrEmpty)
-		f.wantEqual(f.failed(), []FailedJob{{id, value, ""}})
+		f.wantEqual(f.failed(), []FailedJob{{id, value}})
 		f.wantError(q.Retry(f.ctx, id), nil)
 	}
 	f.wantError(q.Retry(f.ctx, id), ErrNotFailed)
@@ -68,7 +68,7 @@ func testDyingWorkers(f fixture) {
 	next := must(q.TryPop(f.ctx))
 	defer next.Detach()
 	f.wantEqual(next.Value, "harmless")
-	f.wantEqual(f.failed(), []FailedJob{{id, "deadly", ""}})
+	f.wantEqual(f.failed(), []FailedJob{{id, "deadly"}})
 }
 
 // A worker without MaxTries sets nothing aside, and the count that it leaves is removed later.

@@ -32,8 +32,17 @@ func infoOf(j coord.JobInfo) JobInfo {
 // Jobs yields the ready and claimed jobs, then the delayed jobs, then the failed jobs. A job that changes
 // its state meanwhile may come twice, or not at all. An error ends the sequence.
 func (q Queue) Jobs(ctx context.Context) iter.Seq2[JobInfo, error] {
+	return infosOf(q.rules().Jobs(ctx, coord.Read{Limit: 1000, MaxBytes: 4 << 20}))
+}
+
+// FailedJobs is [Queue.Failed] with each job's tries and reason.
+func (q Queue) FailedJobs(ctx context.Context) iter.Seq2[JobInfo, error] {
+	return infosOf(q.rules().Failed(ctx, coord.Read{Limit: 1000}))
+}
+
+func infosOf(jobs iter.Seq2[coord.JobInfo, error]) iter.Seq2[JobInfo, error] {
 	return func(yield func(JobInfo, error) bool) {
-		for j, err := range q.rules().Jobs(ctx, coord.Read{Limit: 1000, MaxBytes: 4 << 20}) {
+		for j, err := range jobs {
 			if !yield(infoOf(j), err) {
 				return
 			}

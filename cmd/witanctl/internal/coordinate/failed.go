@@ -42,9 +42,9 @@ func failedCommand(app *cli.App) *cobra.Command {
 				return err
 			}
 			table := app.Table("ID", "VALUE", "REASON")
-			for job, err := range newQueue(c, args[0]).Failed(cmd.Context()) {
+			for job, err := range newQueue(c, args[0]).FailedJobs(cmd.Context()) {
 				if err == nil && app.JSON() {
-					err = app.PrintJSON(job)
+					err = app.PrintJSON(jobJSON(job))
 				} else if err == nil {
 					row := []any{cli.Printable(job.ID), app.Preview(job.Value)}
 					if job.Reason != "" || app.Pretty() { // scripts may take the rest of the line for the value

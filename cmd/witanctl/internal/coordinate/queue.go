@@ -60,7 +60,11 @@ func pushCommand(app *cli.App) *cobra.Command {
 			}
 			values := args[1:]
 			if lines {
-				values = strings.FieldsFunc(args[1], func(r rune) bool { return r == '\n' })
+				text, err := cli.DecodeText([]byte(args[1]))
+				if err != nil {
+					return err
+				}
+				values = strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' || r == '\r' })
 			}
 			q := newQueue(c, args[0])
 			q.MaxDepth = int(maxDepth)
