@@ -181,6 +181,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 		f.add(Warning, urls[i]+" is on the network without TLS", "See docs/security.md.")
 	}
 	f.checkAccessSettings(members)
+	f.checkRotation(members)
 	f.checkLoneAuth(a)
 	switch guest := a.guest; {
 	case guest == nil || guest.User != "", !guest.Enabled && a.v3.Enabled:

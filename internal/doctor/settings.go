@@ -31,3 +31,19 @@ func (f *Findings) checkAccessSettings(members []*Member) {
 		}
 	}
 }
+
+// checkRotation finds the members that trust two generations of the cluster key.
+func (f *Findings) checkRotation(members []*Member) {
+	rotating := slices.DeleteFunc(slices.Clone(members), func(m *Member) bool {
+		generations := map[string]bool{}
+		for _, c := range certificatesOf(m.metricsText) {
+			if strings.HasPrefix(c.Subject, "CN=witan peer CA ") {
+				generations[c.Subject] = true
+			}
+		}
+		return len(generations) < 2
+	})
+	if len(rotating) > 0 {
+		f.add(Warning, "the previous cluster key still works at "+labels(rotating), `Finish the steps of "Replacing the key" in docs/security.md.`)
+	}
+}
