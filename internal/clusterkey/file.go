@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/pemfile"
 	"github.com/witan-kv/witan/internal/strictjson"
 )
@@ -22,7 +23,7 @@ import (
 // keep the first byte and the checksum.
 const (
 	blockType    = "WITAN CLUSTER PRIVATE KEY"
-	format       = 1
+	format       = formats.ClusterKey
 	maxFileBytes = 1 << 20
 )
 

@@ -93,6 +93,9 @@ const (
 
 	// MirrorStateV3 is the state of a copy into the v3 key space.
 	MirrorStateV3 = 2
+
+	// ClusterKey is the first byte in the PEM block of cluster.key.
+	ClusterKey = 1
 )
 
 // Format is one version of something that is stored or sent.
@@ -146,6 +149,8 @@ var All = []Format{
 	{"meta group", MetaRenumbered, fourth, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it; the setting unified"},
 	{"checkpoint", CheckpointTrimmed, fourth, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
 	{"raft entry", EntryBlob, fourth, ClusterContinuity, "a reference to a blob file, in the place of large data"},
+
+	{"cluster key", ClusterKey, Unreleased, ClusterContinuity, "the CAs for peers and clients, and their predecessors during a rotation"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -31,7 +31,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "reauth access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch apierror", "it serves keys, and knows no administration"},
-	{"httpapi/internal/uses", "coord v2api access queryvalue reply route clientconn budget httpserver observe " +
+	{"httpapi/internal/uses", "coord v2api access queryvalue rawvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
 	{"httpapi/internal/services", "largerev coord v2api access queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch apierror internal/service keyrange v3auth v3kv wakeup", "it only reads keys, and writes those of instances"},
@@ -77,7 +77,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/groupset", "wakeup catchup authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica sweeper upgrade v2groups v3group strictjson v3kv store store/backup", "it knows neither the peer port nor the order of the start"},
 	{"cluster/internal/etcdsnap", "v3auth store/backup store/flat", "it only reads or writes a file; of store/flat it uses the limits"},
 	{"cluster/internal/metrics", "catchup membership v2groups v3group raftgroup proposal replica peer watch flatwatch", "it only observes"},
-	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer groupid", "it chooses an identity before stores are open"},
+	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer groupid tlserror", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
 	{"cluster/internal/upgrade", "membership peer", "it needs only the meta group and the handshake"},
@@ -149,7 +149,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/writable", "shell", "it knows only permissions"},
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/agefile", "", "it knows only keys and streams"},
-	{"internal/clusterkey", "pemfile strictjson", "it signs certificates and makes no connection"},
+	{"internal/clusterkey", "formats pemfile strictjson", "it signs certificates and makes no connection"},
 	{"internal/pemfile", "", "it knows only the formats"},
 	{"internal/tlserror", "", "it only explains"},
 	{"internal/simtest", "memnet freeport", "it knows nothing of witan"},
