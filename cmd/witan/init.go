@@ -92,7 +92,7 @@ func initNew(c *config.Config, args []string, stdout io.Writer) error {
 		return err
 	}
 	password, ca, envPath := rand.Text(), caFile(filepath.Join(dir, caFileName), key), filepath.Join(dir, rootEnvFileName)
-	endpoints := config.List(slices.DeleteFunc(slices.Clone(c.AdvertiseClient), func(u string) bool { return !config.IsHTTPS(u) }))
+	endpoints := slices.DeleteFunc(slices.Clone(c.AdvertiseClient), func(u string) bool { return !config.IsHTTPS(u) })
 	files := []outputFile{
 		{c.ClusterKey, encoded, secretMode},
 		ca,

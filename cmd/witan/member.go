@@ -109,16 +109,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err := s.discover(ctx); err != nil {
 		return m, err
 	}
-	settings := m.seam.cluster(nodeConfig(s.cfg, memory, s.log))
-	if s.cfg.ClusterKey != "" {
-		joinByKey(&settings, s.cfg)
-	}
-	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
-	settings.Opened = func(n *cluster.Node) {
-		m.opened.Store(n)
-		m.server.Opened(n)
-	}
-	if m.node, err = cluster.Open(ctx, settings); err != nil {
+	if m.node, err = cluster.Open(ctx, m.nodeSettings(memory)); err != nil {
 		return m, fmt.Errorf("opening the member: %w", err)
 	}
 	if err := m.checkTokens(); err != nil {
@@ -135,6 +126,20 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	}
 	m.startBackups()
 	return m, nil
+}
+
+// nodeSettings returns the settings of a node that reports its start to m.server.
+func (m *member) nodeSettings(memory memlimit.Limit) cluster.Config {
+	settings := m.seam.cluster(nodeConfig(m.cfg, memory, m.log))
+	if m.cfg.ClusterKey != "" {
+		joinByKey(&settings, m.cfg)
+	}
+	settings.Waiting, settings.PeerTLS = m.server.Waiting, m.credentials.peers
+	settings.Opened = func(n *cluster.Node) {
+		m.opened.Store(n)
+		m.server.Opened(n)
+	}
+	return settings
 }
 
 // serveClients serves clients on all listeners.

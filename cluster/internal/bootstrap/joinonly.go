@@ -22,7 +22,7 @@ const noClusterAdvice = "name a running member in --join; if this member should 
 // is there, it asks the members that call this address, as they do if it has lost its data. It waits until it is
 // accepted or rejected, or ctx ends.
 func (c *Config) JoinOnly(ctx context.Context) (*datadir.Identity, error) {
-	w := waiter{Config: c, since: time.Now(), nonce: rand.Uint64() | 1}
+	w := waiter{Config: c, since: time.Now(), nonce: rand.Uint64() | 1} //nolint:gosec // it tells processes apart, and is no secret
 	server := peer.NewWaitingServer(0, w.nonce, c.Groups)
 	stop, err := c.sayEmpty(server)
 	if err != nil {
