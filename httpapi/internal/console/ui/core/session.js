@@ -15,6 +15,7 @@ import { toast } from "./widgets.js";
  * @typedef {object} Caller the answer of an API's whoami
  * @property {boolean} enabled whether this API has auth enabled
  * @property {Api} [guardedBy] the other API, while its users guard these keys; user and roles are then of that API
+ * @property {boolean} [clusterKey] only in v2; auth cannot be turned off
  * @property {string} user empty for a guest
  * @property {string} method
  * @property {string[]} roles
@@ -102,7 +103,7 @@ async function whoami(api, as, signal) {
     const call = { path: `${api}/auth/whoami`, guest: true, headers: used && { Authorization: used.authorization } };
     const answer = await fetchJSON(call, signal);
     const { enabled, user, method, roles, permissions } = answer;
-    return { enabled, guardedBy: answer.guardedBy, user, method, roles, permissions: permissions.kv ?? permissions };
+    return { enabled, guardedBy: answer.guardedBy, clusterKey: answer.clusterKey, user, method, roles, permissions: permissions.kv ?? permissions };
   } catch (error) {
     if (hasStatus(error, 404, 501)) return callers[api]; // a member of an earlier release, behind a gateway
     if (!used || !hasStatus(error, 401)) throw error;

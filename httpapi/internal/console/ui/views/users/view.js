@@ -41,7 +41,8 @@ export function mount(root, params, signal) {
       if (turn < answered) return table;
       [table, answered] = [loaded, turn];
       fill(failure);
-      redraw(toggle, h("button", { class: enabled ? "danger" : "primary", onclick: () => (enabled ? disableAuth : enableAuth)(admin) }, enabled ? "Disable auth" : "Enable auth"));
+      const fixed = enabled && callers.v2.clusterKey && !callers[otherApi(api)].enabled;
+      redraw(toggle, !fixed && h("button", { class: enabled ? "danger" : "primary", onclick: () => (enabled ? disableAuth : enableAuth)(admin) }, enabled ? "Disable auth" : "Enable auth"));
       redraw(lists, usersCard(admin), rolesCard(admin));
       return table;
     },
