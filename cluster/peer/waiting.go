@@ -14,10 +14,14 @@ import (
 // every request with 503, so only Describe counts it as present, and tells the other initial members that
 // this one is empty.
 type WaitingServer struct {
-	srv *http.Server
+	srv     *http.Server
+	callers *callers
+}
 
-	mu      sync.Mutex // no other lock is taken under it
-	callers []string
+// callers is the peer URLs of the members that have called.
+type callers struct {
+	mu   sync.Mutex // no other lock is taken under it
+	urls []string
 }
 
 // maxCallers limits WaitingServer.Callers. One running member is enough to join.
@@ -26,9 +30,9 @@ const maxCallers = 32
 // NewWaitingServer returns the server of a process that would found the given cluster as the given
 // member.
 func NewWaitingServer(cluster, member uint64, groups int) *WaitingServer {
-	s := new(WaitingServer)
+	s := &WaitingServer{callers: new(callers)}
 	s.srv = newHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.noteCaller(r.Header.Get(headerURLs))
+		s.callers.note(r.Header.Get(headerURLs))
 		h := w.Header()
 		h.Set(headerClusterID, Target(cluster))
 		h.Set(headerMember, Target(member))
@@ -39,12 +43,12 @@ func NewWaitingServer(cluster, member uint64, groups int) *WaitingServer {
 	return s
 }
 
-func (s *WaitingServer) noteCaller(urls string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (c *callers) note(urls string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for u := range strings.SplitSeq(urls, ",") {
-		if u != "" && len(s.callers) < maxCallers && !slices.Contains(s.callers, u) {
-			s.callers = append(s.callers, u)
+		if u != "" && len(c.urls) < maxCallers && !slices.Contains(c.urls, u) {
+			c.urls = append(c.urls, u)
 		}
 	}
 }
@@ -52,9 +56,9 @@ func (s *WaitingServer) noteCaller(urls string) {
 // Callers returns the peer URLs that members have announced when they tried to connect. Only the
 // listener's TLS has checked who sent them.
 func (s *WaitingServer) Callers() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.callers)
+	s.callers.mu.Lock()
+	defer s.callers.mu.Unlock()
+	return slices.Clone(s.callers.urls)
 }
 
 // Serve accepts connections until Close. It may be called for several listeners.
