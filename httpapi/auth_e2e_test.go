@@ -5,6 +5,7 @@ package httpapi_test
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -36,15 +37,10 @@ func TestE2EAuthAsEtcd(t *testing.T) {
 	}
 }
 
-// commonLines leaves out the headers that only one of the two servers sends.
+// commonLines leaves out the headers that only one of the two servers sends, and what witan adds to the cause
+// of a missing permission (docs/differences.md). That also changes the length of this error.
 func commonLines(answer string) string {
-	var kept strings.Builder
-	for line := range strings.Lines(answer) {
-		if !strings.HasPrefix(line, "Access-Control-") && !strings.HasPrefix(line, "X-Request-Id") {
-			kept.WriteString(line)
-		}
-	}
-	return kept.String()
+	return regexp.MustCompile(`(?m)^(Access-Control-|X-Request-Id|Content-Length: (116|184)$).*\n|: the user \w+ is logged in, [^"]*`).ReplaceAllString(answer, "")
 }
 
 // etcdctlSteps are lines of "arguments => part of the output".
