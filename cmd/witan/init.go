@@ -34,6 +34,7 @@ It writes three files, here or beside --cluster-key, and overwrites nothing:
 
 // rootEnv is the file root.env. etcd's etcdctl reads only the ETCDCTL_ variables.
 const rootEnv = `# Makes witanctl and etcdctl act as root: . ./root.env
+# Add the other members' URLs, separated by commas, so that it works while this member is down.
 export WITANCTL_ENDPOINTS=%s
 export WITANCTL_USERNAME=root
 export WITANCTL_PASSWORD=%s

@@ -24,12 +24,13 @@ writes new-ca.crt beside the key, for the clients. The second step replaces ca.c
 const rotationBegun = `%s now has generation %d, and still trusts the previous key. Next:
 1. Copy it to every member. No restart is needed.
 2. Check that all members answer: witanctl status --ca-file %s
-3. Give %[3]s to clients and gateways as their ca.crt, and repeat each witan cert.
+3. Give %[3]s to clients and gateways as their ca.crt, and repeat each witan cert in an empty directory.
 4. Run: witan rotate-key --cluster-key %[1]s --finish
 `
 
 const rotationFinished = `%s now trusts only generation %d, and so does %s.
 Copy the key to every member; until then the previous key still works there.
+Check that no member is left: witanctl doctor
 `
 
 // runRotateKey is `witan rotate-key`.

@@ -32,7 +32,7 @@ func newRoot(app *cli.App) *cobra.Command {
 		Short: "The command line client of witan",
 		Long: `The command line client of witan, and a replacement for etcdctl.
 
-The APIs v2 and v3 have separate keys and users. A command that both have, such
+The APIs v2 and v3 have separate keys. A command that both have, such
 as get, is v2's unless it follows the word v3: see "witanctl v3 --help".
 
 Each global flag has two environment variables: --ca-file can also be given as

@@ -62,6 +62,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	if err == nil {
 		return ExitOK
 	}
+	defer a.Hint(a.hintOfPassword(err))
 	if !parsed {
 		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), a.usageHint)
 	}

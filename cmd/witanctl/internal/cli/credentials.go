@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"strings"
 )
@@ -26,6 +27,19 @@ func (c Connection) credentials(ctx context.Context, app *App) (user, password s
 		err = Usagef("no password for %s; use --password-file or WITANCTL_PASSWORD", user)
 	}
 	return user, password, err
+}
+
+// hintOfPassword explains a failed login that has used the password of the environment's user, as after root.env.
+func (a *App) hintOfPassword(err error) string {
+	c, text := a.Connection, err.Error()
+	_, owner := lookupEnv("username")
+	variable, password := lookupEnv("password")
+	inherited := password != "" && owner != "" && owner != c.Username && !strings.Contains(c.Username, ":") &&
+		c.PasswordFile == "" && cmp.Or(c.Password, password) == password
+	if inherited && (strings.Contains(text, "(Insufficient credentials)") || strings.Contains(text, "authentication failed")) {
+		return "the password was taken from " + variable + ", which is set for another user; unset it to be asked"
+	}
+	return ""
 }
 
 // AskCredentials asks for the password now, if one is needed. A command calls it before it reads

@@ -46,6 +46,8 @@ func (r roleCommands) add(ctx context.Context, d directory, args []string) error
 	adviseOnName(r.App, args[0])
 	if isV2(d) {
 		defer otherapi.HintNewRole(ctx, r.App)
+	} else if args[0] == "guest" {
+		warnf(r.App, "this cluster has no guests, so the role opens nothing to clients without credentials")
 	}
 	return r.Result(map[string]string{"role": args[0]}, "Role %s created", args[0])
 }
@@ -113,11 +115,11 @@ func (r roleCommands) changeCommand(verb, short string, change func(context.Cont
 		Example: "  witanctl -u root role " + verb + " app --path '/app/*' --readwrite",
 		PreRunE: cli.PlainArgs(1, needRole),
 		RunE: r.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
-			access, err := f.access()
+			d, err := directoryOf(ctx, r.App, c, func() error { _, err := c.Role(ctx, args[0]); return err })
 			if err != nil {
 				return err
 			}
-			d, err := directoryOf(ctx, r.App, c, func() error { _, err := c.Role(ctx, args[0]); return err })
+			access, err := f.access()
 			if err != nil {
 				return err
 			}
