@@ -44,7 +44,7 @@ func (u *usesCluster) hooked(before func(store.Command) error) usesPort {
 func testOptionsInJSON(u *usesCluster) {
 	for _, port := range []usesPort{u.m0, u.m0.with(asJSON)} {
 		port.expect(`POST /v2/locks/json {"ttl":600,"wait":true}`, 400, "belong in the query")
-		port.expect(`POST /v2/elections/json?wait=true { "ttl": "10m" }`, 400, "belong in the query")
+		port.expect(`POST /v2/elections/json?wait=true { "TTL": "10m" }`, 400, "belong in the query")
 		for _, rest := range []string{` {"host":"a","ttl":600}`, `?ttl=600 {"ttl":600}`, ` {}`, ` [{"ttl":600}]`, ` {"ttl":`} {
 			port.expect("DELETE "+port.expect("POST /v2/locks/json"+rest, 201).url, 200)
 		}

@@ -206,7 +206,7 @@ func (p *params) optionInJSON(body string) (lacking string) {
 		return ""
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if !slices.Contains(p.known, name) {
+		if name = strings.ToLower(name); !slices.Contains(p.known, name) { // Consul writes TTL
 			return ""
 		}
 		if lacking == "" && !slices.ContainsFunc(p.given, func(o option) bool { return o.name == name }) {
