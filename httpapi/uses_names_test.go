@@ -36,10 +36,12 @@ func TestUnusedNames(t *testing.T) {
 			"POST /v2/locks/held?ttl=600", "POST /v2/queues/later/jobs?delay=1h", "PUT /v2/services/web/a?ttl=1 h:1",
 			"PUT /v2/keys/locks/plain/k?ttl=1", "POST /v2/keys/queues/plain/jobs?ttl=1", "POST /v2/keys/topics/plain?ttl=1",
 			"PUT /v2/keys/locks/noted/_note", "POST /v2/locks/noted?ttl=1", "PUT /v2/keys/barriers/once/open",
+			"PUT /v2/keys/queues/plain/claims/1?value=me&ttl=1", "PUT /v2/keys/queues/noted/tries/max", "POST /v2/queues/noted/jobs",
 		} {
 			m.expect(line, 201)
 		}
 		m.expect("DELETE /v2/queues/cancelled/jobs/"+m.expect("POST /v2/queues/cancelled/jobs", 201).ID, 200)
+		m.expect("DELETE "+m.expect("POST /v2/queues/noted/claims", 201).url, 200)
 		m.expect("POST /v2/queues/purged/jobs", 201)
 		m.expect("DELETE /v2/queues/purged?all=true", 200)
 		m.expect("POST /v2/barriers/once?count=2", 200)
@@ -55,7 +57,7 @@ func TestUnusedNames(t *testing.T) {
 		}
 		m.expect("GET /v2/keys/locks/busy", 200, fmt.Sprintf(`"createdIndex":%d}}`, busy.Token))
 		m.expectKeys(404, "/locks/n", "/elections/n", "/barriers/n", "/queues/n", "/topics/n", "/locks/a/b", "/queues/cancelled", "/queues/purged")
-		needed := []string{"/locks/held", "/locks/noted", "/queues/later", "/topics/subscribed", "/barriers/once", "/services/web"}
+		needed := []string{"/locks/held", "/locks/noted", "/queues/noted/tries/max", "/queues/later", "/topics/subscribed", "/barriers/once", "/services/web"}
 		m.expectKeys(200, append(needed, "/barriers/paused", "/locks/plain", "/queues/plain", "/topics/plain")...)
 		expectSame(t, "queues", m.expect("GET /v2/queues", 200).Queues, "later")
 		expectSame(t, "topics", m.expect("GET /v2/topics", 200).Topics, "subscribed")

@@ -48,6 +48,11 @@ func isOwnDir(collection, inName string) bool {
 // IsContender reports whether Join has chosen the name of a key.
 func IsContender(key string) bool { return ttlIn(nameOf(key)) > 0 }
 
+// IsClaim reports whether a worker that follows the rules has written a key with this value.
+func IsClaim(key, value string) bool {
+	return strings.HasSuffix(key[:strings.LastIndexByte(key, '/')+1], "/"+claimsDir+"/") && ttlIn(value) > 0
+}
+
 // Needs reports whether a node below n.Dir keeps the name. The others mean nothing once they are all that is
 // left. A key that the rules do not know is needed.
 func (n Name) Needs(node Node) bool {
@@ -63,15 +68,18 @@ func (n Name) Needs(node Node) bool {
 	case n.Collection == TopicsDir:
 		return inName != "_last"
 	case n.Collection == QueuesDir:
-		return inName != delayedDir+"/_id" && path.Dir(inName) != triesDir && path.Dir(inName) != reasonsDir
+		_, ofJob := ParseNumbered(node.Key)
+		leftover := ofJob && (path.Dir(inName) == triesDir || path.Dir(inName) == reasonsDir)
+		return !leftover && inName != delayedDir+"/_id"
 	}
 	return true
 }
 
-// ShowsUse reports whether a key below n.Dir is a trace of the rules. Locks and elections may leave none.
+// ShowsUse reports whether a key below n.Dir is a trace of the rules. Only hidden names count, because a
+// program of its own may well have a directory "claims". Other names are known by IsContender and IsClaim.
 func (n Name) ShowsUse(key string) bool {
 	switch key[len(n.Dir)+1:] {
-	case SweepName, "_requests", "_links", subscribersDir, claimsDir, delayedDir + "/_id":
+	case SweepName, "_requests", "_links", subscribersDir, reasonsDir, delayedDir + "/_id":
 		return true
 	}
 	return false

@@ -24,7 +24,7 @@ func TestArrivalAfterTheLookKeepsTheName(t *testing.T) {
 	}
 	for _, arrival := range []string{"q/jobs/1", "q/delayed/1", "q/delayed/_id", "q/_requests/r", "other/jobs/1"} {
 		_ = apply(store.Command{Op: store.OpDelete, Key: store.ParseKey("/queues"), Recursive: true})
-		_ = apply(set("q/delayed/_id"), set("q/tries/1"))
+		_ = apply(set("q/delayed/_id"), set("q/tries/"+coord.ID(1)))
 		var b batch
 		s.plan(&b, candidate{Name: coord.Name{Collection: coord.QueuesDir, Dir: "/queues/q"}})
 		_ = apply(set(arrival))

@@ -8,15 +8,15 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-const (
-	// maxReplayed is how many indexes before the start are searched for contenders.
-	maxReplayed = 200_000
+// replayed is how many indexes before the start are searched for contenders and claims. A queue's events can be large.
+var replayed = map[string]uint64{coord.LocksDir: 200_000, coord.ElectionsDir: 200_000, coord.BarriersDir: 200_000, coord.QueuesDir: 5_000}
 
+const (
 	pageSize  = 1000 // names or events
 	pageBytes = 1 << 20
 )
 
-// leavesTraces reports whether the keys of an unused name show that it is one. Otherwise only its events do.
+// leavesTraces reports whether the keys of an unused name can show that it is one. Otherwise only its events do.
 func leavesTraces(collection string) bool {
 	return collection == coord.QueuesDir || collection == coord.TopicsDir
 }
@@ -25,9 +25,7 @@ func leavesTraces(collection string) bool {
 func (s *Sweeper) resume(ctx context.Context) {
 	for _, collection := range coord.Collections {
 		if dir := store.ParseKey(collection); s.hasDir(dir) {
-			if !leavesTraces(collection) {
-				s.replay(ctx, dir)
-			}
+			s.replay(ctx, dir, replayed[collection])
 			s.add(candidate{Name: coord.Name{Collection: collection, Dir: collection}, changed: time.Now()})
 		}
 	}
@@ -45,10 +43,10 @@ func (s *Sweeper) hasDir(dir store.Key) bool {
 }
 
 // replay notes the newest events of the history below dir.
-func (s *Sweeper) replay(ctx context.Context, dir store.Key) {
+func (s *Sweeper) replay(ctx context.Context, dir store.Key, indexes uint64) {
 	st := s.group.Store
 	q := store.HistoryQuery{To: st.Frontier(), Scope: store.Scope{Key: dir, Recursive: true}, Events: pageSize, Bytes: pageBytes}
-	for q.From = q.To - min(q.To, maxReplayed); q.From <= q.To && ctx.Err() == nil; {
+	for q.From = q.To - min(q.To, indexes); q.From <= q.To && ctx.Err() == nil; {
 		_, oldest := st.HistorySize()
 		q.From = max(q.From, oldest)
 		events, next, err := st.ReadHistory(q)

@@ -67,7 +67,7 @@ func (s *Sweeper) note(events []*store.Event) {
 			continue
 		}
 		c := candidate{Name: name, changed: time.Now()}
-		if coord.IsContender(key) {
+		if coord.IsContender(key) || name.Collection == coord.QueuesDir && e.Prev != nil && coord.IsClaim(key, e.Prev.Value) {
 			if c.used = e.Index; name.Collection == coord.BarriersDir && e.Action == store.ActionExpire {
 				c.expired = c.changed
 			}
