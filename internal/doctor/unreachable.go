@@ -27,7 +27,7 @@ func adviceFor(m *Member, members []*Member) string {
 	case rejected && rejection.Remote:
 		return "It runs. Check --cert-file and --key-file here, and its --trusted-ca-file."
 	case rejected:
-		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file."
+		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file. With a cluster key, give it the current key and restart it."
 	case errors.As(m.err, new(tls.RecordHeaderError)) || errors.Is(m.err, http.ErrSchemeMismatch):
 		return "The server there does not speak TLS. Check its --advertise-client-urls and --listen-client-urls."
 	case errors.As(m.err, new(responseError)):
