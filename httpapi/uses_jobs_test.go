@@ -229,6 +229,7 @@ func testJobBatches(u *usesCluster) {
 	u.m1.keyed("k").expect(q+"claims?count=5", 410)
 	expectSame(u.T, "the calls", u.callsOf(func() { m1.expect(q+"finish"+idsOf(rest), 200, `"lost":[]`) }), 1)
 	u.expectNoKeys("batch")
+	u.m0.expect("POST /v2/queues/notepad/batch/jobs \ufeff"+jobsOf("a")+"\r\n", 201)
 
 	m0.expect(q+`jobs {"jobs":[{"value":"spent"},{"valueBase64":"/w=="},{"valueBase64":""}]}`, 201)
 	u.m0.expect("DELETE /v2/keys"+u.m0.expect(q+"claims?count=1", 201).Claims[0].Key, 200)

@@ -16,7 +16,7 @@ import (
 
 // readBatch returns the items of a body such as {"ids":[…]}, whatever its Content-Type. example shows an item.
 func readBatch[T any](c *call, field, example string) (items []T, _ error) {
-	body := httpserver.ReceivedBody(c.r)
+	body := bytes.TrimPrefix(httpserver.ReceivedBody(c.r), []byte("\ufeff")) // editors of Windows write a byte order mark
 	if limit := c.server.config.MaxBatchBytes; len(body) > limit {
 		return nil, apierror.Newf(apierror.TooLarge, "the batch is %d bytes, more than --max-batch-bytes %d allows", len(body), limit)
 	}
