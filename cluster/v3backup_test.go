@@ -140,7 +140,7 @@ func TestV3UsersAloneAreRestored(t *testing.T) {
 	})
 }
 
-// A backup without keys and leases of v3 has a format of e413b1c. However the cluster that is restored
+// A backup without keys and leases of v3 has a format of 0.2.0. However the cluster that is restored
 // from it comes by its v3 key space, no revision of the old one is used again.
 func TestRestoreWithoutV3DataReusesNoRevision(t *testing.T) {
 	t.Parallel()

@@ -104,7 +104,7 @@ func TestClusterReport(t *testing.T) {
 		}
 		resp.Body.Close()
 
-		// m2 is replaced by what e413b1c answers, and m1 by a port that answers nothing.
+		// m2 is replaced by what 0.2.0 answers, and m1 by a port that answers nothing.
 		status := c.Nodes[2].Status()
 		takePort := func(i int) net.Listener {
 			c.Stop(i)

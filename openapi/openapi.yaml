@@ -4682,7 +4682,7 @@ components:
         storeBytes: { type: integer, format: int64 }
     UpgradeStats:
       type: object
-      description: "The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1."
+      description: "The cluster's version, which says what members may store and send. A member that sends none supports version 1."
       required: [clusterVersion, supported, offered, directory, waitsFor]
       properties:
         clusterVersion: { type: integer }

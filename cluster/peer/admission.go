@@ -48,7 +48,7 @@ func reject(w http.ResponseWriter, r *http.Request, err error) {
 		}
 	}
 	if status == http.StatusUpgradeRequired && r.Header.Get(headerRelease) == "" {
-		status = http.StatusConflict // at which e413b1c stops and shows the text; at others it would go on trying
+		status = http.StatusConflict // at which 0.2.0 stops and shows the text; at others it would go on trying
 	}
 	http.Error(w, err.Error(), status)
 }

@@ -50,7 +50,7 @@ type JoinRequest struct {
 	// then changes nothing until it has found that process at PeerURLs.
 	Nonce uint64 `json:"nonce,omitempty,string"`
 	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in, and
-	// e413b1c sends none.
+	// 0.2.0 sends none.
 	Supported int `json:"supported,omitempty"`
 }
 

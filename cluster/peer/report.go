@@ -10,7 +10,7 @@ import (
 )
 
 // A member tells another how it is with POST /report. What it says is not this package's business.
-// A member of e413b1c responds with 404, before it looks at the caller.
+// A member of 0.2.0 responds with 404, before it looks at the caller.
 
 const (
 	reportPath = "/report"

@@ -12,14 +12,14 @@ import (
 	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
-// Set by the linker (see the Makefile), or else from the build information.
+// The linker can set both; see the Makefile.
 var (
-	version = "unreleased"
-	commit  = "unknown"
+	version = buildinfo.Version
+	commit  = buildinfo.NoCommit
 )
 
 func main() {
-	version, commit = buildinfo.Complete(version, commit)
+	commit = buildinfo.Commit(commit)
 	timerslack.Widen()
 	captureGRPCLog()
 	ctx, release := catchSignals(context.Background())

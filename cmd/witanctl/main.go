@@ -21,12 +21,6 @@ import (
 
 //go:generate go run . markdown ../../docs/cli.md
 
-// Set by the linker.
-var (
-	version = "unreleased"
-	commit  = "unknown"
-)
-
 // programName returns the name by which a shell finds the program.
 func programName(path string) string {
 	if runtime.GOOS == "windows" {

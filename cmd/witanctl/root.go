@@ -41,7 +41,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
   witanctl set /app/db/host db1
   witanctl watch --recursive --forever /app
   witanctl help set`,
-		Version:           builtVersion,
+		Version:           version,
 		DisableAutoGenTag: true,
 	}
 	root.SetOut(app.Stdout)

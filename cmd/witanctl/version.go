@@ -10,11 +10,15 @@ import (
 	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
-var builtVersion, builtCommit = buildinfo.Complete(version, commit)
+// The linker can set both; see the Makefile.
+var (
+	version = buildinfo.Version
+	commit  = buildinfo.NoCommit
+)
 
 // versionText has the two lines of `etcdctl --version`, which scripts parse.
 func versionText(api string) string {
-	return fmt.Sprintf("witanctl version: %s\nAPI version: %s\n", builtVersion, api)
+	return fmt.Sprintf("witanctl version: %s\nAPI version: %s\n", version, api)
 }
 
 func apiVersion(v3 bool) string {
@@ -34,7 +38,7 @@ func versionCommand(app *cli.App) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			api := apiVersion(app.V3())
 			if app.JSON() {
-				return app.PrintJSON(map[string]string{"version": builtVersion, "commit": builtCommit, "api": api})
+				return app.PrintJSON(map[string]string{"version": version, "commit": buildinfo.Commit(commit), "api": api})
 			}
 			_, err := fmt.Fprint(app.Stdout, versionText(api))
 			return err

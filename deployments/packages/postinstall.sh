@@ -9,11 +9,11 @@ case "$1:${2:+old}" in
 configure:old | [2-9]:*)
   cat <<'END'
 witan: WARNING: once all members have restarted with this release, the cluster's version
-witan: rises, and releases before 79228f90 refuse the data for good. A single member does so
+witan: rises, and releases before 0.4.0 refuse the data for good. A single member does so
 witan: at its next start, also after a crash or a reboot. Make a backup now.
 witan: To keep the way back open, add a line to /etc/witan/witan.conf BEFORE the restart:
-witan:   WITAN_MAX_CLUSTER_VERSION=2   to go back to release 48faa22
-witan:   WITAN_MAX_CLUSTER_VERSION=1   to go back to release e413b1c
+witan:   WITAN_MAX_CLUSTER_VERSION=2   to go back to release 0.3.0
+witan:   WITAN_MAX_CLUSTER_VERSION=1   to go back to release 0.2.0
 witan: See "Go back" in /usr/share/doc/witan/upgrade.md.
 END
   ;;

@@ -1,48 +1,60 @@
-// Package buildinfo finds the version of a program that was not built by the Makefile.
+// Package buildinfo holds witan's version, and finds the commit that a program was built from.
 package buildinfo
 
 import (
 	"regexp"
 	"runtime/debug"
+	"strings"
 )
 
-// What a program calls itself if nothing says more.
-const (
-	noVersion = "unreleased"
-	noCommit  = "unknown"
-)
+// Version is the release that this source is, or leads to. The Makefile reads it from this line.
+const Version = "0.5.0"
+
+// NoCommit is the commit of a program that was built without git.
+const NoCommit = "unknown"
 
 const shortCommit = 7
 
 // pseudoVersion matches the end of the version that Go gives a commit without a tag.
 var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})(\+.*)?$`)
 
-// Complete returns the version and the commit of this program. Its arguments are
-// what the linker has set, or "unreleased" and "unknown"; for those it takes what
-// go install and go build record.
-func Complete(version, commit string) (string, string) {
+// Commit returns the commit of this program: the one that the linker has set, or else
+// the one that go install and go build record.
+func Commit(linked string) string {
 	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return version, commit
+	if !ok || linked != NoCommit {
+		return linked
 	}
-	return complete(info, version, commit)
+	return recordedCommit(info)
 }
 
-func complete(info *debug.BuildInfo, version, commit string) (string, string) {
-	revision := ""
-	if match := pseudoVersion.FindStringSubmatch(info.Main.Version); match != nil {
-		revision = match[1]
-	}
+func recordedCommit(info *debug.BuildInfo) string {
 	for _, setting := range info.Settings {
 		if setting.Key == "vcs.revision" {
-			revision = setting.Value
+			return shorten(setting.Value)
 		}
 	}
-	if commit == noCommit && revision != "" {
-		commit = revision[:min(len(revision), shortCommit)]
+	if match := pseudoVersion.FindStringSubmatch(info.Main.Version); match != nil {
+		return shorten(match[1])
 	}
-	if version == noVersion && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		version = info.Main.Version
+	return NoCommit
+}
+
+func shorten(commit string) string { return commit[:min(len(commit), shortCommit)] }
+
+// earlyReleases are the rows of scripts/releases.txt whose programs report a commit as their version.
+// Later releases report their names, so the list never grows.
+var earlyReleases = map[string]string{"8e1d572": "0.1.0", "e413b1c": "0.2.0", "48faa22": "0.3.0", "79228f9": "0.4.0"}
+
+// ReleaseName returns the name of the release whose members report the given version.
+// It returns any other version unchanged, such as that of a modified checkout.
+func ReleaseName(reported string) string {
+	commit := reported
+	if match := pseudoVersion.FindStringSubmatch(reported); match != nil {
+		commit = match[1]
 	}
-	return version, commit
+	if name, ok := earlyReleases[shorten(commit)]; ok && !strings.HasSuffix(reported, "dirty") {
+		return name
+	}
+	return reported
 }

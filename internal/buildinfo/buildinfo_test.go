@@ -1,25 +1,47 @@
 package buildinfo
 
 import (
+	"os"
+	"regexp"
 	"runtime/debug"
 	"testing"
 )
 
-func TestComplete(t *testing.T) {
-	const pseudo = "v0.0.0-20260102030405-0123456789ab"
-	for _, c := range []struct{ name, module, revision, version, commit, want string }{
-		{"go install of a tag", "v1.2.0", "", noVersion, noCommit, "v1.2.0 unknown"},
-		{"go install of a commit", pseudo, "", noVersion, noCommit, pseudo + " 0123456"},
-		{"in a checkout", "v1.2.0+dirty", "fedcba9876543210", noVersion, noCommit, "v1.2.0+dirty fedcba9"},
-		{"without git", "(devel)", "", noVersion, noCommit, "unreleased unknown"},
-		{"make", pseudo, "0123456789abcdef", "v2", "abc", "v2 abc"},
+func TestCommit(t *testing.T) {
+	for _, c := range []struct{ name, module, revision, want string }{
+		{"go install of a tag", "v1.2.0", "", NoCommit},
+		{"go install of a commit", "v0.0.0-20260102030405-0123456789ab", "", "0123456"},
+		{"in a checkout", "v1.2.0+dirty", "fedcba9876543210", "fedcba9"},
+		{"without git", "(devel)", "", NoCommit},
 	} {
 		info := &debug.BuildInfo{Main: debug.Module{Version: c.module}}
 		if c.revision != "" {
 			info.Settings = []debug.BuildSetting{{Key: "vcs.revision", Value: c.revision}}
 		}
-		if version, commit := complete(info, c.version, c.commit); version+" "+commit != c.want {
-			t.Errorf("%s: %s %s, want %s", c.name, version, commit, c.want)
+		if got := recordedCommit(info); got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
+	if got := Commit("abc"); got != "abc" {
+		t.Errorf("the linker's commit became %s", got)
+	}
+}
+
+func TestReleaseName(t *testing.T) {
+	want := map[string]string{"48faa22c": "0.3.0", "v0.0.0-20261229140129-79228f900000": "0.4.0"}
+	for _, unchanged := range []string{"", Version, "unreleased", "0123456", "79228f90-dirty"} {
+		want[unchanged] = unchanged
+	}
+	table, err := os.ReadFile("../../scripts/releases.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range regexp.MustCompile(`(?m)^(\w+) +(\S+)`).FindAllStringSubmatch(string(table), -1)[:len(earlyReleases)] {
+		want[row[1]] = row[2]
+	}
+	for reported, name := range want {
+		if got := ReleaseName(reported); got != name {
+			t.Errorf("ReleaseName(%q) = %q, want %q", reported, got, name)
 		}
 	}
 }

@@ -27,7 +27,7 @@ type Wait struct {
 	Reason string `json:"reason"`
 }
 
-// knowsNoVersions stands for the view of a member of e413b1c, which sends none.
+// knowsNoVersions stands for the view of a member of 0.2.0, which sends none.
 func knowsNoVersions() *Upgrade {
 	const v = formats.ClusterInitial
 	return &Upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []Wait{}}

@@ -30,7 +30,7 @@ func CheckCluster(version int) error {
 	return nil
 }
 
-// PeerProtocol names the handshake and the frames between members. e413b1c accepts no other name, so
+// PeerProtocol names the handshake and the frames between members. 0.2.0 accepts no other name, so
 // a later protocol must be offered beside this one.
 const PeerProtocol = "witan-raft/3"
 
@@ -109,17 +109,17 @@ type Format struct {
 
 // The values of Format.Release. scripts/releases.txt lists the releases.
 const (
-	first      = "8e1d572"
-	second     = "e413b1c"
-	third      = "48faa22"
-	fourth     = "79228f90"
+	first      = "0.1.0"
+	second     = "0.2.0"
+	third      = "0.3.0"
+	fourth     = "0.4.0"
 	Unreleased = "next"
 )
 
 // All lists the formats in the order in which they came.
 var All = []Format{
 	{"identity", IdentityPlain, first, ClusterInitial, "the cluster, the member and the founders"},
-	{"meta group", MetaPlain, first, ClusterInitial, "members; from e413b1c on, users and roles"},
+	{"meta group", MetaPlain, first, ClusterInitial, "members; from 0.2.0 on, users and roles"},
 	{"command", CommandAnyDepth, first, ClusterInitial, "the operations of the tree"},
 	{"store layout", LayoutPlain, first, ClusterInitial, "versions of keys, and the history"},
 	{"checkpoint", CheckpointPlain, first, ClusterInitial, "indexes, the group clock and deduplication"},

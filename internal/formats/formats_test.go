@@ -31,7 +31,7 @@ func TestListIsInOrder(t *testing.T) {
 	var releases []string
 	for line := range strings.Lines(read(t, "scripts/releases.txt")) {
 		if f := strings.Fields(line); len(f) > 0 && f[0] != "#" {
-			releases = append(releases, f[0])
+			releases = append(releases, f[1])
 		}
 	}
 	releases = append(releases, Unreleased)
@@ -49,7 +49,7 @@ func TestListIsInOrder(t *testing.T) {
 }
 
 func TestOldestRelease(t *testing.T) {
-	if got := OldestRelease(ClusterInitial); got != "e413b1c" {
+	if got := OldestRelease(ClusterInitial); got != "0.2.0" {
 		t.Errorf("a member at version 1 can go back to %s", got)
 	}
 }

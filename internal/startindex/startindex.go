@@ -25,7 +25,7 @@ type scale struct {
 var (
 	// short has 14 digits, which is all that Lua writes. It counts 25,000 a second, from 2025 to 2139.
 	short = scale{time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC), 40 * time.Microsecond, 1e13, 1e14}
-	// long is for data that is beyond short, as after a restore by 79228f90. It is the Unix time in
+	// long is for data that is beyond short, as after a restore by 0.4.0. It is the Unix time in
 	// microseconds from 2001 to 2183, and leaves room below 2^53, up to which JavaScript is exact.
 	long = scale{time.UnixMicro(1e15), time.Microsecond, 1e15, 3 << 51}
 )

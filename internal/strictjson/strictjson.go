@@ -18,7 +18,7 @@ var ErrNotUnderstood = errors.New("this version of witan does not understand it;
 // NotUnderstood returns an error that wraps ErrNotUnderstood and names the cause.
 func NotUnderstood(cause error) error { return fmt.Errorf("%w: %w", cause, ErrNotUnderstood) }
 
-// Format is embedded in a stored object to give it a version. Releases up to e413b1c neither write
+// Format is embedded in a stored object to give it a version. Releases up to 0.2.0 neither write
 // nor read the field, and their objects count as format 1.
 type Format struct {
 	Format int `json:"format,omitempty"`

@@ -20,6 +20,7 @@ import (
 // release is a line of scripts/releases.txt.
 type release struct {
 	commit   string
+	name     string
 	promises []string
 }
 
@@ -33,8 +34,8 @@ func releases(t *testing.T, promise string) (found []release) {
 	text, err := os.ReadFile("../releases.txt")
 	must(t, err)
 	for line := range strings.Lines(string(text)) {
-		if f := strings.Fields(line); len(f) > 0 && f[0] != "#" && slices.Contains(f[1:], promise) {
-			found = append(found, release{f[0], f[1:]})
+		if f := strings.Fields(line); len(f) > 0 && f[0] != "#" && slices.Contains(f[2:], promise) {
+			found = append(found, release{f[0], f[1], f[2:]})
 		}
 	}
 	if len(found) == 0 {

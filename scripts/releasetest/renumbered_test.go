@@ -9,7 +9,7 @@ import (
 )
 
 // recordRenumbered saves a restored directory before its first start, and again after a write to each API, with a
-// backup. In 79228f90 those writes have numbers of 16 digits.
+// backup. In 0.4.0 those writes have numbers of 16 digits.
 func recordRenumbered(t *testing.T, r release, witan string) {
 	t.Helper()
 	m := newMember(t, witan, restored.groups)

@@ -26,7 +26,7 @@ var (
 	directories = []directory{clean, killed, restored}
 )
 
-// deepKey is deeper than new keys may be. Only 8e1d572 could store it.
+// deepKey is deeper than new keys may be. Only 0.1.0 could store it.
 var deepKey = strings.Repeat("/d", 200)
 
 // fill stores something of every kind that the release has.

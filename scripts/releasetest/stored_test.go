@@ -30,7 +30,7 @@ func eachRelease(t *testing.T, promise string, test func(*testing.T, release)) {
 	t.Helper()
 	t.Parallel()
 	for _, r := range releases(t, promise) {
-		t.Run(r.commit, func(t *testing.T) {
+		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
 			test(t, r)
 		})
@@ -80,7 +80,7 @@ func TestDataDirectories(t *testing.T) {
 	})
 }
 
-// The stores are removed, so all keys must come from the log. 79228f90 wrote blobs from 32 KiB on.
+// The stores are removed, so all keys must come from the log. 0.4.0 wrote blobs from 32 KiB on.
 func TestBlobsAreReadAndRemoved(t *testing.T) {
 	eachRelease(t, "version3", func(t *testing.T, r release) {
 		m := newMember(t, witantest.Binary(t, "witan"), killed.groups, "--snapshot-count", "4")
@@ -113,7 +113,7 @@ func TestBlobsAreReadAndRemoved(t *testing.T) {
 func expectV3Locked(t *testing.T, m *procs.Member) {
 	t.Helper()
 	if _, answer := request(t, m, "", "GET", "/v2/auth/enable", ""); !strings.Contains(answer, "true") {
-		return // 8e1d572 had no auth
+		return // 0.1.0 had no auth
 	}
 	for path, cure := range map[string]string{"kv/put": "--unprotected-api=v3", "auth/enable": "role root", "maintenance/snapshot": "role root"} {
 		if status, answer := request(t, m, "", "POST", "/v3/"+path, "{}"); status != http.StatusForbidden || !strings.Contains(answer, cure) {

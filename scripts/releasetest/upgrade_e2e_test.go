@@ -85,7 +85,7 @@ func TestE2ERollingUpgrade(t *testing.T) {
 // clusterVersion returns the newest cluster version that the release supports.
 func (r release) clusterVersion() (version int) {
 	for _, f := range formats.All {
-		if f.Release == r.commit {
+		if f.Release == r.name {
 			version = f.Cluster
 		}
 	}

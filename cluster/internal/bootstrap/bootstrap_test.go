@@ -19,10 +19,10 @@ func TestWhyNotEmpty(t *testing.T) {
 		want string // "" if it counts as empty
 	}{
 		"empty":                    {says("c", 2, 4, peer.DataNone), ""},
-		"a founder of e413b1c":     {says("c", 0, 0, ""), ""},
+		"a founder of 0.2.0":       {says("c", 0, 0, ""), ""},
 		"down":                     {response{err: syscall.ECONNREFUSED}, "connection refused"},
 		"restored":                 {says("d", 7, 4, peer.DataRestored), "restored backup"},
-		"restored by e413b1c":      {says("d", 0, 0, ""), "restored backup"},
+		"restored by 0.2.0":        {says("d", 0, 0, ""), "restored backup"},
 		"starting":                 {says("c", 2, 4, peer.DataUnread), "opening its data"},
 		"with keys":                {says("c", 2, 4, peer.DataSome), "holds data"},
 		"a word of a later build":  {says("c", 2, 4, "archived"), "holds data"},

@@ -141,7 +141,7 @@ const (
 )
 
 // Require makes binaries that do not support a cluster version reject the directory, once the identity
-// is saved. e413b1c knows no versions, but rejects every format but the first.
+// is saved. 0.2.0 knows no versions, but rejects every format but the first.
 func (id *Identity) Require(version int) {
 	id.Format, id.Version = formats.IdentityPlain, 0
 	if version > formats.ClusterInitial {

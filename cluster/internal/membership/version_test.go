@@ -61,7 +61,7 @@ func TestInitialMemberThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
 	}
 }
 
-// e413b1c ignores what it does not know, so below version 2 a snapshot must have nothing new.
+// 0.2.0 ignores what it does not know, so below version 2 a snapshot must have nothing new.
 func TestSnapshotIsPlainUntilTheVersionRises(t *testing.T) {
 	m := founded(t, 1, 1)
 	save := func() (saved bytes.Buffer, fields map[string]any) {

@@ -22,7 +22,7 @@ func (s *starter) renumber(ctx context.Context, groups []*groupset.Group) error 
 		return nil
 	}
 	if s.id.Marked(datadir.Numbered) {
-		return s.Members.Renumber(ctx, 1) // it raises nothing, and keeps a member of 79228f90 from proposing its clock
+		return s.Members.Renumber(ctx, 1) // it raises nothing, and keeps a member of 0.4.0 from proposing its clock
 	}
 	first, err := s.agreeOnFirstNumber(ctx, groups)
 	if err != nil {

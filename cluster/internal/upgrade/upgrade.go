@@ -175,7 +175,7 @@ func (u *Upgrader) promise(version int) error {
 	return nil
 }
 
-// HoldSetting returns the setting that keeps a cluster at a version. It is the variable, because e413b1c
+// HoldSetting returns the setting that keeps a cluster at a version. It is the variable, because 0.2.0
 // refuses the flag.
 func HoldSetting(version int) string { return fmt.Sprint("WITAN_MAX_CLUSTER_VERSION=", version) }
 

@@ -11,7 +11,7 @@ const EventStreamUTF8 = "text/event-stream; charset=utf-8"
 
 // StartEventStream sends the response header for the server-sent events that r asks for.
 //
-// A gateway gets no charset, and adds it itself. Gateways up to 79228f90 compare the whole Content-Type, and
+// A gateway gets no charset, and adds it itself. Gateways up to 0.4.0 compare the whole Content-Type, and
 // would not resume the stream at another member.
 func StartEventStream(w http.ResponseWriter, r *http.Request) {
 	contentType := EventStreamUTF8

@@ -804,7 +804,7 @@ type GroupStats struct {
 		Parent *string `json:"parent,omitempty"`
 	} `json:"origin,omitempty"`
 
-	// Upgrade The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1.
+	// Upgrade The cluster's version, which says what members may store and send. A member that sends none supports version 1.
 	Upgrade *UpgradeStats `json:"upgrade,omitempty"`
 }
 
@@ -980,7 +980,7 @@ type SelfStatsState string
 // StoreStats Example: {"expireCount":0,"getsFail":1,"getsSuccess":4,"setsFail":0,"setsSuccess":3,"watchers":2}
 type StoreStats map[string]int64
 
-// UpgradeStats The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1.
+// UpgradeStats The cluster's version, which says what members may store and send. A member that sends none supports version 1.
 type UpgradeStats struct {
 	ClusterVersion int `json:"clusterVersion"`
 

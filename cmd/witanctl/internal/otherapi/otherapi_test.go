@@ -52,7 +52,7 @@ func TestLookUpHasNoCredentials(t *testing.T) {
 	}
 }
 
-// These are the responses of 48faa22 while only v3 has auth enabled.
+// These are the responses of 0.3.0 while only v3 has auth enabled.
 func TestHintAuthKnowsRefusalOfEarlierRelease(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, map[string]string{
