@@ -137,6 +137,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/keyrange", "", "it knows only bytes"},
 	{"internal/pipe", "", "it is only a goroutine"},
 	{"internal/beat", "", "it knows only the clock"},
+	{"internal/moment", "", "it knows only times, and reads no clock"},
 	{"internal/wakeup", "", "it is only a channel"},
 	{"internal/reauth", "", "it is only a key of contexts"},
 	{"internal/envelope", "", "it is only a type"},
@@ -173,7 +174,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/beat internal/formats internal/etcdversion internal/origin internal/unixsocket"
+const anyLayer = "internal/beat internal/moment internal/formats internal/etcdversion internal/origin internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."
