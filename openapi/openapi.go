@@ -7,9 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 //go:generate go run ../scripts/apidoc ../docs/api.md
@@ -17,8 +20,12 @@ import (
 //go:embed openapi.yaml
 var document string
 
-// YAML returns the document as it was written.
-func YAML() string { return document }
+// YAML returns the document as it was written, with witan's version filled in.
+func YAML() string { return asYAML() }
+
+var asYAML = sync.OnceValue(func() string {
+	return strings.Replace(document, "0.0.0 # a server puts its own version here", buildinfo.Version, 1)
+})
 
 // JSON returns the document in JSON, for tools that read no YAML. It is made
 // when it is first asked for.
@@ -26,7 +33,7 @@ func JSON() string { return asJSON() }
 
 var asJSON = sync.OnceValue(func() string {
 	var doc yaml.Node
-	if err := yaml.Unmarshal([]byte(document), &doc); err != nil {
+	if err := yaml.Unmarshal([]byte(YAML()), &doc); err != nil {
 		panic(fmt.Sprintf("openapi: the document is not YAML: %v", err)) // a test reads it
 	}
 	return string(appendJSON(nil, doc.Content[0])) + "\n"

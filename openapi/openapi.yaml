@@ -1,14 +1,25 @@
 openapi: 3.0.3
 info:
   title: witan
-  version: 2.3.8
+  version: 0.0.0 # a server puts its own version here
   description: |
-    A replicated key-value store for configuration, service discovery, locks and leader election. This is etcd's v2 API
-    with witan's additions, and its v3 API over HTTP. The two have separate keys and users: what is written below `/v2` is
+    A replicated key-value store for configuration, service discovery, locks and leader election. Write a key, read it, and wait for its next change:
+
+    ```sh
+    curl -X PUT http://127.0.0.1:2379/v2/keys/app/color -d value=blue
+    curl http://127.0.0.1:2379/v2/keys/app/color
+    curl 'http://127.0.0.1:2379/v2/keys/app/color?wait=true'
+    ```
+
+    Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for v3.
+
+    ## Conventions
+
+    witan serves etcd's v2 API with additions, and its v3 API over HTTP. The two have separate keys and users: what is written below `/v2` is
     not found below `/v3`, nor the other way round. While only one API has auth enabled, its users guard the keys of the other too; in a cluster that is not unified, those keys are refused.
 
-    **v3** has two sections below: *flat keys* for plain values at `/v3/keys`, and *v3* for etcd's calls, with users and leases.
-    The rest of this introduction is about v2.
+    **v3** has two sections: *flat keys* for plain values at `/v3/keys`, and *v3* for etcd's calls, with users and leases.
+    The following conventions are those of v2.
 
     **Keys** form a tree. A key is the rest of the path after `/v2/keys`, in which `%2F` means `/`. A write creates the
     directories above its key.

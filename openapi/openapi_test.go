@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v4"
 
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/openapi"
 )
 
@@ -25,5 +26,11 @@ func TestJSONIsTheSameDocument(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestVersionIsWitans(t *testing.T) {
+	if text := openapi.JSON(); !strings.Contains(text, `"title":"witan","version":"`+buildinfo.Version+`"`) {
+		t.Errorf("the document begins with %.100s", text)
 	}
 }

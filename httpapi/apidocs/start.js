@@ -7,6 +7,7 @@ const formType = "application/x-www-form-urlencoded";
  * @typedef {{parameters?: Parameter[], requestBody?: {$ref?: string}}} Operation
  * @typedef {{schema: {properties: Record<string, object>}, example: Record<string, unknown>}} Form
  * @typedef {object} Spec The parts of the OpenAPI document that the page changes.
+ * @property {{description: string}} info
  * @property {{url: string}[]} servers
  * @property {Record<string, Record<string, Operation>>} paths
  * @property {{parameters: Record<string, Parameter>, requestBodies: Record<string, {content: Record<string, Form>}>}} components
@@ -20,6 +21,9 @@ const formType = "application/x-www-form-urlencoded";
  */
 function adapt(spec) {
   spec.servers = [{ url: base }];
+  // The page opens on the example; the conventions and the table of errors are one click away.
+  spec.info.description = spec.info.description.replace(/^## (.+)([^]*)/m, "<details><summary>$1 and error codes</summary>$2\n</details>")
+    .replaceAll("http://127.0.0.1:2379/", base);
   // Every GET has a HEAD; listing them would double the page.
   for (const item of Object.values(spec.paths)) delete item.head;
   // A form takes precedence over the query, so each parameter gets one field: the value in the form, all others in the query.
@@ -56,6 +60,8 @@ async function start() {
     dom_id: "#api",
     spec: adapt(await response.json()),
     requestInterceptor: fitBody,
+    docExpansion: "none",
+    defaultModelsExpandDepth: 0,
     deepLinking: true,
     tryItOutEnabled: true,
     validatorUrl: null,

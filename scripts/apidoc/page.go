@@ -51,8 +51,10 @@ func render(source string) (string, error) {
 	if len(byTag) > 0 {
 		return "", fmt.Errorf("each operation needs exactly one of the document's tags, not %q", sortedKeys(byTag))
 	}
-	p.paragraph("## Conventions")
-	p.paragraph(doc.Info.Description)
+	const heading = "## Conventions"
+	_, conventions, _ := strings.Cut(doc.Info.Description, heading+"\n\n") // the page has its own preface
+	p.paragraph(heading)
+	p.paragraph(conventions)
 	p.parameters(all)
 	p.responses(doc.Components)
 	p.paragraph("## Schemas")

@@ -116,7 +116,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/sparse", "", "it is only for tests"},
 	{"store/internal/wire", "", "it knows only bytes"},
 
-	{"openapi", "", "it is a document"},
+	{"openapi", "buildinfo", "it is a document, with witan's version"},
 	{"openapi/client/...", "openapi/client/... coord internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service loneauth shell tlserror", "witanctl and members share it, and it knows only public answers"},
