@@ -4,19 +4,56 @@ import { fetchJSON } from "../../core/api.js";
 import { printable } from "../../core/bytes.js";
 import { curlButton, quote } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
-import { h } from "../../core/dom.js";
+import { fill, h } from "../../core/dom.js";
 import { pollNow } from "../../core/report.js";
-import { rootApi } from "../../core/session.js";
-import { command, field, notice } from "../../core/widgets.js";
+import { callers, rootApi } from "../../core/session.js";
+import { command, field, messageOf, notice, toast } from "../../core/widgets.js";
 
-/** @typedef {{id: string, name: string, peerURLs: string[]}} Listed */
+/** @typedef {{id: string, name: string, peerURLs: string[], clientURLs: string[]}} Listed */
+
+const plain = { class: "mono", required: true, spellcheck: "false", autocapitalize: "off" };
+
+/** @type {(urls: string[]) => string} */
+const schemeOf = (urls) => (urls.some((url) => url.startsWith("https:")) ? "https" : "http");
 
 /** @param {Listed} [added] a member that is added already, and only needs its command */
 export async function addMember(added) {
-  const plain = { class: "mono", required: true, spellcheck: "false", autocapitalize: "off" };
+  try {
+    /** @type {{members: Listed[]}} */
+    const { members } = await fetchJSON({ path: "v2/members" });
+    await (callers.v2.clusterKey ? showJoin : announce)(members.filter((m) => m.name), added);
+  } catch (error) {
+    toast(messageOf(error));
+  }
+}
+
+/** @type {(started: Listed[], added?: Listed) => Promise<unknown>} with a cluster key a member adds itself, so nothing is sent */
+function showJoin(started, added) {
+  const join = started.map((m) => m.peerURLs[0].replace(/^\w+:\/\/|:2380$/g, "")).join();
+  const known = added && new URL(added.peerURLs[0]), line = h("div");
+  const address = h("input", { ...plain, placeholder: "10.0.0.4", value: known?.hostname.replace(/[[\]]/g, ""), readonly: Boolean(added) });
+  const port = known && known.port !== "2380" ? ` --initial-advertise-peer-urls ${quote(known.origin)} --listen-peer-urls ${quote(listenURL(known.origin))}` : "";
+  const draw = () => fill(line, command(`witan --cluster-key cluster.key --address ${quote(address.value.trim() || "ADDRESS")} --join ${quote(join)}${port}`));
+  address.oninput = draw;
+  draw();
+  return openDialog({
+    title: added ? "Start the new member" : "Add a member",
+    content: [
+      field("Address", address, "The IP address or host name at which the other members reach the new machine."),
+      h("p", {}, "Copy the cluster key to that machine, and run this there. The member joins with TLS, and votes once it has caught up."),
+      line,
+    ],
+    submit: () => false, // Enter must not take the command away
+    wide: true,
+  });
+}
+
+/** @type {(started: Listed[], added?: Listed) => Promise<void>} */
+async function announce(started, added) {
+  const peerScheme = schemeOf(started.flatMap((m) => m.peerURLs)), clientScheme = schemeOf(started.flatMap((m) => m.clientURLs));
   const name = h("input", { ...plain, pattern: "[^,=]+", title: "A name without a comma or an equals sign" });
-  const peer = h("input", { ...plain, type: "url", placeholder: "http://10.0.0.4:2380", value: added?.peerURLs[0], readonly: Boolean(added) });
-  const client = h("input", { ...plain, type: "url", placeholder: "http://10.0.0.4:2379" });
+  const peer = h("input", { ...plain, type: "url", placeholder: `${peerScheme}://10.0.0.4:2380`, value: added?.peerURLs[0], readonly: Boolean(added) });
+  const client = h("input", { ...plain, type: "url", placeholder: `${clientScheme}://10.0.0.4:2379` });
   const call = () => ({ method: "POST", path: "v2/members", json: { peerURLs: [peer.value] }, as: rootApi() });
   let start = "";
   const done = await openDialog({
@@ -34,7 +71,7 @@ export async function addMember(added) {
       const chosen = name.value.trim();
       if (!chosen || members.some((m) => m.name === chosen)) throw new Error("The member needs a name that no other has");
       const clientURL = client.value.replace(/\/$/, "");
-      if (!/^https?:\/\/[^/?#@]+:\d+$/.test(clientURL)) throw new Error("The client URL must look like http://HOST:PORT");
+      if (!/^https?:\/\/[^/?#@]+:\d+$/.test(clientURL)) throw new Error(`The client URL must look like ${clientScheme}://HOST:PORT`);
       if (clientURL === peer.value) throw new Error("The client URL needs another port than the peer URL");
       /** @type {Listed} */
       const member = added ?? await fetchJSON(call());
