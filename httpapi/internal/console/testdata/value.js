@@ -1,7 +1,7 @@
 // Runs in the page for value_modules_e2e_test.go, and returns what is wrong.
 (async () => {
   const modules = ["core/bytes", "views/keys/names",
-    ..."colors diff diffview dumpfile editor fields json kubernetes merge text viewer".split(" ").map((name) => `views/value/${name}`)];
+    ..."colors diff diffview dumpfile editor fields json kubernetes merge secrets text viewer".split(" ").map((name) => `views/value/${name}`)];
   const m = Object.assign({}, ...await Promise.all(modules.map((name) => import(new URL(`${name}.js`, document.baseURI)))));
   const faults = [];
   const check = (what, got, want) => {
@@ -36,9 +36,9 @@
   const many = () => Array.from({ length: 300_000 }, () => String(random(2)));
   const a = many(), b = many();
   check("a large diff", apply(a, b, m.diff(a, b)).join("") === b.join(""), true);
-  check("rows of a large diff", m.diffView(m.toBytes(a.join("\n")), m.toBytes(b.join("\n"))).querySelectorAll(".diff-row").length <= 200, true);
+  check("rows of a large diff", m.diffView("k", m.toBytes(a.join("\n")), m.toBytes(b.join("\n"))).querySelectorAll(".diff-row").length <= 200, true);
   for (const [before, after, shown] of [["a\n", "a", "no final newline"], ["a\n", "a\r\n", "\\r"], ["a", "\ufeffa", "\\ufeff"], ["😀", "😁", "😁"]]) {
-    check(["shown", before, after], [...m.diffView(m.toBytes(before), m.toBytes(after)).querySelectorAll("ins *")].some((e) => e.textContent === shown), true);
+    check(["shown", before, after], [...m.diffView("k", m.toBytes(before), m.toBytes(after)).querySelectorAll("ins *")].some((e) => e.textContent === shown), true);
   }
 
   for (const [original, edited, want] of [
@@ -92,7 +92,7 @@
     check(["not edited", stored], m.toText(m.valueOf(draft)), stored);
     check(["edited", stored], m.toText(m.valueOf({ ...draft, text: draft.text.replace(old, typed) })), want);
   }
-  const added = (before, after) => [...m.diffView(m.toBytes(before), m.toBytes(after)).querySelectorAll("ins")].map((e) => e.textContent);
+  const added = (before, after) => [...m.diffView("k", m.toBytes(before), m.toBytes(after)).querySelectorAll("ins")].map((e) => e.textContent);
   check("JSON is compared formatted", added('{"a":1,"b":2}', '{"a":1,"b":3}'), ['  "b": 3']);
   check("unless only its spaces differ", added('{"a":1}', '{"a": 1}'), ['{"a": 1}']);
 
@@ -120,7 +120,7 @@
     check(["damaged", [...damaged]], failure(() => m.viewer(damaged, "")), undefined);
   }
   check("a deep object", m.objectText(object(Array(300).fill().reduce((inner) => field(1, inner), []))).split("\n").length < 30, true);
-  check("summaries", [pod, m.toBytes("a\n  b"), Uint8Array.of(255), m.toBytes("€".repeat(99))].map((value) => m.summaryOf(value).textContent), ["Pod (v1)", "a b", "binary", `${"€".repeat(66)}…`]);
+  check("summaries", [pod, m.toBytes("a\n  b"), Uint8Array.of(255), m.toBytes("€".repeat(99))].map((value) => m.summaryOf("k", value).textContent), ["Pod (v1)", "a b", "binary", `${"€".repeat(66)}…`]);
 
   const tail = (name, ...others) => m.clippedName(name, others).lastChild.textContent;
   check("the end of a name", tail("checkout-api-worker-7d9f8b6c5d-x2k4p"), "7d9f8b6c5d-x2k4p");
@@ -153,6 +153,15 @@
 
   for (const [text, want] of [["", undefined], ["90", 90], ["1h 30m", 5400], ["2d", 172800], ...["0", "-1", "1.5h", "5ms", "1 2", "1e3"].map((bad) => [bad, "refused"])]) {
     check(["TTL", text], await (async () => m.parseTTL(text))().catch(() => "refused"), want);
+  }
+  for (const [want, keys, values] of [
+    [true, "/app/db_password DBPASSWORD authTokenV2 dbPass /secrets/db api-key tls.key STRIPE_KEY privateKey .ssh/id_rsa",
+      ['{"db":{"password":"x"}}', "a: 1\napi_key: x", "DB_PASS=x", "postgres://app:x@db/app", "-----BEGIN EC PRIVATE KEY-----"]],
+    [false, "/key /keys/a tokenizer secretary bypass passport monkey id_rsa.pub",
+      ['{"password":"","useToken": true,"secretName":"db"}', "http://db:80/a@b", "Forgot your password?", "-----BEGIN CERTIFICATE-----"]],
+  ]) {
+    for (const key of keys.split(" ")) check(["secret", key], m.looksSecret(key, "x"), want);
+    for (const value of values) check(["secret", value], m.looksSecret("k", m.toBytes(value)), want);
   }
   return faults.slice(0, 20);
 })();

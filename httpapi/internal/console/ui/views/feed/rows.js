@@ -6,6 +6,7 @@ import { formatBytes, formatTime } from "../../core/format.js";
 import { href, keyHref } from "../../core/router.js";
 import { badge } from "../../core/widgets.js";
 import { clippedName } from "../keys/names.js";
+import { PREVIEW_CHECKED, looksSecret, mask } from "../value/secrets.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../keys/changes.js").Change} Change */
@@ -26,7 +27,7 @@ export function changeRow(api, { action, removes, entry, node }) {
     arrival(),
     h("span", {}, badge(action === "expire" ? "warn" : removes ? "bad" : created ? "good" : "info", action)),
     h("a", { class: "clip mono", href: link }, clippedName(printable(entry.key))),
-    h("span", { class: "clip mono muted" }, entry.dir ? h("i", {}, "directory") : !removes && preview(node)),
+    h("span", { class: "clip mono muted" }, entry.dir ? h("i", {}, "directory") : !removes && preview(entry.key, node)),
     h("small", { class: "number", title: api === "v2" ? "Index" : "Revision" }, number));
 }
 
@@ -42,11 +43,13 @@ function arrival() {
 }
 
 /**
+ * @param {string} key
  * @param {Change["node"]} node
  * @returns {string | HTMLElement} the beginning of its value. It is a copy, so that no large value stays in memory
  */
-function preview({ value = "", valueBase64, encoding }) {
+function preview(key, { value = "", valueBase64, encoding }) {
   const base64 = encoding === "base64" ? value : valueBase64;
+  if (looksSecret(key, base64 === undefined ? value.slice(0, PREVIEW_CHECKED) : fromBase64(base64.slice(0, PREVIEW_CHECKED)))) return mask();
   const bytes = base64 === undefined ? undefined : fromBase64(base64.slice(0, 4 * PREVIEW));
   const cut = base64?.length > 4 * PREVIEW ? [0, 1, 2, 3] : [0]; // the cut may split a character
   const text = bytes ? cut.map((n) => toText(bytes.subarray(0, bytes.length - n))).find((t) => t !== undefined) : value;

@@ -10,6 +10,7 @@ import { formatBytes, formatCount } from "../../core/format.js";
 import { href, keyHref } from "../../core/router.js";
 import { callers, mayBelow, readable } from "../../core/session.js";
 import { badge, command, empty, linkGroup, notice, saveFile } from "../../core/widgets.js";
+import { PREVIEW_CHECKED, looksSecret, mask } from "../value/secrets.js";
 import { explained, select } from "./list.js";
 
 /** @typedef {import("../../core/dom.js").Child} Child */
@@ -71,6 +72,9 @@ export const short = (text) => printable(text.replace(/^(.{120}).+/su, "$1…"))
 
 /** @type {(item: Valued) => string} of bytes, only the first */
 export const valueOf = ({ value, valueBase64 = "" }) => value ?? toKey(fromBase64(valueBase64.slice(0, 800)));
+
+/** @type {(name: string, item: Valued) => string | HTMLElement} the beginning of a job or a message, in the queue or topic of that name */
+export const previewOf = (name, item) => (looksSecret(name, valueOf(item).slice(0, PREVIEW_CHECKED)) ? mask() : short(valueOf(item)));
 
 const SHOWN_BYTES = 64 << 10;
 

@@ -7,7 +7,7 @@ import { mayBelow } from "../../core/session.js";
 import { badge, empty } from "../../core/widgets.js";
 import { ROWS } from "./list.js";
 import {
-  LIST_COUNT, PAGE_COUNT, actionButton, alarming, byName, capped, figures, keyLink, noneYet, pageLink, partLinks, pathOf, readOnly, short, showButton, valueOf,
+  LIST_COUNT, PAGE_COUNT, actionButton, alarming, byName, capped, figures, keyLink, noneYet, pageLink, partLinks, pathOf, previewOf, readOnly, short, showButton,
 } from "./parts.js";
 
 /** @type {import("./parts.js").Use} */
@@ -53,7 +53,7 @@ function jobList(name, onlyFailed) {
       };
     },
     row: (job, refresh) => [
-      [h("span", { class: "mono" }, short(valueOf(job))), job.reason && h("p", { class: "muted reason" }, "Reason: ", short(job.reason)),
+      [h("span", { class: "mono" }, previewOf(name, job)), job.reason && h("p", { class: "muted reason" }, "Reason: ", short(job.reason)),
         job.due && h("p", { class: "muted" }, "Due at ", formatTime(new Date(job.due)))],
       job.state === "failed" ? keyLink("v2", `${dir}/failed/${job.id}`, job.id) : h("span", { class: "mono" }, short(job.id)),
       badge(...STATES[job.state] ?? ["plain", job.state]), job.tries, job.age === undefined ? "unknown" : formatDuration(job.age),
@@ -71,7 +71,7 @@ function jobList(name, onlyFailed) {
 function actions(name, job, refresh) {
   /** @type {(action: string, means: string, call: import("../../core/api.js").Call) => HTMLElement} */
   const button = (action, means, call) => actionButton({
-    action, danger: call.method === "DELETE", title: `${action} the job ${short(job.id)}`, content: [h("pre", {}, short(valueOf(job))), h("p", {}, means)], call: () => call,
+    action, danger: call.method === "DELETE", title: `${action} the job ${short(job.id)}`, content: [h("pre", {}, previewOf(name, job)), h("p", {}, means)], call: () => call,
   }, refresh);
   if (job.state !== "failed") {
     return [button("Drop", "The job is deleted. A worker that has claimed it goes on until its next renewal.", { method: "DELETE", path: pathOf("queues", name, "jobs", job.id) })];

@@ -6,6 +6,7 @@ import { h } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
 import { callers, mayBelow } from "../../core/session.js";
 import { badge, empty, field, notice } from "../../core/widgets.js";
+import { looksSecret, mask } from "../value/secrets.js";
 import { select } from "./list.js";
 import { actionButton, alarming, figures, keyLink, noneYet, pageLink, pathOf, readOnly, short, timeLeft } from "./parts.js";
 
@@ -72,7 +73,8 @@ export const services = {
     row: (/** @type {Instance} */ one, refresh) => [
       [keyLink(one.api ?? "v2", `/services/${name}/${one.id}`, one.address), one.api === "v3" && h("small", {}, " in v3")],
       badge(one.weight ? "good" : "warn", one.weight ? "Serving" : "Draining"), one.weight, timeLeft(one.ttl),
-      [...one.tags.map((tag) => badge("info", printable(tag))), ...pairs(one).map((pair) => badge("plain", short(pair)))],
+      [...one.tags.map((tag) => badge("info", printable(tag))),
+        ...Object.entries(one.meta).map(([label, text]) => badge("plain", looksSecret(label, text) ? [short(label), "=", mask()] : short(`${label}=${text}`)))],
       one.api !== "v3" && mayBelow("v2", "write", `/services/${name}`) && actionButton(weighing(name, one), refresh)],
     none: () => empty("The service has no instance"),
   }),

@@ -4,7 +4,7 @@ import { fetchJSON } from "../../core/api.js";
 import { h } from "../../core/dom.js";
 import { empty } from "../../core/widgets.js";
 import { ROWS } from "./list.js";
-import { LIST_COUNT, PAGE_COUNT, byName, capped, figures, keyLink, noneYet, pageLink, partLinks, pathOf, short, showButton, valueOf } from "./parts.js";
+import { LIST_COUNT, PAGE_COUNT, byName, capped, figures, keyLink, noneYet, pageLink, partLinks, pathOf, previewOf, short, showButton } from "./parts.js";
 
 /** @type {(topic: any, most: number) => string[]} */
 const counts = (topic, most) => [topic.messageCount, topic.subscriberCount, topic.lag].map((count) => capped(count, topic.atLeast && count >= most));
@@ -43,7 +43,7 @@ const messageList = (name) => ({
     const more = messages.length < topic.messageCount && (await page(position, 1)).messages.length > 0;
     return { items: messages, after: more ? position : undefined, total: topic.atLeast ? undefined : topic.messageCount, above: summary(topic) };
   },
-  row: (message) => [h("span", { class: "mono" }, short(valueOf(message))), keyLink("v2", `/topics/${name}/${message.id}`, message.id), showButton("message", message)],
+  row: (message) => [h("span", { class: "mono" }, previewOf(name, message)), keyLink("v2", `/topics/${name}/${message.id}`, message.id), showButton("message", message)],
   none: () => empty("The topic has no message"),
 });
 

@@ -76,7 +76,7 @@ export function mountTable(root, place, signal) {
     const { entries } = page, names = entries.map(({ key }) => nameIn(api, dir, key));
     [next, listed] = [page.next, new Set(entries.map(({ key }) => key))];
     earliest = performance.now() + PAUSE + entries.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) / BYTES_PER_MILLISECOND;
-    const summaries = entries.map(({ value }) => summaryOf(value));
+    const summaries = entries.map(({ key, value }) => summaryOf(key, value));
     const longestName = Math.max(8, ...names.map((name) => name.length)), longestValue = Math.max(8, ...summaries.map((summary) => summary.textContent?.length ?? 0));
     body.style.setProperty("--names", `${Math.min(Math.max(85 * longestName / (longestName + Math.min(longestValue, 50)), 25), 62)}%`);
     fill(problem);

@@ -10,6 +10,7 @@ import { may } from "../../core/session.js";
 import { copyButton, linkGroup, saveFile } from "../../core/widgets.js";
 import { fileButton } from "./fields.js";
 import { typeOf } from "./kubernetes.js";
+import { concealed } from "./secrets.js";
 import { readCall, sameValue } from "./store.js";
 import { formatsOf, viewer } from "./viewer.js";
 
@@ -36,7 +37,7 @@ export function contentView({ api, key, link, replace }) {
       const format = shown.formats.find((f) => f.toLowerCase() === wanted) ?? shown.formats[0];
       if (format !== shown.format) {
         const top = shown.format ? 0 : box.firstElementChild?.scrollTop ?? 0; // a new value keeps the reader's place
-        fill(box, viewer(value, "Value", format)).firstElementChild?.scrollTo(0, top);
+        fill(box, concealed(key, [value], () => viewer(value, "Value", format), box.querySelector("details")?.open)).firstElementChild?.scrollTo(0, top);
       }
       shown.format = format;
       copy.hidden = !shown.formats.includes("Text");

@@ -7,6 +7,7 @@ import { formatBytes, formatCount } from "../../core/format.js";
 import { commonEnds, diff } from "./diff.js";
 import { formatJSON, isCompactJSON, isJSON } from "./json.js";
 import { objectText, typeOf } from "./kubernetes.js";
+import { concealed } from "./secrets.js";
 import { hexLines } from "./text.js";
 import { visible } from "./viewer.js";
 
@@ -15,8 +16,11 @@ const MARGIN = 120; // equal characters beside a change in a line
 const LONGEST = 2000; // characters of a change in a line
 const ROWS = 200; // drawn at a time
 
-/** @type {(before?: Uint8Array, after?: Uint8Array) => HTMLElement} undefined stands for no key */
-export function diffView(before = new Uint8Array(), after = new Uint8Array()) {
+/** @type {(key: string, before?: Uint8Array, after?: Uint8Array) => HTMLElement} undefined stands for no key */
+export const diffView = (key, before, after) => concealed(key, [before, after], () => differences(before, after));
+
+/** @type {(before?: Uint8Array, after?: Uint8Array) => HTMLElement} */
+function differences(before = new Uint8Array(), after = new Uint8Array()) {
   const readable = readableForms([before, after]), texts = readable?.texts ?? [toText(before), toText(after)];
   const binary = texts.some((text) => text === undefined || text.includes("\0"));
   const [a, b] = binary ? [before, after].map(hexLines) : texts.map((text) => text?.match(/[^\n]*\n|[^\n]+/g) ?? []);

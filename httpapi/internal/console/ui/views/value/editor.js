@@ -120,7 +120,7 @@ export function editor(api, key, draft, done) {
     if (known) return;
     const changed = !sameValue(now?.value, base?.value);
     fill(warning, changed && notice("warn", now ? "Someone else has changed this key; their version is below." : "This key was deleted or has expired.", " Your text is kept."));
-    fill(theirs, changed && now && version("On the server", now.value));
+    fill(theirs, changed && now && version(key, "On the server", now.value));
   }
 
   /** Follows the choice of an expiry. */

@@ -111,7 +111,7 @@ export function historyView({ api, key, link, replace }, signal) {
         to.value && to !== versions[0] && may(api, "write", key) && h("button", { class: "primary", onclick: () => to.value && replace("Restore", to.value) }, "Restore")),
     ]);
     const pair = `${from?.index} ${to?.index}`;
-    if (pair !== compared) fill(changes, to && diffView(from?.value, to.value));
+    if (pair !== compared) fill(changes, to && diffView(key, from?.value, to.value));
     compared = pair;
   }
 

@@ -109,7 +109,7 @@ function row({ key, dir, value, ttl, lease, old }) {
   const details = h("details", {}, h("summary", {},
     old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "New"),
     h("span", { class: "mono" }, printable(key)),
-    h("small", { class: "clip" }, expiry || summaryOf(dir ? undefined : value))));
-  details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(old?.value, value)), { once: true });
+    h("small", { class: "clip" }, expiry || summaryOf(key, dir ? undefined : value))));
+  details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(key, old?.value, value)), { once: true });
   return details;
 }

@@ -18,7 +18,7 @@ import { flatten } from "./subtree.js";
 export async function removeKey(api, key) {
   let seen = await read(api, key);
   const calls = (/** @type {typeof seen} */ now) => (now ? deleteCalls(api, key, now) : []);
-  const value = h("div", {}, seen && version("Its value", seen.value));
+  const value = h("div", {}, seen && version(key, "Its value", seen.value));
   const deleted = await openDialog({
     title: `Delete ${printable(key)} from ${api}`,
     action: "Delete",
@@ -28,7 +28,7 @@ export async function removeKey(api, key) {
     async submit() {
       const now = (await swap(api, key, seen, calls))?.now;
       if (!now) return;
-      fill(value, version("Its new value", (seen = now).value));
+      fill(value, version(key, "Its new value", (seen = now).value));
       throw new Error("Someone else has changed this key, so it was not deleted.");
     },
   });

@@ -8,6 +8,7 @@ import { formatDuration } from "../../core/format.js";
 import { notice, toast } from "../../core/widgets.js";
 import { diffView } from "./diffview.js";
 import { errorInJSON } from "./json.js";
+import { concealed } from "./secrets.js";
 import { putCalls, read, sameValue, swap } from "./store.js";
 import { formatsOf, viewer } from "./viewer.js";
 
@@ -38,9 +39,9 @@ export async function review(change, now) {
       conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Your version is not saved yet."),
       now && formatsOf(now.value)[0] === "JSON" && formatsOf(value)[0] !== "JSON" && notice("warn", "The value is a JSON object or array, and the new one is not. ",
         errorInJSON(toText(value) ?? "null")?.message),
-      conflict && h("div", { class: "grid" }, now ? version("On the server", now.value) : base && version("Before it went", base.value), version("Yours", value)),
+      conflict && h("div", { class: "grid" }, now ? version(key, "On the server", now.value) : base && version(key, "Before it went", base.value), version(key, "Yours", value)),
       conflict && now && h("h3", {}, "What overwriting changes"),
-      (!conflict || now) && diffView(now?.value, value),
+      (!conflict || now) && diffView(key, now?.value, value),
       h("p", { class: "muted" }, expiryText(change, now)),
     ],
     aside: curlButton(async () => {
@@ -56,9 +57,9 @@ export async function review(change, now) {
   return true;
 }
 
-/** @type {(title: string, value: Uint8Array) => HTMLElement} */
-export function version(title, value) {
-  return h("div", { class: "stack version" }, h("h3", {}, title), viewer(value, title));
+/** @type {(key: string, title: string, value: Uint8Array) => HTMLElement} */
+export function version(key, title, value) {
+  return h("div", { class: "stack version" }, h("h3", {}, title), concealed(key, [value], () => viewer(value, title)));
 }
 
 /** @type {(change: Change, now?: Entry) => string} */

@@ -5,6 +5,7 @@ import { fill, h } from "../../core/dom.js";
 import { jsonParts, looksLikeYAML, yamlParts } from "./colors.js";
 import { formatJSON, isJSON } from "./json.js";
 import { objectText, typeOf } from "./kubernetes.js";
+import { PREVIEW_CHECKED, looksSecret, mask } from "./secrets.js";
 import { hexLines } from "./text.js";
 
 /** @typedef {"Text" | "JSON" | "YAML" | "Protobuf" | "Hex"} Format */
@@ -62,12 +63,13 @@ function colored(parts) {
   return parts.flatMap(([text, color]) => (!text ? [] : color ? [h("span", { class: `code-${color}` }, visible(text))] : visible(text)));
 }
 
-/** @type {(value?: Uint8Array) => HTMLElement} its beginning on one line, or what it is. No value stands for a directory */
-export function summaryOf(value) {
+/** @type {(key: string, value?: Uint8Array) => HTMLElement} the value's beginning on one line, or what it is. No value stands for a directory */
+export function summaryOf(key, value) {
   const description = (/** @type {string} */ words) => h("i", { class: "muted" }, words);
   if (!value?.length) return description(value ? "empty" : "directory");
   const type = typeOf(value);
   if (type) return description(`${type.kind} (${type.apiVersion})`);
+  if (looksSecret(key, value.subarray(0, PREVIEW_CHECKED))) return mask();
   let end = Math.min(value.length, SUMMARY);
   while (end > SUMMARY - 3 && end < value.length && value[end] >> 6 === 2) end--; // not within a character
   const text = toText(value.subarray(0, end));
