@@ -1812,6 +1812,67 @@ paths:
       operationId: headCluster
       summary: The headers that a GET would have
       responses: *plainHead
+  /v2/usage:
+    get:
+      tags: [operations]
+      operationId: getUsage
+      summary: Keys, bytes and changes of v2 by prefix
+      description: >-
+        Not in etcd. It counts the keys that the caller may read, hidden keys too, in this member's copy. It reads all keys below the prefix
+        and the whole history, so do not poll it. A member runs one such scan at a time, and further requests wait.
+      parameters: &usageParameters
+        - { name: prefix, in: query, description: 'In v2 a directory or a key, in v3 the first bytes of the keys. The default is all keys.', schema: { type: string } }
+        - { name: depth, in: query, description: How many levels below the prefix the children are., schema: { type: integer, minimum: 1, maximum: 100, default: 1 } }
+        - { name: separator, in: query, description: The text that ends a level., schema: { type: string, default: / } }
+        - { name: sort, in: query, description: What makes a child large., schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
+        - { name: limit, in: query, description: How many of the largest children are listed., schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
+      responses:
+        '200': &usageReport
+          description: The sums.
+          content: { application/json: { schema: { $ref: '#/components/schemas/Usage' } } }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [operations]
+      operationId: headUsage
+      summary: The headers that a GET would have
+      responses: *plainHead
+  /v3/usage:
+    get:
+      tags: [operations]
+      operationId: getV3Usage
+      summary: Keys, bytes and changes of v3 by prefix
+      description: Not in etcd. It is `/v2/usage` for the keys and users of v3.
+      parameters: *usageParameters
+      responses:
+        '200': *usageReport
+        default: { $ref: '#/components/responses/V3Error' }
+    head:
+      tags: [operations]
+      operationId: headV3Usage
+      summary: The headers that a GET would have
+      responses: *plainHead
+  /v2/traffic:
+    get:
+      tags: [operations]
+      operationId: getTraffic
+      summary: Sample the requests and watches of all members
+      description: >-
+        Not in etcd. It covers both APIs, over HTTP and gRPC, and responds when the duration is over. The member asks the others on their peer ports.
+        With auth it needs the role root. A member takes up to eight samples at a time.
+      parameters:
+        - { name: duration, in: query, description: From `100ms` to `1m`., schema: { type: string, default: 5s } }
+        - { name: limit, in: query, description: Rows are merged until there are at most so many., schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
+      responses:
+        '200':
+          description: The sample.
+          content: { application/json: { schema: { $ref: '#/components/schemas/Traffic' } } }
+        '401': { $ref: '#/components/responses/NotRoot' }
+        default: *message
+    head:
+      tags: [operations]
+      operationId: headTraffic
+      summary: The headers that a GET would have
+      responses: *plainHead
   /v2/auth/enable:
     get:
       tags: [auth]
@@ -4569,6 +4630,76 @@ components:
             founding: { type: string, description: 'A random id that changes with every bootstrap, restore and recovery.' }
             parent: { type: string, description: The founding that the cluster was recovered from. }
             firstIndex: { type: integer, format: int64, description: The index at which a restored or recovered cluster began. }
+    Usage:
+      type: object
+      description: What the keys below a prefix take. `total` is exact, and is the sum of `children` and `rest`.
+      required: [total, children, rest, mostChanged, approximate]
+      properties:
+        total: &usageCounts
+          type: object
+          required: [keys, bytes, changes]
+          properties:
+            keys: &usageKeys { type: integer, format: int64, description: Without the directories of v2. }
+            bytes: &usageBytes { type: integer, format: int64, description: 'Of the present names and values, before compression.' }
+            changes: &usageChanges { type: integer, format: int64, description: Events in the history. }
+        children:
+          type: array
+          description: The largest first. Up to three with many changes follow beyond the limit.
+          items:
+            type: object
+            required: [prefix, dir, keys, bytes, changes]
+            properties:
+              prefix: &usagePrefix { type: string, description: 'At most 1024 bytes of the name. If it is not UTF-8, it has escapes such as `\xff`.' }
+              prefixBase64: &usageRaw { type: string, format: byte, description: Only if the name is not UTF-8. }
+              dir: { type: boolean, description: Whether it stands for the keys below it. }
+              keys: *usageKeys
+              bytes: *usageBytes
+              changes: *usageChanges
+        rest: *usageCounts
+        mostChanged:
+          type: array
+          description: Up to five keys of any depth. If over 10,000 keys have changed, their counts may be too low.
+          items:
+            type: object
+            required: [prefix, changes]
+            properties: { prefix: *usagePrefix, prefixBase64: *usageRaw, changes: *usageChanges }
+        approximate: { type: boolean, description: 'There are over 10,000 children, so a part of a listed child may be in `rest`.' }
+    Traffic:
+      type: object
+      description: The load during a sample, as totals.
+      required: [seconds, members, rows]
+      properties:
+        seconds: { type: number, description: The duration of the sample. }
+        members:
+          type: array
+          items:
+            type: object
+            required: [id, name, requests, bytes, seconds, watches]
+            properties:
+              id: { type: string }
+              name: { type: string }
+              error: { type: string, description: Why the clients of this member are missing. }
+              requests: &trafficRequests { type: integer, format: int64 }
+              bytes: &trafficBytes { type: integer, format: int64, description: 'Of requests, responses and events, without headers.' }
+              seconds: &trafficSeconds { type: number, description: 'The durations of the requests, except those that wait, as for an event or a lock.' }
+              watches: &trafficWatches { type: integer, format: int64, description: The watches and other waiting requests that were open at the end. }
+        rows:
+          type: array
+          description: >-
+            Ordered by their largest share of any total. Light rows are merged under a shorter prefix, and then under the address, user and operation `*`.
+            Each request counts in one row.
+          items:
+            type: object
+            required: [user, address, operation, prefix, requests, bytes, seconds, watches]
+            properties:
+              user: { type: string, description: Empty without a user. }
+              address: { type: string, description: 'An IP address, or `CLIENT via PROXY`. The client is then taken from `X-Forwarded-For`, unverified.' }
+              operation: { type: string, description: Such as `GET /v2/keys` or `KV/Range`. }
+              prefix: { type: string, description: A key or the beginning of several. A batch or a transaction counts under its first key. }
+              requests: *trafficRequests
+              bytes: *trafficBytes
+              seconds: *trafficSeconds
+              watches: *trafficWatches
     ClusterReport:
       type: object
       required: [self, time, quorum, members, groups, findings]

@@ -8,6 +8,9 @@ const (
 	History = "/v2/history"
 	Members = "/v2/members"
 
+	Usage   = "/v2/usage"
+	Traffic = "/v2/traffic"
+
 	Services = "/v2/services"
 	Instance = Services + "/{name}/{id}"
 
@@ -47,6 +50,8 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller
+	{Pattern: Usage, Methods: "GET", Read: ByKey, Write: ByKey, Label: Usage},
+	{Pattern: Traffic, Methods: "GET", Read: Root, Write: Root, Label: Traffic},
 	{Pattern: "/v2/auth/unified", Methods: "GET,PUT,DELETE", Read: Root, Write: Root, Label: "/v2/auth"},
 	{Pattern: "/v2/auth/whoami", Methods: "GET", Read: AnyCaller, Write: Public, Label: "/v2/auth"},
 

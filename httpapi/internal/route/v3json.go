@@ -6,6 +6,7 @@ import "strings"
 const (
 	V3Keys    = "/v3/keys" // Path maps every key of the v3 key space to it
 	V3Whoami  = "/v3/auth/whoami"
+	V3Usage   = "/v3/usage"
 	V3Unknown = "/v3/*"
 )
 
@@ -20,6 +21,7 @@ func v3Routes() []*Route {
 	return []*Route{
 		{Pattern: V3Keys, Methods: "HEAD,GET,PUT,DELETE", Read: Public, Write: Public, Label: V3Keys, Waits: InHandler, V3: true},
 		{Pattern: V3Whoami, Methods: "GET", Read: Public, Write: Public, Label: V3Whoami, V3: true},
+		{Pattern: V3Usage, Methods: "GET", Read: Public, Write: Public, Label: V3Usage, V3: true},
 		{Pattern: V3Unknown, Methods: "GET,POST", Read: Public, Write: Public, V3: true},
 
 		call("kv/range", kv+"Range"),
