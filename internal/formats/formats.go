@@ -96,6 +96,9 @@ const (
 
 	// ClusterKey is the first byte in the PEM block of cluster.key.
 	ClusterKey = 1
+
+	// Archive is the first line of the bases and pieces of a continuous backup.
+	Archive = "witan-archive/1"
 )
 
 // Format is one version of something that is stored or sent.
@@ -151,6 +154,7 @@ var All = []Format{
 	{"raft entry", EntryBlob, fourth, ClusterContinuity, "a reference to a blob file, in the place of large data"},
 
 	{"cluster key", ClusterKey, Unreleased, ClusterContinuity, "the CAs for peers and clients, and their predecessors during a rotation"},
+	{"archive", Archive, Unreleased, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
+	"syscall"
 
+	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/durable"
 )
 
@@ -23,18 +26,32 @@ type Dir struct {
 // Path implements Target.
 func (d Dir) Path(name string) string { return filepath.Join(d.Root, name) }
 
-// Remove implements Target.
-func (d Dir) Remove(_ context.Context, name string) error { return os.Remove(d.Path(name)) }
+// Get implements Target.
+func (d Dir) Get(_ context.Context, name string) (io.ReadCloser, error) { return os.Open(d.Path(name)) }
+
+// Remove implements Target. It also removes the folders that become empty.
+func (d Dir) Remove(_ context.Context, name string) error {
+	err := os.Remove(d.Path(name))
+	for folder := path.Dir(name); folder != "." && syscall.Rmdir(d.Path(folder)) == nil; {
+		folder = path.Dir(folder)
+	}
+	return err
+}
 
 // List implements Target.
 func (d Dir) List(_ context.Context, prefix string) (names []string, err error) {
-	entries, err := os.ReadDir(d.Root)
+	folder, _ := path.Split(prefix)
+	entries, err := os.ReadDir(d.Path(folder))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil // Save creates the directory
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), prefix) {
-			names = append(names, e.Name())
+		name := folder + e.Name()
+		if e.IsDir() {
+			name += "/"
+		}
+		if strings.HasPrefix(name, prefix) {
+			names = append(names, name)
 		}
 	}
 	return names, err
@@ -46,6 +63,8 @@ func (d Dir) RemoveUnfinished(ctx context.Context, prefix string, own func(name 
 	for _, name := range names {
 		if final, temporary := strings.CutSuffix(name, durable.TempSuffix); temporary && own(final) {
 			err = errors.Join(err, d.Remove(ctx, name))
+		} else if strings.HasPrefix(name, archive.Root) && strings.HasSuffix(name, "/") {
+			err = errors.Join(err, d.RemoveUnfinished(ctx, name, own))
 		}
 	}
 	return err
@@ -59,8 +78,10 @@ func (d Dir) Save(_ context.Context, name string, write func(io.Writer) error) e
 	if err := d.CheckSpace(d.Root); err != nil {
 		return err
 	}
-	path := d.Path(name)
-	f, err := durable.Create(path)
+	if err := d.makeFolder(path.Dir(name)); err != nil {
+		return err
+	}
+	f, err := durable.Create(d.Path(name))
 	if err != nil {
 		return err
 	}
@@ -68,7 +89,21 @@ func (d Dir) Save(_ context.Context, name string, write func(io.Writer) error) e
 	if err := write(&spaceCheckingWriter{w: f, check: func() error { return d.CheckSpace(d.Root) }}); err != nil {
 		return err
 	}
-	return f.Commit(path)
+	return f.Commit(d.Path(name))
+}
+
+// makeFolder creates a folder below Root, and its parents, so that they survive a power cut.
+func (d Dir) makeFolder(folder string) error {
+	if _, err := os.Stat(d.Path(folder)); err == nil || folder == "." {
+		return err
+	}
+	if err := d.makeFolder(path.Dir(folder)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(d.Path(folder), 0o700); err != nil {
+		return err
+	}
+	return durable.Sync(d.Path(path.Dir(folder)))
 }
 
 // spaceCheckingWriter stops writing before the disk is full.

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/origin"
 )
 
@@ -20,17 +21,7 @@ import (
 const retryInterval = time.Minute
 
 // Target stores backups by name. Dir and s3.Location implement it.
-type Target interface {
-	// Save stores the output of write. The name appears only when all data is durable.
-	Save(ctx context.Context, name string, write func(io.Writer) error) error
-	// List returns the names that begin with prefix.
-	List(ctx context.Context, prefix string) ([]string, error)
-	Remove(ctx context.Context, name string) error
-	// RemoveUnfinished removes the partial data of interrupted saves whose names begin with prefix and are own.
-	RemoveUnfinished(ctx context.Context, prefix string, own func(name string) bool) error
-	// Path returns the path or URL that Open takes for the named backup.
-	Path(name string) string
-}
+type Target = archive.Target
 
 // Config holds the settings of a Scheduler.
 type Config struct {

@@ -51,6 +51,13 @@ func (l *Location) Open(ctx context.Context) (io.ReadCloser, error) {
 	return d, nil
 }
 
+// Get is Open for the object with the given name below l.
+func (l *Location) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	object := *l
+	object.path = l.key(name)
+	return object.Open(ctx)
+}
+
 // download reads one version of an object over as many connections as it takes.
 type download struct {
 	ctx    context.Context

@@ -15,7 +15,7 @@ func withRequestTimeout(ctx context.Context) (context.Context, context.CancelFun
 	return context.WithTimeoutCause(ctx, requestTimeout, noProgressError(requestTimeout))
 }
 
-// List returns the names of the objects right below l that begin with prefix.
+// List returns the names of the objects and folders below l that begin with prefix. It enters no further folder.
 func (l *Location) List(ctx context.Context, prefix string) ([]string, error) {
 	ctx, cancel := withRequestTimeout(ctx)
 	defer cancel()
