@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
@@ -49,7 +50,8 @@ func directoryOf(ctx context.Context, app *cli.App, c *client.Client, lookUp fun
 		return c, nil
 	}
 	me, err := whoAmI(ctx, c)
-	if status := statusOf(err); err != nil && status/100 != 4 { // etcd lacks the route; the command itself reports a wrong password
+	// etcd lacks the route, and the command itself reports a wrong password.
+	if err != nil && !slices.Contains([]int{http.StatusNotFound, http.StatusUnauthorized, http.StatusForbidden}, statusOf(err)) {
 		return nil, err
 	}
 	if me.ClusterKey && !me.Enabled || me.GuardedBy != "" && lookUp != nil && statusOf(lookUp()) == http.StatusNotFound {
