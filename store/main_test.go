@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 func TestMain(m *testing.M) {
@@ -12,6 +14,7 @@ func TestMain(m *testing.M) {
 		runChild(dir)
 		return
 	}
+	testseam.KeepArenas = true
 	goleak.VerifyTestMain(m,
 		// Badger leaves these two behind when it fails to open a damaged
 		// database; an open database that we forgot would show many others.

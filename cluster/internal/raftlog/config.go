@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"strings"
 	"time"
 
 	"github.com/lni/dragonboat/v4/config"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 // Config is the argument of Open. All fields are required unless they say otherwise.
@@ -102,10 +102,9 @@ func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 	// newest table of each group, so tables are small.
 	logDB.KVMaxBytesForLevelBase = 1 << 30
 	logDB.KVTargetFileSizeBase, logDB.KVTargetFileSizeMultiplier = 2<<20, 1
-	// Pebble ends each block but a table's last with a channel from a global pool, and a channel of one synctest
-	// bubble ends the process when it is used outside. No table reaches this size, so no bubble uses the pool.
-	if inBubble() {
-		logDB.KVBlockSize = 1 << 30
+	// Pebble ends each block but a table's last with a channel from a global pool.
+	if testseam.Simulated() {
+		logDB.KVBlockSize = 1 << 30 // no table is this large
 	}
 	return config.NodeHostConfig{
 		NodeHostDir:         datadir.RaftDir(c.DataDir),
@@ -125,9 +124,6 @@ func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 		},
 	}
 }
-
-// inBubble reports whether the caller runs on the fake clock of testing/synctest, which has no monotonic reading.
-func inBubble() bool { return !strings.Contains(time.Now().String(), " m=") }
 
 // replicaConfig returns the settings of this member's replica of a group.
 func (c *Config) replicaConfig(r datadir.Replica) config.Config {

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 // Open opens or creates the raft log in a locked data directory. It starts no replica. The caller
@@ -52,7 +53,7 @@ func Open(c Config) (*Host, error) {
 		openLogs.Store(dir, &Config{BeforeWrite: func() { select {} }})
 		return nil, h.readError(fmt.Errorf("cluster: open the raft log: %w", err))
 	}
-	if !inBubble() {
+	if !testseam.Simulated() {
 		runtime.Gosched() // for the goroutine in which Dragonboat starts its ticker
 		beat.Align()
 	}

@@ -2,14 +2,9 @@ package badgerguard
 
 import (
 	"os"
-	"strings"
 
 	"github.com/witan-kv/witan/internal/dirglob"
 )
-
-// keepsFreeMemory is set if the runtime was told to leave free pages resident, so that their next use costs no
-// page fault. Unused arenas then stay too.
-var keepsFreeMemory = strings.Contains(os.Getenv("GODEBUG"), "madvdontneed=0")
 
 // hasMemtable reports whether dir has the log of a memtable, which a clean Close does not leave.
 func hasMemtable(dir string) bool { return largerMemtable(dir, 0) }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 // Options connects a DB to its owner.
@@ -108,7 +109,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
 		return nil, classifyOpenError(d.dir, err)
 	}
-	if !keepsFreeMemory {
+	if !testseam.KeepArenas {
 		d.releaseArena()
 	}
 	d.compactions.afterOpen(d.Badger)

@@ -1,0 +1,11 @@
+// Package testseam has the settings of the storage layer that only tests change. A test binary sets them before
+// its first test. They are not arguments, because released functions such as offline.Verify take only a path.
+package testseam
+
+// Simulated reports whether the caller runs on a simulated clock. Such a caller must share no channels and no
+// times with the rest of the process. Package simtest sets it.
+var Simulated = func() bool { return false }
+
+// KeepArenas leaves the unused pages of a new memtable in memory. That saves page faults in a process that
+// opens thousands of databases.
+var KeepArenas bool
