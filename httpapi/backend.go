@@ -6,6 +6,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -42,6 +44,21 @@ type Backend interface {
 	CaughtUp() bool
 	// ReadOnly reports whether writes are rejected because the disk is nearly full.
 	ReadOnly() bool
+}
+
+// Backend is released, so it gets no new methods. Later features look for their methods at run time, and are off
+// for a Backend without them. These checks keep a change of Node from turning a feature off, such as v3's auth.
+var _ interface {
+	Backend
+	access.V3Users
+	access.Quorum
+	v3api.Member
+	versioned
+} = (*cluster.Node)(nil)
+
+// versioned is a Backend that knows which version of etcd its cluster reports.
+type versioned interface {
+	EtcdVersion() string
 }
 
 // Users is the cluster's table of users and roles.

@@ -1,13 +1,10 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"strconv"
 	"time"
-
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -28,10 +25,7 @@ type earlyBackups struct {
 }
 
 // isForBackup reports whether a client needs the route to get a backup.
-func isForBackup(rt *route.Route) bool {
-	name := cmp.Or(rt.Call, rt.Pattern)
-	return name == admin.BackupPath || name == pb.Maintenance_Snapshot_FullMethodName || name == pb.Auth_Authenticate_FullMethodName
-}
+func isForBackup(rt *route.Route) bool { return rt.Backup || rt.Login }
 
 // Opened lets a Server from NewStartingServer give backups of n while that is cut off from its quorum. It is
 // for cluster.Config.Opened.
@@ -67,7 +61,7 @@ func (s *Server) earlyFor(ctx context.Context, rt *route.Route) *earlyBackups {
 		if e := s.early.Load(); e.guard.CutOff() {
 			return e
 		}
-		if cmp.Or(rt.Call, rt.Pattern) == pb.Auth_Authenticate_FullMethodName {
+		if rt.Login {
 			break // most logins are for other things, and should go to another member
 		}
 		time.Sleep(verdictPoll)

@@ -290,7 +290,7 @@ func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporte
 
 // versionOf returns the source of the version in /version.
 func (c *Config) versionOf(b Backend) func() string {
-	if member, ok := b.(interface{ EtcdVersion() string }); ok && c.BackendVersion {
+	if member, ok := b.(versioned); ok && c.BackendVersion {
 		return member.EtcdVersion
 	}
 	return func() string { return c.Version }

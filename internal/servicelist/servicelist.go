@@ -13,11 +13,21 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 // pollTime bounds a long poll, so that a member which is cut off holds no client for ever.
 const pollTime = "30s"
+
+// Client sends requests. It is a *client.Client.
+type Client interface {
+	Call(ctx context.Context, method, target string, in, out any) error
+}
+
+// statusError is a *client.Error.
+type statusError interface {
+	error
+	StatusCode() int
+}
 
 // List is a response for one service or for all. The zero List is that of a server without the route.
 type List struct {
@@ -44,13 +54,13 @@ func WithObserver(ctx context.Context, observe func(List)) context.Context {
 }
 
 // Get reads a service, or all if name is "", with a quorum.
-func Get(ctx context.Context, c *client.Client, name string) (List, error) {
+func Get(ctx context.Context, c Client, name string) (List, error) {
 	var response struct {
 		service.Listing
 		Instances []service.Instance `json:"instances"`
 	}
 	err := c.Call(ctx, http.MethodGet, target(name, url.Values{"quorum": {"true"}}), nil, &response)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Status == http.StatusNotFound {
+	if e, ok := errors.AsType[statusError](err); ok && e.StatusCode() == http.StatusNotFound {
 		return List{}, nil
 	}
 	if name != "" {
@@ -95,7 +105,7 @@ func (l List) Instances(name string) []service.Instance {
 }
 
 // Await returns nil when a Served list may be out of date, and after pollTime at the latest.
-func (l List) Await(ctx context.Context, c *client.Client) error {
+func (l List) Await(ctx context.Context, c Client) error {
 	query := url.Values{"wait": {"true"}, "waitIndex": {strconv.FormatUint(l.Index+1, 10)}, "view": {l.View}, "timeout": {pollTime}}
 	return c.Call(ctx, http.MethodGet, target(l.name, query), nil, nil)
 }

@@ -66,6 +66,9 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%d: %s (%s) [%d]", int(e.Code), e.Message, e.Cause, e.Index)
 }
 
+// StatusCode returns e.Status, for code that does not import this package.
+func (e *Error) StatusCode() int { return e.Status }
+
 // Is matches the error's [Code], and [ErrOutcomeUnknown] or [ErrNeedsWitan] where that applies.
 func (e *Error) Is(target error) bool {
 	return target == e.Code || target == ErrOutcomeUnknown && e.outcomeUnknown || target == ErrNeedsWitan && e.needsWitan

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/internal/unified"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 

@@ -18,7 +18,7 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, t tables) (*Cal
 	switch {
 	case need == route.ByKey && g.locks(t):
 		return nil, v2KeysLocked()
-	case need != route.Root && !g.v3GuardsV2(t) && (!t.unified() || !strings.HasPrefix(r.URL.Path, route.Services)): // that route shows v3's keys
+	case need != route.Root && !g.v3GuardsV2(t) && (!t.unified() || !route.Of(r).BothAPIs):
 		return g.guest, nil
 	case g.config.CORS.IsForeignWrite(r):
 		return nil, foreignWrite()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -129,6 +130,8 @@ func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *
 type conditionalUsers interface {
 	ChangeAuthIf(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error)
 }
+
+var _ conditionalUsers = (*cluster.Node)(nil)
 
 // commitAuth applies cmd if the caller is still root. Auth may have been enabled while it waited, and a
 // change that was let in before must not make its sender root after that.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
@@ -27,6 +28,8 @@ const BackupPath = "/v2/backup"
 type survivor interface {
 	OpenLocalBackup() (*store.Backup, error)
 }
+
+var _ survivor = (*cluster.Node)(nil)
 
 // Backups returns the handler of BackupPath alone, for a member that has not started.
 func Backups(b Backend, c Config) http.HandlerFunc {

@@ -60,9 +60,14 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, healthyBody)
 }
 
+// v3Member is a Backend that may have v3 keys.
+type v3Member interface {
+	Flat() (v3kv.Space, error)
+}
+
 // v3 returns the v3 key space, or nil if the member does not serve it.
 func (s *Server) v3() v3kv.Space {
-	if member, ok := s.backend.(interface{ Flat() (v3kv.Space, error) }); ok {
+	if member, ok := s.backend.(v3Member); ok {
 		if space, err := member.Flat(); err == nil {
 			return space
 		}

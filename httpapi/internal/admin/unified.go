@@ -8,13 +8,14 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/unified"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -27,8 +28,10 @@ const maxServiceKeys = 1000
 // bothAPIs is a Backend that has the v3 API too.
 type bothAPIs interface {
 	access.V3Users
-	Flat() (v3kv.Space, error)
+	v3Member
 }
+
+var _ bothAPIs = (*cluster.Node)(nil)
 
 var errCannotUnify = &auth.Error{Kind: auth.Conflict, Text: status.Convert(v3auth.ErrCannotUnify).Message()}
 

@@ -47,6 +47,8 @@ type peers interface {
 	FetchReport(ctx context.Context, member uint64) ([]byte, error)
 }
 
+var _ peers = (*cluster.Node)(nil)
+
 // Config configures a Server. All fields are required.
 type Config struct {
 	ClusterID []string // the value of X-Etcd-Cluster-Id

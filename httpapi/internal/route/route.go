@@ -50,6 +50,12 @@ type Route struct {
 	// Backup marks a response that is a backup or a snapshot. See BackupTimeouts.
 	Backup bool
 
+	// Login marks the call that gives a token of v3.
+	Login bool
+
+	// BothAPIs marks a route of v2 that also shows v3 keys.
+	BothAPIs bool
+
 	// Once says that the handlers of POST and DELETE read HeaderIdempotencyKey.
 	Once bool
 

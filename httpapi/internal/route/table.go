@@ -44,9 +44,9 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
-	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
-	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},                           // a service, or a mistaken path of an instance
-	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler}, // an unclean path of a list may match too
+	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},
+	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
+	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup", Backup: true},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/cluster", Methods: "GET", Read: Public, Write: Public, Label: "/v2/cluster"}, // one kind of finding depends on the caller
@@ -112,7 +112,7 @@ var Table = numbered(slices.Concat([]*Route{
 	method("/v3electionpb.Election/Observe", ByKey, Reads).waiting(Always).streamingResponses(),
 	method("/v3electionpb.Election/Resign", ByKey, Writes),
 	method("/etcdserverpb.Auth/AuthStatus", Public, Reads),
-	method("/etcdserverpb.Auth/Authenticate", AnyCaller, Reads),
+	method("/etcdserverpb.Auth/Authenticate", AnyCaller, Reads).login(),
 	method("/etcdserverpb.Auth/AuthEnable", Root, Writes),
 	method("/etcdserverpb.Auth/AuthDisable", Root, Writes),
 	method("/etcdserverpb.Auth/UserAdd", Root, Writes),
@@ -156,6 +156,11 @@ func (rt *Route) streamingResponses() *Route {
 
 func (rt *Route) backup() *Route {
 	rt.Backup = true
+	return rt
+}
+
+func (rt *Route) login() *Route {
+	rt.Login = true
 	return rt
 }
 

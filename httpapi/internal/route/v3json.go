@@ -66,7 +66,7 @@ func v3Routes() []*Route {
 		call("auth/enable", auth+"AuthEnable"),
 		call("auth/disable", auth+"AuthDisable"),
 		call("auth/status", auth+"AuthStatus"),
-		call("auth/authenticate", auth+"Authenticate"),
+		call("auth/authenticate", auth+"Authenticate").login(),
 		call("auth/user/add", auth+"UserAdd"),
 		call("auth/user/get", auth+"UserGet"),
 		call("auth/user/list", auth+"UserList"),

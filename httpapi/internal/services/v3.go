@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/keyrange"
@@ -27,6 +28,8 @@ const v3Root = service.Dir + "/"
 type v3Source interface {
 	Flat() (v3kv.Space, error)
 }
+
+var _ v3Source = (*cluster.Node)(nil)
 
 // v3Prefix returns how the keys of the instances begin.
 func (q Query) v3Prefix() string {
