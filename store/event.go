@@ -96,7 +96,7 @@ func (e *Event) size() int {
 }
 
 // Encoded returns the event's wire form, made by encode at the first call and
-// shared from then on by the response, the watchers and the history (docs/internals/design.md §2).
+// shared from then on by the response, the watchers and the history (docs/internals/design.md §1).
 // Concurrent first calls may both encode; the bytes are equal.
 func (e *Event) Encoded(encode func(*Event) []byte) []byte {
 	if p := e.encoded.Load(); p != nil {
