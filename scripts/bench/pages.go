@@ -13,6 +13,9 @@ const (
 	readmeFile = "README.md"
 )
 
+// machineSection is the section of reportFile that describes the machine for all tables.
+const machineSection = "machine"
+
 // summary says how a comparison with etcd is summed up.
 type summary struct {
 	title   string      // of its picture
@@ -45,10 +48,10 @@ func (r report) writePages() error {
 		t.markdown(&text)
 		text.WriteString("\n")
 	}
-	for _, line := range r.facts() {
-		fmt.Fprintf(&text, "- %s: %s\n", line[0], line[1])
+	if err := replaceSection(reportFile, r.options.section(), text.String()+bulleted(r.facts())); err != nil {
+		return err
 	}
-	if err := replaceSection(reportFile, r.options.section(), text.String()); err != nil {
+	if err := replaceSection(reportFile, machineSection, bulleted(r.host.facts())); err != nil {
 		return err
 	}
 	s, has := summaries[r.options.section()]
@@ -66,6 +69,14 @@ func (r report) writePages() error {
 	text.Reset()
 	headline.markdown(&text)
 	return replaceSection(readmeFile, s.section, text.String())
+}
+
+func bulleted(facts [][2]string) string {
+	var text strings.Builder
+	for _, fact := range facts {
+		fmt.Fprintf(&text, "- %s: %s\n", fact[0], fact[1])
+	}
+	return text.String()
 }
 
 // headline returns a table of the README, or nil unless all its rows were measured as it describes them.

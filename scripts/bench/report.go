@@ -16,7 +16,7 @@ type report struct {
 
 // text prints the report as plain text.
 func (r report) text(w io.Writer) error {
-	for _, line := range r.facts() {
+	for _, line := range append(r.host.facts(), r.facts()...) {
 		fmt.Fprintf(w, "%-8s %s\n", line[0], line[1])
 	}
 	for _, t := range r.tables() {
@@ -56,13 +56,17 @@ func (r report) title(server string) string {
 	return version
 }
 
-// facts returns the conditions of the run as pairs of name and value.
-func (r report) facts() [][2]string {
-	h, o := r.host, r.options
-	facts := [][2]string{
+// facts describes the machine in pairs of name and value.
+func (h host) facts() [][2]string {
+	return [][2]string{
 		{"machine", fmt.Sprintf("%d cores, %s, Linux %s", h.Cores, h.CPU, h.Kernel)},
 		{"disk", fmt.Sprintf("append of 512 bytes with fsync: median %.0f µs, p99 %.0f µs", h.Fsync.P50, h.Fsync.P99)},
 	}
+}
+
+// facts returns the other conditions of the run as pairs of name and value.
+func (r report) facts() (facts [][2]string) {
+	h, o := r.host, r.options
 	for _, name := range o.servers {
 		facts = append(facts, [2]string{name, h.Versions[name]})
 	}

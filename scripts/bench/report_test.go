@@ -73,10 +73,20 @@ func writePage(t *testing.T, path, text string) {
 	}
 }
 
+func TestSmallRatiosKeepADigit(t *testing.T) {
+	for v, want := range map[float64]string{0: "0", 0.00041: "0.0004", 0.0049: "0.005", 0.01: "0.01", 1.5: "1.50"} {
+		if got := ratio(v); got != want {
+			t.Errorf("ratio(%v) = %s, want %s", v, got, want)
+		}
+	}
+}
+
+const machineBegins, machineEnds = "<!-- begin machine: written by scripts/bench -->\n", "<!-- end machine -->\n"
+
 func TestWriteReplacesOnlyItsSection(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const above, below = "above\n<!-- begin result: written by scripts/bench -->\n", "<!-- end result -->\nbelow\n"
-	writePage(t, reportFile, above+"old\n"+below)
+	writePage(t, reportFile, above+"old\n"+below+machineBegins+machineEnds)
 	if err := sampleReport(t, "--against", "old", "--keys", "10").writePages(); err != nil {
 		t.Fatal(err)
 	}
@@ -90,15 +100,17 @@ func TestWriteReplacesOnlyItsSection(t *testing.T) {
 | PUT of 64 B, 64 connections, 10 keys | 50 µs | 100 µs | 28 µs | 2.00 | 0.56 (0.40–0.70) | 1,800 | 1.80 (1.36–2.00) | 1.00 |
 | from kill -9 to a quorum read, 10 keys of 1,000 B | 0.20 s | 0.40 s | 0.30 s | 2.00 | **1.50** |  |  |  |
 
-- machine: 2 cores, a processor, Linux 6.1
-- disk: append of 512 bytes with fsync: median 0 µs, p99 0 µs
 - etcd: 3.4.23
 - other: 0.9
 - witan: 1.0
 - bench: commit abc; 3 rounds of 1s; 1 key group
 - noise: other processes 10 %, steal time 30 %
 
-` + below
+` + below + machineBegins + `
+- machine: 2 cores, a processor, Linux 6.1
+- disk: append of 512 bytes with fsync: median 0 µs, p99 0 µs
+
+` + machineEnds
 	if diff := cmp.Diff(want, string(got)); diff != "" {
 		t.Errorf("page (-want +got):\n%s", diff)
 	}
@@ -119,7 +131,7 @@ func TestWriteReplacesOnlyItsSection(t *testing.T) {
 
 func TestWriteFillsTheReadme(t *testing.T) {
 	t.Chdir(t.TempDir())
-	writePage(t, reportFile, "<!-- begin result: written by scripts/bench -->\n<!-- end result -->\n")
+	writePage(t, reportFile, "<!-- begin result: written by scripts/bench -->\n<!-- end result -->\n"+machineBegins+machineEnds)
 	writePage(t, readmeFile, "<!-- begin headline: written by scripts/bench -->\n<!-- end headline -->\n")
 	r := sampleReport(t)
 	r.samples = nil

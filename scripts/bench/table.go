@@ -67,7 +67,16 @@ func decimals(n int) func(float64) string {
 	}
 }
 
-func ratio(v float64) string { return decimals(2)(v) }
+// ratio formats a ratio with two decimals, or with as many as its first digit needs.
+func ratio(v float64) string {
+	switch {
+	case v == 0:
+		return "0"
+	case v > 0 && v < 0.01:
+		return decimals(int(math.Ceil(-math.Log10(v))))(v)
+	}
+	return decimals(2)(v)
+}
 
 func percent(v float64) string { return decimals(0)(100*v) + " %" }
 
