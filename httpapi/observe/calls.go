@@ -38,10 +38,10 @@ type callSeries struct {
 	durations [codes.Unauthenticated + 1]atomic.Pointer[prometheus.Observer] // by code
 }
 
-func newCallMetrics() *callMetrics {
+func newCallMetrics(registry *prometheus.Registry) *callMetrics {
 	m := &callMetrics{
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: callDurations, Help: "Time from the head of a gRPC call to its end.", Buckets: durationBuckets,
+			Name: callDurations, Help: "Time from the head of a gRPC call to its end. Lock and Campaign count as 0.", Buckets: durationBuckets,
 		}, []string{"grpc_type", "grpc_service", "grpc_method", "grpc_code"}),
 		started: prometheus.NewCounterVec(prometheus.CounterOpts{Name: callsStarted, Help: "gRPC calls that have begun."},
 			[]string{"grpc_type", "grpc_service", "grpc_method"}),
@@ -49,6 +49,7 @@ func newCallMetrics() *callMetrics {
 		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: callBytesOut, Help: "Bytes written to the connections of gRPC clients."}),
 		series:   make([]callSeries, len(route.Table)),
 	}
+	registry.MustRegister(m.durations, m.started, m.received, m.sent)
 	// etcd's dashboard shows these methods, and would say "no data" where the value is 0.
 	for _, method := range []string{"KV/Range", "Watch/Watch", "Lease/LeaseKeepAlive"} {
 		m.startedOf(route.OfCall("/etcdserverpb." + method))
@@ -89,6 +90,20 @@ func (m *callMetrics) durationsOf(rt *route.Route, code codes.Code) prometheus.O
 		slot.Store(new(m.durations.WithLabelValues(append(callLabels(rt), code.String())...)))
 	}
 	return *slot.Load()
+}
+
+// observe counts a call that has ended.
+func (m *callMetrics) observe(rt *route.Route, code codes.Code, took time.Duration) {
+	if waitsForClients(rt) {
+		took = 0
+	}
+	m.durationsOf(rt, code).Observe(took.Seconds())
+}
+
+// waitsForClients reports whether a method is unary, and lasts as long as other clients like. Alerts take
+// the time of every unary call for latency.
+func waitsForClients(rt *route.Route) bool {
+	return rt.Waits != route.Never && !rt.Streams && !rt.StreamsResponses
 }
 
 // ObserveCallBytes counts the bytes of a read from, or a write to, the connection of a gRPC client.
@@ -132,7 +147,7 @@ func (o *Observer) ObserveCall(rt *route.Route, c caller, serve func() (code cod
 	code, bytes := serve()
 	took := time.Since(o.epoch) - start
 	rec.status, rec.bytes, rec.code = reply.HTTPStatusOf(code), bytes, code.String()
-	o.calls.durationsOf(rt, code).Observe(took.Seconds())
+	o.calls.observe(rt, code, took)
 	if rec.span != nil {
 		rec.span.SetAttributes(attribute.String("rpc.system", "grpc"), attribute.Int("rpc.grpc.status_code", int(code)))
 	}

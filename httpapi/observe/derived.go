@@ -2,6 +2,7 @@ package observe
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -25,7 +26,12 @@ func (o *Observer) gather() ([]*dto.MetricFamily, error) {
 	for _, f := range families {
 		byName[f.GetName()] = f
 	}
-	all := etcdMemberMetrics()
+	unserved, unservedErr := o.unserved.Gather()
+	for _, f := range unserved {
+		f.Metric = append(f.Metric, byName[f.GetName()].GetMetric()...)
+		byName[f.GetName()] = f
+	}
+	all := etcdMemberMetrics(mainGroup(byName))
 	if byName[GatewayMembers] != nil {
 		all = etcdProxyMetrics()
 	}
@@ -37,7 +43,7 @@ func (o *Observer) gather() ([]*dto.MetricFamily, error) {
 		}
 	}
 	slices.SortFunc(families, func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) })
-	return families, err
+	return families, errors.Join(err, unservedErr)
 }
 
 // compute sums the series of from, which may be nil.

@@ -1,11 +1,29 @@
 package observe
 
+import (
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
+)
+
 // GatewayMembers is the name of a gauge that only gateways register. A process
 // that has it exports the names of etcd's proxy, and not those of a member.
 const GatewayMembers = "witan_gateway_members"
 
+// mainGroup returns the label of the group whose leader v3's Status names: the v3 group, if the member has it.
+func mainGroup(byName map[string]*dto.MetricFamily) string {
+	for _, m := range byName["witan_group_is_leader"].GetMetric() {
+		for _, l := range m.Label {
+			if l.GetValue() == "flat" {
+				return "flat"
+			}
+		}
+	}
+	return "0"
+}
+
 // etcdMemberMetrics are the names that dashboards for etcd look for (docs/internals/v2-contract.md §4.6).
-func etcdMemberMetrics() []derived {
+func etcdMemberMetrics(mainGroup string) []derived {
 	method, action, peer := []string{"method"}, []string{"action"}, []string{"peer_id"}
 	keys := func(l map[string]string) bool { return l["route"] == "/v2/keys" && l["method"] != Watch.String() }
 	failed := func(l map[string]string) bool { return keys(l) && l["code"] >= "400" }
@@ -13,7 +31,7 @@ func etcdMemberMetrics() []derived {
 	watches := func(l map[string]string) bool { return l["method"] == Watch.String() }
 	reads := func(l map[string]string) bool { return l["action"] == "get" }
 	writes := func(l map[string]string) bool { return l["action"] != "get" }
-	first := func(l map[string]string) bool { return l["group"] == "0" } // its leader is the one of /v2/members/leader
+	main := func(l map[string]string) bool { return l["group"] == mainGroup }
 	v3Group := func(l map[string]string) bool { return l["group"] == "flat" }
 	v3 := func(l map[string]string) bool { return l["kind"] == "v3" }
 	v2 := func(l map[string]string) bool { return !v3(l) }
@@ -33,8 +51,8 @@ func etcdMemberMetrics() []derived {
 		// etcd 3
 		{name: "etcd_http_successful_duration_seconds", from: requestDurations, by: method, where: successful},
 		{name: "etcd_server_has_leader", from: "witan_has_leader"},
-		{name: "etcd_server_is_leader", from: "witan_group_is_leader", where: first},
-		{name: "etcd_server_leader_changes_seen_total", from: "witan_group_leader_changes_total", where: first},
+		{name: "etcd_server_is_leader", from: "witan_group_is_leader", where: main},
+		{name: "etcd_server_leader_changes_seen_total", from: "witan_group_leader_changes_total", where: main},
 		{name: "etcd_server_proposals_committed_total", from: "witan_group_commit_index"},
 		{name: "etcd_server_proposals_applied_total", from: "witan_group_applied_index"},
 		{name: "etcd_server_proposals_pending", from: "witan_proposals_pending"},
@@ -73,10 +91,13 @@ func etcdMemberMetrics() []derived {
 // etcdCallMetrics are the names under which etcd and its gRPC proxy count calls.
 func etcdCallMetrics() []derived {
 	method := []string{"grpc_type", "grpc_service", "grpc_method"}
+	timed := func(l map[string]string) bool {
+		return !waitsForClients(route.OfCall("/" + l["grpc_service"] + "/" + l["grpc_method"]))
+	}
 	return []derived{
 		{name: "grpc_server_started_total", from: callsStarted, by: method},
 		{name: "grpc_server_handled_total", from: callDurations, by: []string{"grpc_type", "grpc_service", "grpc_method", "grpc_code"}, count: true},
-		{name: "grpc_server_handling_seconds", from: callDurations, by: method},
+		{name: "grpc_server_handling_seconds", from: callDurations, by: method, where: timed},
 	}
 }
 

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +34,9 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 		if o.config.Tracer != nil && !route.Of(r).Exempt { // probes and scrapes are not traced
 			r = o.startSpan(rec, r, w, rec.method.String()+" "+rec.route)
 		}
+		if strings.HasPrefix(rec.route, "/v3/") {
+			rec.beginCall(r, o.httpCalls)
+		}
 		start := time.Since(o.epoch)
 		defer o.finish(rec, r, start) // also if next aborts with a panic
 		next.ServeHTTP(rec, r)
@@ -55,6 +59,9 @@ func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
 	}
 	if rec.status >= http.StatusInternalServerError && r.Context().Err() != nil {
 		rec.status = statusClientGone
+	}
+	if rec.call.method != nil {
+		rec.endCall(r, took)
 	}
 	o.record(rec, r, took)
 }
@@ -96,6 +103,7 @@ type recorder struct {
 	bytes  int
 	id     string
 	code   string // of a gRPC call
+	call   httpCall
 	logged bool
 	span   trace.Span // nil if the request is not traced
 }
@@ -117,6 +125,9 @@ func (rec *recorder) WriteHeader(status int) {
 func (rec *recorder) Write(p []byte) (int, error) {
 	n, err := rec.ResponseWriter.Write(p)
 	rec.bytes += n
+	if rec.call.method != nil {
+		rec.call.metrics.sent.Add(float64(n))
+	}
 	return n, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -34,6 +35,7 @@ func TestRequestMetrics(t *testing.T) {
 	for i := range 50 { // unknown methods and paths share one series
 		serve(o.Wrap(answer(404)), httptest.NewRequest(fmt.Sprint("M", i), fmt.Sprint("/v2/keys", i), nil))
 	}
+	serve(o.Wrap(answer(503)), httptest.NewRequest(http.MethodPost, "/v3/kv/put", nil)) // as a gateway forwards it
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	serve(o.Wrap(answer(500)), httptest.NewRequestWithContext(gone, http.MethodDelete, "/v2/members/1", nil))
@@ -51,12 +53,26 @@ func TestRequestMetrics(t *testing.T) {
 		`witan_http_requests_total{code="499",method="DELETE",route="/v2/members"} 1`,
 		`witan_http_requests_total{code="500",method="GET",route="/v2/backup"} 1`,
 		`witan_http_request_duration_seconds_count{code="200",method="PUT",route="/v2/keys"} 1`,
+		`grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1`,
 		`etcd_http_received_total{method="PUT"} 3`,
 		`etcd_http_failed_total{code="412",method="PUT"} 1`,
 		`etcd_http_successful_duration_second_bucket{method="PUT",le="10"} 2`,
 	} {
 		if !strings.Contains(metrics, want+"\n") {
 			t.Errorf("/metrics lacks %s", want)
+		}
+	}
+}
+
+func TestEtcdsLeaderIsThatOfV3(t *testing.T) {
+	o := New(Config{})
+	leads := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "witan_group_is_leader"}, []string{"group"})
+	o.Register(leads)
+	for value, group := range []string{"0", "flat"} {
+		leads.WithLabelValues(group).Set(float64(value))
+		metrics := serve(http.HandlerFunc(o.ServeMetrics), httptest.NewRequest(http.MethodGet, "/metrics", nil)).Body.String()
+		if !strings.Contains(metrics, fmt.Sprintln("\netcd_server_is_leader", value)) {
+			t.Errorf("etcd_server_is_leader does not follow group %s", group)
 		}
 	}
 }

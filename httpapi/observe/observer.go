@@ -44,6 +44,10 @@ type Observer struct {
 	requests *requestMetrics
 	calls    *callMetrics
 
+	// httpCalls are in the registry unserved, from which metrics are only derived.
+	httpCalls *callMetrics
+	unserved  *prometheus.Registry
+
 	// epoch is what durations are measured from: time.Since reads one clock,
 	// and time.Now two.
 	epoch time.Time
@@ -56,7 +60,7 @@ func New(c Config) *Observer {
 		always:   c.Logger.Level(zerolog.InfoLevel),
 		registry: prometheus.NewRegistry(),
 		requests: newRequestMetrics(),
-		calls:    newCallMetrics(),
+		unserved: prometheus.NewRegistry(),
 		epoch:    time.Now(),
 	}
 	o.log = o.level.control(c.Logger)
@@ -66,7 +70,7 @@ func New(c Config) *Observer {
 		ConstLabels: prometheus.Labels{"version": c.Version, "commit": c.Commit},
 	})
 	build.Set(1)
-	o.Register(o.calls.durations, o.calls.started, o.calls.received, o.calls.sent)
+	o.calls, o.httpCalls = newCallMetrics(o.registry), newCallMetrics(o.unserved)
 	o.Register(build, o.requests.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return o
 }

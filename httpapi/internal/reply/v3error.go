@@ -32,8 +32,20 @@ func (e *V3Error) Append(b []byte) []byte {
 	return append(strconv.AppendInt(append(b, `,"code":`...), int64(e.Code), 10), '}')
 }
 
+// Record tells the metrics of w's request that it ends with e. The status does not tell the code, and a
+// stream has sent its status long before.
+func (e *V3Error) Record(w http.ResponseWriter) {
+	switch w := w.(type) {
+	case interface{ RecordCode(int) }:
+		w.RecordCode(e.Code)
+	case interface{ Unwrap() http.ResponseWriter }:
+		e.Record(w.Unwrap())
+	}
+}
+
 // Write responds with e.
 func (e *V3Error) Write(w http.ResponseWriter) {
+	e.Record(w)
 	SetRetryAfter(w.Header(), e.RetryAfter)
 	Document(w, e.Status, e.Append(nil))
 }

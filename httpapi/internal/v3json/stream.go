@@ -52,7 +52,7 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request, m *method) 
 	if r.ContentLength >= 0 {
 		t.bodyEnded()
 	}
-	s.run(ctx, cancel, m, t)
+	s.run(ctx, cancel, w, m, t)
 	if t.stop != nil {
 		t.stop()
 	}
@@ -121,7 +121,7 @@ func (t *exchange) sendInParts(write func(io.Writer) error) error {
 
 // run calls m, and sends its error as the last message. When it returns, ctx is canceled and t is no
 // longer in use, although goroutines of the service may still call the stream.
-func (s *Server) run(ctx context.Context, cancel context.CancelFunc, m *method, t transport) {
+func (s *Server) run(ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, m *method, t transport) {
 	st := &stream{server: s, ctx: ctx, transport: t, manyRequests: m.stream.ClientStreams}
 	st.input = input{from: t, limit: s.maxText(), share: s.config.Memory.Share()}
 	st.requests = json.NewDecoder(&st.input)
@@ -129,7 +129,9 @@ func (s *Server) run(ctx context.Context, cancel context.CancelFunc, m *method, 
 	defer context.AfterFunc(s.config.Closing, cancel)()
 	info := &grpc.StreamServerInfo{FullMethod: m.name, IsClientStream: m.stream.ClientStreams, IsServerStream: true}
 	if err := s.services.Stream(m.service, st, info, m.stream.Handler); err != nil {
-		st.sendError(v3http.ErrorOf(err))
+		e := v3http.ErrorOf(err)
+		e.Record(w)
+		st.sendError(e)
 	}
 }
 

@@ -45,7 +45,7 @@ func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request, m *metho
 	// the client's close frame waits until the call has sent its last message.
 	ws.SetPingHandler(func(data string) error { return ws.WriteControl(websocket.PongMessage, []byte(data), time.Time{}) })
 	ws.SetCloseHandler(func(int, string) error { return nil })
-	s.run(ctx, cancel, m, socket{ws, websocket.JoinMessages(ws, ""), cancel})
+	s.run(ctx, cancel, w, m, socket{ws, websocket.JoinMessages(ws, ""), cancel})
 	_ = ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""), time.Time{}) // the client may be gone
 	return nil
 }
