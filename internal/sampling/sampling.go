@@ -1,8 +1,8 @@
-// Package traffic samples the requests of a member by user, address, operation and prefix, for /v2/traffic.
+// Package sampling counts the requests of a member by user, address, operation and prefix, for /v2/traffic.
 //
 // Requests are counted only during a sample. Watches are always registered, because a leaked watch was
 // opened long before anybody looks.
-package traffic
+package sampling
 
 import (
 	"context"
