@@ -4794,6 +4794,14 @@ components:
             last: { type: string, format: date-time, description: Missing if no good backup is known. }
             intervalSeconds: { type: number }
             failures: { type: integer, format: int64 }
+        archive:
+          type: object
+          description: Missing unless the member has `--backup-continuous`.
+          required: [ageSeconds, late, failures]
+          properties:
+            ageSeconds: { type: number, description: The time whose writes would be lost with all machines. It is below 10 while all is well. }
+            late: { type: boolean, description: Whether the age is above 30 seconds. A finding then gives the cause. }
+            failures: { type: integer, format: int64, description: Failed uploads and gaps since `startTime`. }
         traffic:
           type: object
           description: Requests for keys and leases since `startTime`, without those that wait on purpose.

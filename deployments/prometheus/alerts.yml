@@ -72,6 +72,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Writes through {{ $labels.instance }} are slow.'
+          description: '`witanctl top` shows who causes the load.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanslowwrites
 
       - alert: WitanSlowDisk
@@ -80,6 +81,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.instance }} is slow.'
+          description: '`witanctl top` shows who causes the load.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanslowdisk
 
       - alert: WitanDiskLow
@@ -88,6 +90,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.instance }} is filling up.'
+          description: '`witanctl du` shows which keys take the space.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witandisklow
 
       - alert: WitanReadOnly
@@ -96,6 +99,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses writes because its disk is nearly full.'
+          description: '`witanctl du` shows which keys take the space.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanreadonly
 
       - alert: WitanQuotaLow
@@ -104,6 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The v3 keys on {{ $labels.instance }} take more than 80 % of their quota.'
+          description: '`witanctl du` shows which keys take the space.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanquotalow
 
       - alert: WitanNoSpace
@@ -112,6 +117,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses v3 puts with the alarm NOSPACE.'
+          description: '`witanctl du` shows which keys take the space.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannospace
 
       - alert: WitanCorruptAlarm
@@ -137,6 +143,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no recent backup.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannorecentbackup
+
+      - alert: WitanArchiveBehind
+        expr: witan_archive_age_seconds > 30
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The archive of {{ $labels.instance }} lacks recent writes.'
+          description: '`witanctl doctor` gives the cause.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanarchivebehind
 
       - alert: WitanFileDescriptorsLow
         expr: process_open_fds{job=~".*witan.*"} / process_max_fds > 0.8

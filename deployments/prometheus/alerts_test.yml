@@ -236,6 +236,19 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="WitanNoRecentBackup", instance="bad"}', value: 1 }]
 
+  - name: WitanArchiveBehind
+    interval: 1m
+    input_series:
+      - { series: 'witan_archive_age_seconds{job="witan", instance="bad"}', values: 40+60x30 }
+      - { series: 'witan_archive_age_seconds{job="witan", instance="good"}', values: 9 69 129 3 8 5 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="WitanArchiveBehind", instance="bad"}', value: 1 }
+
   - name: WitanFileDescriptorsLow
     interval: 1m
     input_series:

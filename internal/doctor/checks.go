@@ -23,6 +23,12 @@ const (
 	maxFilesInUse   = 0.8 // of the limit
 )
 
+// Endings of advice, which name the command that finds the cause.
+const (
+	seeSizes = " To see which keys take the space: witanctl du"
+	seeLoad  = " To see who causes the load: witanctl top"
+)
+
 // Diagnose returns the findings on the members of a Survey. gateways has the metrics of gateways by their URLs.
 func Diagnose(ctx context.Context, asker Asker, members []*Member, gateways map[string]string) Findings {
 	return diagnose(members, probeAccess(ctx, asker, members), gateways)
@@ -37,6 +43,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 		f.checkState(m, members)
 		f.checkResources(m)
 		f.checkV3(m)
+		f.checkArchive(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
@@ -140,16 +147,16 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 
 func (f *Findings) checkResources(m *Member) {
 	if free := m.metrics["witan_disk_free_bytes"]; m.metrics["witan_read_only"] > 0 {
-		f.add(Problem, m.label()+" refuses writes because its disk is nearly full", "Free some space or enlarge the disk.")
+		f.add(Problem, m.label()+" refuses writes because its disk is nearly full", "Free some space or enlarge the disk."+seeSizes)
 	} else if free < 2*m.metrics["witan_disk_required_bytes"] || free < m.metrics["witan_disk_size_bytes"]/20 {
-		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes.")
+		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes."+seeSizes)
 	}
 	const fsync = "witan_raft_log_fsync_duration_seconds"
 	if mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1); mean > maxFsyncSeconds {
-		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own.")
+		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own."+seeLoad)
 	}
 	if open, limit := m.metrics["process_open_fds"], m.metrics["process_max_fds"]; open > maxFilesInUse*limit {
-		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit (LimitNOFILE, ulimit -n).")
+		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit (LimitNOFILE, ulimit -n)."+seeLoad)
 	}
 	if interval := m.metrics["witan_backup_interval_seconds"]; interval > 0 && m.metrics["witan_backup_age_seconds"] > 2*interval {
 		f.add(Warning, m.label()+" has made no recent backup", "Its log says why. Make one now: witanctl backup")
@@ -162,7 +169,7 @@ func (f *Findings) checkSetup(members []*Member) {
 		if m.Version != "" {
 			versions[m.Version] = true
 		}
-		mayBackUp = mayBackUp || m.State != StateUnstarted && m.metrics == nil || m.metrics["witan_backup_interval_seconds"] > 0
+		mayBackUp = mayBackUp || m.State != StateUnstarted && m.metrics == nil || m.Archive != nil || m.metrics["witan_backup_interval_seconds"] > 0
 	}
 	if len(versions) > 1 {
 		f.add(Warning, "the members run different versions: "+strings.Join(slices.Sorted(maps.Keys(versions)), ", "), "Finish the upgrade.")

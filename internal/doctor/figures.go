@@ -23,6 +23,7 @@ type Figures struct {
 	V3            *V3Space      `json:"v3,omitempty"`
 	Certificates  []Certificate `json:"certificates"`
 	Backup        *Backup       `json:"backup,omitempty"` // nil without scheduled backups
+	Archive       *Archive      `json:"archive,omitempty"`
 	Traffic       Traffic       `json:"traffic"`
 }
 
@@ -50,7 +51,7 @@ func (m *Member) report() MemberReport {
 	r.Figures = &Figures{
 		Version: m.Version, StartTime: m.started, Index: m.Index, Lag: m.Lag, SizeBytes: m.SizeBytes, MemoryBytes: m.MemoryBytes,
 		DiskBytes: uint64(m.metrics["witan_disk_size_bytes"]), DiskFreeBytes: uint64(m.metrics["witan_disk_free_bytes"]),
-		V3: m.v3(), Certificates: certificatesOf(m.metricsText), Backup: m.backup(), Traffic: trafficOf(m.metricsText),
+		V3: m.v3(), Certificates: certificatesOf(m.metricsText), Backup: m.backup(), Archive: m.Archive, Traffic: trafficOf(m.metricsText),
 	}
 	return r
 }

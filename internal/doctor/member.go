@@ -44,6 +44,7 @@ type Member struct {
 	Upgrade     *Upgrade  `json:"upgrade,omitempty"`
 	V3          *V3Space  `json:"v3,omitempty"`      // only after AddV3Status
 	CatchUp     []string  `json:"catchUp,omitempty"` // the progress of its snapshots, in words
+	Archive     *Archive  `json:"archive,omitempty"` // nil without --backup-continuous
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum

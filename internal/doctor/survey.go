@@ -177,6 +177,7 @@ func (m *Member) readMetrics(text string) {
 	}
 	m.SizeBytes = uint64(m.metrics["witan_store_size_bytes"] + m.metrics["witan_raft_log_size_bytes"])
 	m.MemoryBytes = uint64(m.metrics["process_resident_memory_bytes"])
+	m.Archive = archiveOf(m.metrics)
 }
 
 func measureLag(members []*Member) {

@@ -35,6 +35,7 @@ leads, its v2 index, how many log entries it lags behind, its size on disk and i
 memory. A learner has "(learner)" in place of its groups. A terminal also shows
 the newest cluster version that each supports. Two last lines have the state of
 both APIs, and the cluster's version with the members for which the next waits.
+A member with --backup-continuous has a line with the age of its archive.
 The exit code is 5 unless all members are ready.
 
 With --api 3 these follow the groups: the revision, the oldest that can be read,
@@ -137,6 +138,7 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 			app.Warnf("%s.", summary)
 		}
 	}
+	printArchives(app, members)
 	printBothAPIs(app, members)
 	switch u := doctor.BestView(members); {
 	case u != nil && app.Pretty():
@@ -145,6 +147,21 @@ func printStatus(app *cli.App, members []*doctor.Member) error {
 		app.Warnf("%s", u.Summary())
 	}
 	return nil
+}
+
+// printArchives gives the age of each archive. Programs parse the lines of a pipe, so there it goes to standard error.
+func printArchives(app *cli.App, members []*doctor.Member) {
+	for _, m := range members {
+		switch {
+		case m.Archive == nil:
+		case !app.Pretty():
+			app.Warnf("%s.", m.ArchiveSummary())
+		case m.Archive.Late:
+			fmt.Fprintln(app.Stdout, app.Paint(cli.Red, m.ArchiveSummary()+"; 'witanctl doctor' says why."))
+		default:
+			fmt.Fprintln(app.Stdout, m.ArchiveSummary()+".")
+		}
+	}
 }
 
 // printBothAPIs says how far each API is, since the table has the figures of only one. The columns of a

@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"fmt"
+	"math"
+	"time"
+)
+
+// maxArchiveAge is the age from which an archive is late, here and in the alert WitanArchiveBehind. It leaves room
+// for an upload that succeeds at its second try.
+const maxArchiveAge = 30 * time.Second
+
+// Archive is the state of a member's continuous backup. It comes from /metrics, which anyone may read, so it has
+// neither the archive's location nor the text of an error.
+type Archive struct {
+	AgeSeconds float64 `json:"ageSeconds"`
+	Late       bool    `json:"late"`
+	Failures   uint64  `json:"failures"`
+
+	failing bool // the last upload has failed
+}
+
+// archiveOf returns nil for a member without --backup-continuous.
+func archiveOf(metrics map[string]float64) *Archive {
+	age, archives := metrics["witan_archive_age_seconds"]
+	if !archives {
+		return nil
+	}
+	return &Archive{
+		AgeSeconds: math.Round(age*10) / 10,
+		Late:       age > maxArchiveAge.Seconds(),
+		Failures:   uint64(metrics["witan_archive_failures_total"]),
+		failing:    metrics["witan_archive_failing"] > 0,
+	}
+}
+
+// ArchiveSummary gives the age of the member's archive in words. The member must have an Archive.
+func (m *Member) ArchiveSummary() string {
+	return fmt.Sprintf("%s has an archive that is %v old", m.label(), time.Duration(m.Archive.AgeSeconds)*time.Second)
+}
+
+// checkArchive reports a late archive with its cause.
+func (f *Findings) checkArchive(m *Member) {
+	switch a := m.Archive; {
+	case a == nil || !a.Late:
+	case a.failing:
+		f.add(Warning, m.ArchiveSummary()+": its uploads fail",
+			"Its log has the error. Check the space, permissions and credentials of --backup-dir or --backup-to. Meanwhile: witanctl backup")
+	case m.leaderless:
+		f.add(Warning, m.ArchiveSummary()+": it has no quorum", "The archive catches up when the member does.")
+	default:
+		f.add(Warning, m.ArchiveSummary()+": an upload has not finished",
+			"A large base takes time. If this lasts, check the disk of --backup-dir or the link to the bucket. Meanwhile: witanctl backup")
+	}
+}
