@@ -87,9 +87,7 @@ func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients
 		return err
 	}
 	g.Follow(peers)
-	for _, l := range clients {
-		l.announce(s.log)
-	}
+	s.announcePorts(clients, nil)
 	// A gateway may start before its members, so it does not wait for them. /readyz reports them.
 	if err := systemd.Notify("READY=1"); err != nil {
 		s.log.Warn().Err(err).Msg("systemd was not told that the gateway is ready")

@@ -13,12 +13,29 @@ const usageLine = `usage: witan [--name=value …]; witan --help lists the setti
 func writeHelp(w io.Writer) {
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 and v3 APIs.
 
+Examples:
+  witan                            one member; its console is at http://localhost:2379/ui/
+  witan --data-dir data --backup-dir backups
+                                   the same, with scheduled backups
+  witan init --address 10.0.0.1    prepare a cluster with TLS and users, then on each machine:
+  witan --cluster-key cluster.key --address ITS-ADDRESS --join 10.0.0.1
+
+The flags that most people need:
+  where the data is        --data-dir
+  a secure cluster         --cluster-key, --address, --join
+  another port             --listen-client-urls, --advertise-client-urls, --listen-peer-urls
+  backups                  --backup-dir
+  the settings in effect   --print-config
+
+To read and write keys, use witanctl.
+
 usage: witan [--name=value …]
        witan init --address HOST                     create a cluster with TLS and users
        witan cert NAME --cluster-key FILE            a certificate for a user or a gateway
        witan rotate-key --cluster-key FILE           replace the cluster key
        witan health [--endpoints URL,URL]            ask whether members are ready
        witan completion bash|zsh|fish                print a completion script
+       witan version                                 print the version
        witan man                                     print the manual page
        witan restore FILE [--name=value …]           a member's data of a backup
        witan snapshot restore|status FILE            the commands of etcdutl

@@ -9,10 +9,10 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
-	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster"
@@ -35,11 +35,39 @@ func (p port) withTLS(l net.Listener, cr *credentials) net.Listener {
 	return cr.clients.Listen(l, p.HTTP)
 }
 
-// announce logs the URLs that the port serves.
-func (p port) announce(log zerolog.Logger) {
-	for _, u := range p.URLs(p.Addr()) {
-		log.Info().Msgf("ready to serve client requests on %s", u)
+// announcePorts logs the URLs that clients can use, and then the console's.
+func (s *service) announcePorts(clients []port, advertised []string) {
+	var served []string
+	for _, p := range clients {
+		served = append(served, p.URLs(p.Addr())...)
 	}
+	for _, u := range served {
+		s.log.Info().Msgf("ready to serve client requests on %s", u)
+	}
+	if u := browserURL(served, advertised); u != "" && s.cfg.Console {
+		s.log.Info().Msgf("the console is at %s/ui/", u)
+	}
+}
+
+// browserURL returns a client URL that a browser can open, or "" if only Unix sockets are served. An advertised
+// URL replaces a wildcard address, and an https address, because the certificate may have only the advertised name.
+func browserURL(served, advertised []string) string {
+	isWeb := func(u string) bool { return strings.HasPrefix(u, "http") }
+	for _, raw := range served {
+		u, err := url.Parse(raw)
+		if err != nil || !isWeb(raw) {
+			continue
+		}
+		wildcard := net.ParseIP(u.Hostname()).IsUnspecified()
+		if i := slices.IndexFunc(advertised, isWeb); i >= 0 && (wildcard || u.Scheme == "https") {
+			return advertised[i]
+		}
+		if wildcard {
+			u.Host = net.JoinHostPort("localhost", u.Port())
+		}
+		return u.String()
+	}
+	return ""
 }
 
 // withChosenPorts returns the advertised URLs with the port that the system has chosen in place of 0. Of the

@@ -105,3 +105,17 @@ func TestChosenPortsAreAdvertised(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestBrowserURL(t *testing.T) {
+	for _, c := range []struct{ served, advertised, want string }{
+		{"http://127.0.0.1:1", "http://localhost:2379", "http://127.0.0.1:1"},
+		{"http://[::]:1", "unix://a:1 http://kv.example:1", "http://kv.example:1"},
+		{"https://127.0.0.1:1", "https://kv.example:1", "https://kv.example:1"},
+		{"unix://a:1 http://0.0.0.0:1", "", "http://localhost:1"},
+		{"unix://a:1", "http://localhost:2379", ""},
+	} {
+		if got := browserURL(strings.Fields(c.served), strings.Fields(c.advertised)); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

@@ -33,6 +33,7 @@ func subcommands() []subcommand {
 		{name: "recover", help: recoverHelp},
 		{name: "verify", help: verifyHelp},
 		{name: "completion", help: completionHelp},
+		{name: "version", help: versionHelp},
 		{name: "man", help: manHelp},
 	}
 }

@@ -244,15 +244,12 @@ func (m *member) announce() {
 	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
 		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())
 	claimed := m.node.EtcdVersion()
-	m.log.Info().Msgf("etcdserver: set the initial cluster version to %s", etcdversion.Series(claimed))
-	m.log.Info().Msgf("etcdserver: enabled capabilities for version %s", etcdversion.Series(claimed))
+	m.log.Info().Msgf("etcdserver: set the initial cluster version to %[1]s; etcdserver: enabled capabilities for version %[1]s", etcdversion.Series(claimed))
 	if m.cfg.EtcdVersion == "" && claimed == etcdversion.V2 {
 		m.log.Info().Str("help", "to move them to the separate key space of v3, restart all members with --etcd-version="+etcdversion.V3).
 			Msg("/version says 2.3.8, because this cluster began without the v3 API; programs that choose their API by it stay with their keys in v2")
 	}
-	for _, l := range m.clients {
-		l.announce(m.log)
-	}
+	m.announcePorts(m.clients, m.cfg.AdvertiseClient)
 	if err := systemd.Notify("READY=1"); err != nil {
 		m.log.Warn().Err(err).Msg("systemd was not told that the member is ready")
 	}

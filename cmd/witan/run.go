@@ -33,6 +33,8 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return runHealth(ctx, args[1:], env, stdout, stderr)
 		case "completion":
 			return runCompletion(args[1:], stdout, stderr)
+		case "version":
+			return runVersion(args[1:], stdout, stderr)
 		case "man":
 			return runMan(args[1:], stdout, stderr)
 		case "restore":

@@ -2,13 +2,34 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
 	"runtime"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/etcdversion"
 )
+
+const versionHelp = `witan version prints the release and the commit of this program.
+witan --version prints them in etcd's format, for scripts that were written for etcd.
+
+usage: witan version
+`
+
+// runVersion is `witan version`.
+func runVersion(args []string, stdout, stderr io.Writer) int {
+	switch {
+	case len(args) == 0:
+		fmt.Fprintf(stdout, "witan %s (commit %s, %s, %s/%s)\n", version, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	case isHelpFlag(args[0]):
+		fmt.Fprint(stdout, versionHelp)
+	default:
+		return reportError(stderr, &config.UsageError{Err: errors.New("version takes no arguments")})
+	}
+	return exitOK
+}
 
 // writeVersion prints the same lines as etcd, because harnesses parse the first one, and then
 // witan's own version. claimed is --etcd-version, and calledAs the program's argv[0].

@@ -49,7 +49,7 @@ var earlyReleases = map[string]string{"8e1d572": "0.1.0", "e413b1c": "0.2.0", "4
 // ReleaseName returns the name of the release whose members report the given version.
 // It returns any other version unchanged, such as that of a modified checkout.
 func ReleaseName(reported string) string {
-	commit := reported
+	commit := strings.TrimPrefix(reported, "v0.0.0-SNAPSHOT-") // from make release
 	if match := pseudoVersion.FindStringSubmatch(reported); match != nil {
 		commit = match[1]
 	}

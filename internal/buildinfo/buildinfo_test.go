@@ -28,7 +28,7 @@ func TestCommit(t *testing.T) {
 }
 
 func TestReleaseName(t *testing.T) {
-	want := map[string]string{"48faa22c": "0.3.0", "v0.0.0-20261229140129-79228f900000": "0.4.0"}
+	want := map[string]string{"48faa22c": "0.3.0", "v0.0.0-SNAPSHOT-e413b1c": "0.2.0", "v0.0.0-20261229140129-79228f900000": "0.4.0"}
 	for _, unchanged := range []string{"", Version, "unreleased", "0123456", "79228f90-dirty"} {
 		want[unchanged] = unchanged
 	}

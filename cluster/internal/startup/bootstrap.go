@@ -81,6 +81,6 @@ func (s *starter) saveBootstrapID() error {
 	if bootstrapID == 0 {
 		return nil
 	}
-	s.cfg.Log.Info().Str("founding", peer.Target(bootstrapID)).Msg("the founding of the cluster is known")
+	s.cfg.Log.Debug().Str("founding", peer.Target(bootstrapID)).Msg("the founding of the cluster is known")
 	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.BootstrapID = bootstrapID })
 }

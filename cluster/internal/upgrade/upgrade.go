@@ -43,7 +43,8 @@ type Config struct {
 
 // Upgrader is one member's part in raising the version. It is safe for concurrent use.
 type Upgrader struct {
-	cfg Config
+	cfg    Config
+	waited bool // the log has said that the version waits for a member; only Run uses it
 
 	mu        sync.Mutex // no other lock is taken under it
 	directory int        // the version that the data directory requires
@@ -94,7 +95,9 @@ func (u *Upgrader) Run(ctx context.Context) {
 		table := state.Table()
 		if v := table.ClusterVersion(); v > version {
 			version = v
-			u.cfg.Log.Info().Int("version", version).Msg("the cluster's version has risen")
+			if !u.cfg.Founding || u.waited { // every new cluster rises at once, which is no news
+				u.cfg.Log.Info().Int("version", version).Msg("the cluster's version has risen")
+			}
 		}
 		err := u.round(ctx, &table)
 		if err != nil {
@@ -160,7 +163,7 @@ func (u *Upgrader) promise(version int) error {
 	}
 	switch {
 	case version > directory && u.cfg.Founding:
-		log.Info().Msg("all members support a newer cluster version; from now on earlier releases refuse this data directory")
+		log.Debug().Msg("all members support a newer cluster version; from now on earlier releases refuse this data directory")
 	case version > directory:
 		log.Warn().Str("help", "to go back, restore a backup with that release; to keep the way open in other clusters, set "+HoldSetting(directory)+" before their upgrade").
 			Msgf("the way back to release %s is closed: all members support a newer cluster version, so from now on earlier releases refuse this data directory",
@@ -188,6 +191,7 @@ func (u *Upgrader) recordWaits(version int, waits []Wait) {
 	u.mu.Unlock()
 	for _, w := range waits {
 		if (w.Reason == OlderBinary || w.Reason == Held) && !slices.Contains(before, w) {
+			u.waited = true
 			u.cfg.Log.Info().Int("version", version).Str("member", peer.Target(w.ID)).Str("name", w.Name).Str("reason", string(w.Reason)).
 				Msg("the cluster's version waits for a member")
 		}

@@ -22,8 +22,8 @@ type CorruptCheck struct {
 type corruptCheckFlags struct {
 	_ section `title:"Comparison of the members' data" env:"WITAN ETCD"`
 
-	Interval string `flag:"corrupt-check-time" help:"time between two comparisons, 0 for none (default 1m); CompactHashCheck=true in --feature-gates lowers it to --compact-hash-check-time"`
-	AtStart  bool   `flag:"initial-corrupt-check" help:"compare before serving; the same as InitialCorruptCheck in --feature-gates"`
+	Interval string `flag:"corrupt-check-time" help:"time between two comparisons of the members' data, 0 for none (default 1m); CompactHashCheck=true in --feature-gates lowers it to --compact-hash-check-time"`
+	AtStart  bool   `flag:"initial-corrupt-check" help:"compare this member's data with the others' before serving; the same as InitialCorruptCheck in --feature-gates"`
 }
 
 // shownFlags returns the flags of c for output, which include corruptCheckFlags.

@@ -26,7 +26,7 @@ type DNS struct {
 
 	MaxStale     time.Duration `flag:"dns-max-stale" help:"answer SERVFAIL after this long without a quorum, such as 5s, 0 for never"`
 	MaxRecords   int           `flag:"dns-max-records" validate:"min=0,max=1000" help:"most records in an answer, drawn by weight, 0 for all"`
-	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"the same for A and AAAA records only; with 1, glibc's clients follow the weights"`
+	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"most A or AAAA records in an answer, 0 for --dns-max-records; with 1, glibc's clients follow the weights"`
 }
 
 // dnsGuest is the --dns-user that stands for a caller without credentials.

@@ -72,7 +72,7 @@ type Config struct {
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
 	Discovery         string `flag:"discovery" path:"true" help:"URL where the first members find each other"`
-	DiscoveryProxy    string `flag:"discovery-proxy" path:"true" help:"HTTP proxy to reach it through"`
+	DiscoveryProxy    string `flag:"discovery-proxy" path:"true" help:"HTTP proxy through which to reach --discovery"`
 	DiscoveryFallback string `flag:"discovery-fallback" default:"proxy" validate:"oneof=proxy exit" help:"proxy or exit, when the cluster is full"`
 	DiscoverySRV      string `flag:"discovery-srv" help:"DNS domain whose SRV records name the first members"`
 	DiscoverySRVName  string `flag:"discovery-srv-name" help:"suffix of the service name to ask for"`
@@ -111,7 +111,7 @@ type Config struct {
 
 	EtcdVersion     string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
 	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
-	BackupTo        string        `flag:"backup-to" path:"true" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
+	BackupTo        string        `flag:"backup-to" path:"true" help:"where to put scheduled backups in S3: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
 	BackupKeep      int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
 	SnapshotFormat  string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`
@@ -119,8 +119,8 @@ type Config struct {
 	EventHistory    int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
 	MaxValueBytes   int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
 	MaxBatchBytes   int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
-	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default what the cgroup or the machine allows)"`
-	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
+	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`
+	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with --initial-cluster-state=auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
 
 	DNS    DNS
 	Limits Limits

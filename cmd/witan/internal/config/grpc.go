@@ -20,7 +20,7 @@ type GRPC struct {
 	Streams      uint          `flag:"max-concurrent-streams" default:"4294967295" help:"open calls of one gRPC connection"`
 	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"shortest time between two pings of a client, 0 for any"`
 	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"silence after which a client is pinged, 0 for never"`
-	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"time for the answer to that ping, 0 for no pings"`
+	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"time for a client to answer a ping, 0 for no pings"`
 	SlowCall     time.Duration `flag:"warning-unary-request-duration" alias:"experimental-warning-unary-request-duration" default:"300ms" help:"log a request that takes longer, 0 for none"`
 	JSON         bool          `flag:"enable-grpc-gateway" default:"true" help:"serve the v3 API as JSON too"`
 }
