@@ -4,12 +4,15 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unreleased)
-COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null || echo unknown)
+VERSION ?= $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' internal/buildinfo/buildinfo.go)
+COMMIT  ?= $(shell git describe --always --dirty --exclude '*' 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
 # The CPU profile for profile-guided optimisation (make profile).
 PROFILE := cmd/witan/load.pgo
+
+# Go would apply the profile to tests and tools too, and compile every library once more. BUILD_FLAGS overrides this.
+export GOFLAGS := $(filter-out -pgo=off,$(shell go env GOFLAGS 2>/dev/null)) -pgo=off
 
 # These tags leave out two features of libraries that call methods by name. With either, the linker keeps every
 # exported method, and each member has 5 MiB more in memory.
@@ -35,7 +38,7 @@ LEAN := $(REUSE_MEMORY) $(IN_MEMORY)
 
 GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go docs/api.md docs/cli.md docs/configuration.md
 
-# The last release.
+# The commit of the last release.
 RELEASE := $(shell awk '/^[0-9a-f]/ { last = $$1 } END { print last }' scripts/releases.txt 2>/dev/null)
 
 LINT_VERSION := 2.15.0
@@ -85,6 +88,10 @@ endif
 .PHONY: build
 build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
+
+.PHONY: install
+install: build ## put witan and witanctl on the PATH (BINDIR=/opt/bin for another directory)
+	@scripts/install.sh "$(patsubst ~/%,$(HOME)/%,$(BINDIR))"
 
 # The tests of the product. Those of the programs under scripts are left to make test-large.
 # The short packages of internal come last, so that no core is idle at the end.
@@ -180,7 +187,7 @@ check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes: e2e test-large conformance v3test torture
 
 .PHONY: long
-long: kubernetes deploytest firefox deadclients drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
+long: actionlint kubernetes deploytest firefox deadclients drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -199,8 +206,16 @@ lint: $(LINT) ## run golangci-lint
 	$(QUICK) $(LEAN) $(LINT) run
 
 .PHONY: shellcheck
-shellcheck: ## check the shell scripts of the examples
-	shellcheck scripts/examples/*.sh
+shellcheck: ## check the shell scripts of the examples, make install and make tags
+	shellcheck scripts/examples/*.sh scripts/install.sh scripts/tags.sh
+
+.PHONY: actionlint
+actionlint: bin/tools/actionlint ## check the workflows in .github
+	$< .github/workflows/*.yml
+
+.PHONY: govulncheck
+govulncheck: bin/tools/govulncheck ## look for known vulnerabilities in the programs and the Go client; it needs the internet
+	CGO_ENABLED=0 $< -tags $(TAGS) ./cmd/... ./openapi/...
 
 # Debian's ESLint finds its own modules only through NODE_PATH, and its default format needs more packages.
 .PHONY: console
@@ -347,8 +362,14 @@ bin/witan-torture:
 
 bin/witan-$(RELEASE):
 	source=$$(scripts/release-source.sh $(RELEASE)); \
-	make -C "$$source" build VERSION=$(RELEASE) COMMIT=$(RELEASE); \
+	make -C "$$source" build VERSION=$$(awk '/^$(RELEASE)/ { print $$2 }' scripts/releases.txt) COMMIT=$(RELEASE); \
 	cp "$$source/bin/witan" $@
+
+bin/tools/actionlint:
+	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+bin/tools/govulncheck:
+	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 bin/tools/oasdiff:
 	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0

@@ -1,4 +1,4 @@
-# Builds witan from source. The image has two static binaries, links with etcd's names, and nothing else.
+# Builds witan from source. The image has two static binaries, their licenses, links with etcd's names, and nothing else.
 # From the root of the repository: docker build --file deployments/Dockerfile .
 ARG GO_IMAGE=golang:1.26
 
@@ -8,13 +8,16 @@ ENV CGO_ENABLED=0
 WORKDIR /volume
 WORKDIR /src
 COPY . .
-RUN ["go", "build", "-trimpath", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
+RUN ["go", "run", "./scripts/notices", "/NOTICES.txt"]
+# The flags are those of the Makefile.
+RUN ["go", "build", "-trimpath", "-pgo=cmd/witan/load.pgo", "-tags=grpcnotrace,validator_novalidatefn", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
 
 FROM scratch
 
 # Empty directories for the data and the cluster key: a new volume takes its owner from them.
 COPY --from=build --chown=65532:65532 /volume /var/lib/witan
 COPY --from=build --chown=65532:65532 /volume /etc/witan
+COPY --from=build /NOTICES.txt /usr/share/doc/witan/
 COPY --from=build /out/ /usr/local/bin/
 COPY deployments/links/ /usr/local/bin/
 

@@ -1,5 +1,5 @@
-# Three members with three key groups, for docker-compose 1.29 and docker compose.
-# `docker-compose up` builds and starts them; docs/containers.md shows what else to do.
+# Three members with three key groups. The file also works with Compose 1.29.
+# `docker compose up` builds and starts them; docs/containers.md shows what else to do.
 # DEMO_PORT1 to DEMO_PORT5 and DEMO_DNS_PORT choose other ports on the host, GO_IMAGE another image to compile in.
 
 x-member: &member

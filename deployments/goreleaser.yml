@@ -1,15 +1,17 @@
-# `make release` runs this as a dry run. To publish a tagged commit as a draft:
-# GITHUB_TOKEN=... make release ARGS=--snapshot=false
+# `make release` runs this as a dry run. .github/workflows/release.yml publishes a tag with it.
 version: 2
 project_name: witan
 dist: bin/release
+
+snapshot:
+  version_template: "{{ .Env.VERSION }}"
 
 # The packages come from `make packages`, so that a release has the ones that are tested.
 before:
   hooks:
     - rm -rf bin/packages
-    - make packages ARCH=amd64 VERSION=v{{ .Version }}
-    - make packages ARCH=arm64 VERSION=v{{ .Version }}
+    - make packages ARCH=amd64 VERSION={{ .Version }}
+    - make packages ARCH=arm64 VERSION={{ .Version }}
 
 builds:
   - &build
@@ -19,7 +21,7 @@ builds:
     targets: [linux_amd64, linux_arm64, darwin_arm64]
     env: [CGO_ENABLED=0]
     flags: [-trimpath, "-pgo={{ .Env.PROFILE }}", "-tags={{ .Env.TAGS }}"]
-    ldflags: ["-s -w -X main.version=v{{ .Version }} -X main.commit={{ .ShortCommit }}"]
+    ldflags: ["-s -w -X main.version={{ .Version }} -X main.commit={{ .ShortCommit }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
   - <<: *build
     id: witanctl
@@ -53,5 +55,7 @@ changelog:
 
 release:
   draft: true
+  replace_existing_draft: true # from a run that failed
+  prerelease: auto
   github: {owner: witan-kv, name: witan}
   extra_files: [{glob: bin/packages/*}]

@@ -19,6 +19,8 @@ image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	mkdir -p $</volume
 	cp -RPf deployments/links $</
 	chmod 0755 $</*
+	$(QUICK) go run ./scripts/notices $</NOTICES.txt $(<F)
+	chmod 0644 $</NOTICES.txt
 	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 
 .PHONY: packages
@@ -38,7 +40,15 @@ reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries
 
 .PHONY: release
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
-	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+	PATH="$(CURDIR)/bin/tools:$$PATH" VERSION=$(VERSION:v%=%) PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+
+.PHONY: version
+version: ## print the version
+	@echo $(VERSION)
+
+.PHONY: tags
+tags: ## give each release in scripts/releases.txt its git tag
+	@scripts/tags.sh
 
 .PHONY: deploytest
 deploytest: PKG := ./scripts/deploytest
@@ -72,11 +82,13 @@ bin/share: build
 	  bin/$$name completion fish > $@/fish/vendor_completions.d/$$name.fish; \
 	done
 
-# The pages with links that work where they are installed, in bin/doc/package and bin/doc/archive.
+# The pages with links that work where they are installed, and the licenses, in bin/doc/package and bin/doc/archive.
 .PHONY: bin/doc
 bin/doc:
 	rm -rf $@
-	umask 022; $(QUICK) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT)) $@
+	umask 022; $(QUICK) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT:-dirty=)) $@
+	umask 022; $(QUICK) go run ./scripts/notices $@/package/NOTICES.txt $(notdir $(PLATFORMS)) windows-amd64
+	cp -p $@/package/NOTICES.txt $@/archive
 
 # Dates in packages and manual pages are those of the commit, so that builds are reproducible.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date +%s)
@@ -86,7 +98,7 @@ bin/tools/nfpm:
 	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
 
 bin/tools/goreleaser:
-	GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7
+	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7
 
 bin/tools/cyclonedx-gomod:
-	GOBIN="$(CURDIR)/$(@D)" go install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
+	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0

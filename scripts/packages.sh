@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# package_version turns the output of `git describe` into a version that dpkg
+# package_version turns a release's name, or the output of `git describe`, into a version that dpkg
 # and rpm sort correctly: 0.0.0~TIME.abc < 1.2.0~rc1 < 1.2.0 < 1.2.0+3.gabc.
 package_version() {
   if [[ $1 =~ ^v?[0-9]+\.[0-9]+ ]]; then

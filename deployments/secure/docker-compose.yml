@@ -1,5 +1,5 @@
-# Three members with TLS and users. Before the first `docker-compose up`, run
-# `docker-compose run --rm init`: see docs/containers.md.
+# Three members with TLS and users. Before the first `docker compose up`, run
+# `docker compose run --rm init`: see docs/containers.md.
 # DEMO_PORT1 to DEMO_PORT3 choose other ports on the host, IMAGE another image.
 
 x-member: &member

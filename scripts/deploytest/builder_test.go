@@ -5,6 +5,7 @@ package deploytest
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,12 @@ func importGoImage(t *testing.T, name string) {
 	goEnv := func(name string) string { return run(t, "go", "env", name) }
 	goroot, modules, cache := goEnv("GOROOT"), goEnv("GOMODCACHE"), goEnv("GOCACHE")
 	files := []string{goroot + "/VERSION", goroot + "/go.env", goroot + "/bin/go", goroot + "/lib", goroot + "/pkg", goroot + "/src"}
+	dockerfile, err := os.ReadFile(repository + "/deployments/Dockerfile")
+	must(t, err)
+	flags := regexp.MustCompile(`-(trimpath|pgo|tags)[^"]*`).FindAllString(string(dockerfile), -1)
 	list := func(format string) []string {
-		return strings.Fields(run(t, "env", "CGO_ENABLED=0", "go", "list", "-trimpath", "-deps", "-export", "-f", format, "./cmd/witan", "./cmd/witanctl"))
+		command := []string{"env", "CGO_ENABLED=0", "go", "list", "-deps", "-export", "-f", format}
+		return strings.Fields(run(t, slices.Concat(command, flags, []string{"./cmd/witan", "./cmd/witanctl"})...))
 	}
 	files = append(files, list("{{with .Module}}{{if not .Main}}{{.Dir}}{{end}}{{end}}")...)
 	files = append(files, cacheEntries(t, cache, list("{{.Export}}"))...)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestLongComposeUp runs `docker-compose up` in a copy of the files that git knows, with no image of
+// TestLongComposeUp runs `docker compose up` in a copy of the files that git knows, with no image of
 // witan on the machine. Only the image with the compiler is a stand-in.
 func TestLongComposeUp(t *testing.T) {
 	need(t, "a Docker engine", "docker", "info")
@@ -46,6 +46,8 @@ func TestE2EDockerfilesAgree(t *testing.T) {
 	release := strings.Join(strings.Split(run(t, "go", "list", "-m", "-f", "{{.GoVersion}}"), ".")[:2], ".")
 	wantText(t, read("deployments/Dockerfile"), "GO_IMAGE=golang:"+release+"\n")
 	wantText(t, read("deployments/docker-compose.yml"), "${GO_IMAGE:-golang:"+release+"}")
+	wantText(t, read(".github/workflows/ci.yml"), "golang:"+release+"-", `go-version: "`+release+`"`)
+	wantText(t, read(".github/workflows/release.yml"), `go-version: "`+release+`"`)
 }
 
 // TestLongComposeSecure runs deployments/secure as docs/containers.md says.

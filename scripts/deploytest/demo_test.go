@@ -158,7 +158,7 @@ func (d *demo) shell(t *testing.T, script string) string {
 	file, err := filepath.Abs(repository + "/" + d.dir + "/docker-compose.yml")
 	must(t, err)
 	program := strings.Join(d.program, " ") + " "
-	script = strings.NewReplacer("witan-demo", d.project, "witan-secure", d.project, "docker-compose exec witan", program+"exec -T witan", "docker-compose ", program).Replace(script)
+	script = strings.NewReplacer("witan-demo", d.project, "witan-secure", d.project, "docker compose exec witan", program+"exec -T witan", "docker compose ", program).Replace(script)
 	return run(t, slices.Concat([]string{"env", "-C", t.TempDir(), "COMPOSE_FILE=" + file}, d.env, []string{"sh", "-ec", script})...)
 }
 
@@ -217,6 +217,7 @@ func (d *demo) inspect(t *testing.T) {
 		}
 		return nil
 	})
+	run(t, "docker", "cp", container+":/usr/share/doc/witan/NOTICES.txt", t.TempDir())
 	// kubeadm's static pod finds its command in the PATH.
 	wantText(t, run(t, "docker", "exec", container, "etcd", "--version"), "etcd Version: 3.")
 	for _, link := range []string{"etcdctl", "etcdutl"} {

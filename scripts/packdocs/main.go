@@ -21,7 +21,7 @@ const repository = "https://github.com/witan-kv/witan"
 
 // shipped lists the files and directories that are copied.
 var shipped = []string{
-	"README.md", "CHANGELOG.md", "LICENSE", "docs", "openapi/openapi.yaml",
+	"README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs", "openapi/openapi.yaml",
 	"deployments/grafana", "deployments/kubernetes", "deployments/prometheus",
 }
 
@@ -31,7 +31,12 @@ type layout func(name string) string
 // layouts has the subdirectories of the output. In /usr/share/doc/witan the pages are at the top.
 var layouts = map[string]layout{
 	"archive": func(name string) string { return name },
-	"package": func(name string) string { return path.Join(".", strings.TrimPrefix(name, "docs")) },
+	"package": func(name string) string {
+		if name == "docs/README.md" {
+			return "index.md" // README.md is the project's
+		}
+		return path.Join(".", strings.TrimPrefix(name, "docs"))
+	},
 }
 
 // codeOrLink matches code, which stays as it is, or else the target of a link and its fragment.

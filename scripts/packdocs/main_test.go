@@ -10,9 +10,10 @@ import (
 )
 
 func TestRelink(t *testing.T) {
-	source := fstest.MapFS{"docs/a.md": {}, "docs/internals/b.md": {}, "README.md": {}, "store/DESIGN.md": {}, "deployments/grafana/witan.json": {}}
+	source := fstest.MapFS{"docs/README.md": {}, "docs/a.md": {}, "docs/internals/b.md": {}, "README.md": {}, "store/DESIGN.md": {}, "deployments/grafana/witan.json": {}}
 	for _, tt := range []struct{ page, text, want string }{
 		{"README.md", "[`a`](./docs/a.md#top)", "[`a`](a.md#top)"},
+		{"README.md", "[i](docs/README.md)", "[i](index.md)"},
 		{"docs/a.md", "[b](internals/b.md) [r](../README.md)", "[b](internals/b.md) [r](README.md)"},
 		{"docs/internals/b.md", "[g](../../deployments/grafana)", "[g](../deployments/grafana)"},
 		{"docs/a.md", "[s](../store/DESIGN.md#keys)", "[s](" + repository + "/blob/abc/store/DESIGN.md#keys)"},

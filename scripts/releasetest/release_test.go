@@ -60,7 +60,7 @@ func (r release) build(t *testing.T) string {
 	defer mu.(*sync.Mutex).Unlock()
 	source, _ := run(t, "../release-source.sh", r.commit)
 	bin := strings.TrimSpace(source) + "/bin/"
-	run(t, "env", "CGO_ENABLED=0", "GOGC=200", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false",
+	run(t, "env", "CGO_ENABLED=0", "GOGC=200", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false", "-pgo=off",
 		launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", bin, "./cmd/...")
 	return bin
 }

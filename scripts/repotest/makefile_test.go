@@ -1,9 +1,12 @@
 package repotest
 
 import (
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/launch"
 )
 
@@ -11,5 +14,24 @@ import (
 func TestBinariesAreBuiltWithTheFlagsOfTheMakefile(t *testing.T) {
 	if want := "\nQUICK_GCFLAGS := '" + launch.QuickFlag + "' '" + launch.QuickStdFlag + "'\n"; !strings.Contains(read(t, "Makefile"), want) {
 		t.Errorf("the Makefile lacks the line %q", want)
+	}
+}
+
+func TestImageIsBuiltWithTheFlagsOfTheMakefile(t *testing.T) {
+	for variable, flag := range map[string]string{"PROFILE": "-pgo", "TAGS": "-tags"} {
+		value := regexp.MustCompile(`(?m)^` + variable + ` := (.*)`).FindStringSubmatch(read(t, "Makefile"))[1]
+		if want := `"` + flag + "=" + value + `"`; !strings.Contains(read(t, "deployments/Dockerfile"), want) {
+			t.Errorf("deployments/Dockerfile lacks %s", want)
+		}
+	}
+}
+
+func TestMakefileAndChangelogKnowTheVersion(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "env", "-u", "VERSION", "-u", "MAKEFLAGS", "make", "-s", "-C", "../..", "version").Output()
+	if err != nil || string(out) != buildinfo.Version+"\n" {
+		t.Errorf("make version: %q, %v", out, err)
+	}
+	if !strings.Contains(read(t, "CHANGELOG.md"), "\n## "+buildinfo.Version+"\n") {
+		t.Errorf("CHANGELOG.md has no section for %s", buildinfo.Version)
 	}
 }

@@ -59,7 +59,7 @@ func build(name string) (string, error) {
 	if runtime.GOOS == "windows" {
 		path += ".exe"
 	}
-	_, err = goCommand("build", "-buildvcs=false", launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", path, pkg)
+	_, err = goCommand("build", "-buildvcs=false", "-pgo=off", launch.QuickFlag, launch.QuickStdFlag, "-ldflags=-w", "-o", path, pkg)
 	return path, err
 }
 
