@@ -1,0 +1,52 @@
+# Publishes the archives, packages and image of a tag. The release stays a draft until all of them are uploaded.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  publish:
+    needs: ci
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # GoReleaser reads the tags
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+      - name: Check that the tag is the version in the source
+        run: diff <(echo "$GITHUB_REF_NAME") <(echo "v$(make version)")
+      - name: Upload the archives and packages
+        run: make release ARGS=--snapshot=false
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
+      - name: Push the image
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:$(make version)
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
+          for arch in amd64 arm64; do
+            make image ARCH="$arch" IMAGE="$image-$arch"
+            docker push "$image-$arch"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
+      - name: Publish the release
+        run: gh release edit "$GITHUB_REF_NAME" --draft=false
+        env:
+          GITHUB_TOKEN: ${{ github.token }}
