@@ -9,7 +9,7 @@ COMMIT  ?= $(shell git describe --always --dirty --exclude '*' 2>/dev/null || ec
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
 # The CPU profile for profile-guided optimisation (make profile).
-PROFILE := cmd/witan/load.pgo
+PROFILE := cmd/witan/default.pgo
 
 # Go would apply the profile to tests and tools too, and compile every library once more. BUILD_FLAGS overrides this.
 export GOFLAGS := $(filter-out -pgo=off,$(shell go env GOFLAGS 2>/dev/null)) -pgo=off

@@ -10,7 +10,7 @@ WORKDIR /src
 COPY . .
 RUN ["go", "run", "./scripts/notices", "/NOTICES.txt"]
 # The flags are those of the Makefile.
-RUN ["go", "build", "-trimpath", "-pgo=cmd/witan/load.pgo", "-tags=grpcnotrace,validator_novalidatefn", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
+RUN ["go", "build", "-trimpath", "-pgo=cmd/witan/default.pgo", "-tags=grpcnotrace,validator_novalidatefn", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
 
 FROM scratch
 
