@@ -105,18 +105,18 @@ const (
 type Format struct {
 	Of      string // what it is the format of
 	Version any    // its constant
-	Release string // the first release that reads it, or Unreleased
+	Release string // the first release that reads it
 	Cluster int    // the cluster version from which it is written
 	Adds    string // what sets it apart from the one before
 }
 
 // The values of Format.Release. scripts/releases.txt lists the releases.
 const (
-	first      = "0.1.0"
-	second     = "0.2.0"
-	third      = "0.3.0"
-	fourth     = "0.4.0"
-	Unreleased = "next"
+	first  = "0.1.0"
+	second = "0.2.0"
+	third  = "0.3.0"
+	fourth = "0.4.0"
+	fifth  = "0.5.0"
 )
 
 // All lists the formats in the order in which they came.
@@ -153,8 +153,8 @@ var All = []Format{
 	{"checkpoint", CheckpointTrimmed, fourth, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
 	{"raft entry", EntryBlob, fourth, ClusterContinuity, "a reference to a blob file, in the place of large data"},
 
-	{"cluster key", ClusterKey, Unreleased, ClusterContinuity, "the CAs for peers and clients, and their predecessors during a rotation"},
-	{"archive", Archive, Unreleased, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
+	{"cluster key", ClusterKey, fifth, ClusterContinuity, "the CAs for peers and clients, and their predecessors during a rotation"},
+	{"archive", Archive, fifth, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

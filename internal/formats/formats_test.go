@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 func read(t *testing.T, path string) string {
@@ -34,7 +36,7 @@ func TestListIsInOrder(t *testing.T) {
 			releases = append(releases, f[1])
 		}
 	}
-	releases = append(releases, Unreleased)
+	releases = append(releases, buildinfo.Version)
 	previous, newest := All[0], map[string]string{}
 	for _, f := range All {
 		if slices.Index(releases, f.Release) < max(slices.Index(releases, previous.Release), 0) || f.Cluster < previous.Cluster || f.Cluster > Cluster {
