@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]*)"`)
@@ -173,7 +175,7 @@ func (m *Member) readMetrics(text string) {
 		}
 	}
 	if match := versionLabel.FindStringSubmatch(text); match != nil {
-		m.Version = match[1]
+		m.Version = buildinfo.ReleaseName(match[1])
 	}
 	m.SizeBytes = uint64(m.metrics["witan_store_size_bytes"] + m.metrics["witan_raft_log_size_bytes"])
 	m.MemoryBytes = uint64(m.metrics["process_resident_memory_bytes"])

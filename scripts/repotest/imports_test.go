@@ -121,7 +121,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi", "buildinfo", "it is a document, with witan's version"},
 	{"openapi/client/...", "openapi/client/... coord internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
-	{"internal/doctor", "internal/service loneauth shell tlserror", "witanctl and members share it, and it knows only public answers"},
+	{"internal/doctor", "internal/service buildinfo loneauth shell tlserror", "witanctl and members share it, and it knows only public answers"},
 	{"internal/usage", "", "it only sums what a store tells it"},
 	{"internal/sampling", "usage", "it only sums what the APIs tell it"},
 	{"internal/coord", "", "clients and members share it, so it knows keys only as an interface"},
