@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/leadrank"
 )
 
 // Limits of a Config.
@@ -111,6 +112,9 @@ type Config struct {
 	Heartbeat       time.Duration // between a leader's heartbeats
 	ElectionTimeout time.Duration // without a leader until a member stands for election, at least
 	RequestTimeout  time.Duration // of a request that needs a quorum; 0 means 5 s plus two election timeouts
+
+	// LeaderPriority makes this member hand its leaderships to a voter with a higher number (docs/members.md).
+	LeaderPriority leadrank.Priority
 
 	// Waiting is called during Open with a description of what the start is waiting for. It must
 	// not block, and may be nil.
@@ -205,7 +209,7 @@ func (c *Config) startup() *startup.Config {
 		Config: bootstrap.Config{
 			Name: c.Name, PeerURLs: c.AdvertisePeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups,
 			DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ElectionTimeout: c.ElectionTimeout,
-			Dialer: peer.Dialer{TLS: c.PeerTLS, Network: c.PeerNetwork}, Listen: c.listenOnPeerPorts,
+			Dialer: peer.Dialer{TLS: c.PeerTLS, Network: c.PeerNetwork, Ranks: leadrank.New(c.LeaderPriority)}, Listen: c.listenOnPeerPorts,
 			Waiting: c.reportWaiting, Log: c.Logger.With().Str("component", "cluster").Logger(),
 		},
 		Offline: c.Offline(),

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -39,6 +40,10 @@ var ErrScheme = errors.New("wrong scheme")
 type Dialer struct {
 	TLS     TLS
 	Network Network // nil is the system's
+
+	// Ranks gets what other members report about themselves as leaders, and supplies a Transport's own
+	// report. It may be nil.
+	Ranks *leadrank.Table
 }
 
 func (d Dialer) connect(ctx context.Context, u *url.URL) (net.Conn, error) {

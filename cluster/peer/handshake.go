@@ -40,6 +40,7 @@ const (
 	headerOther   = "X-Witan-Proof-Other" // that it knows the receiver's; may be missing
 
 	headerBootstrapID = "X-Witan-Founding" // missing while the sender does not know it
+	headerRank        = "X-Witan-Rank"     // a report of package leadrank
 )
 
 // Claim holds the boot count and the proofs that the other side of a connection has sent.
@@ -55,6 +56,7 @@ type Claim struct {
 
 	transcript transcript
 	own, other string
+	rank       string
 }
 
 // RunsFrom reports whether the other side has proved that instance is its own number.
@@ -103,7 +105,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
 		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "",
-		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther),
+		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank),
 	}, nil
 }
 
@@ -171,7 +173,7 @@ func (t *Transport) signResponse(sender *caller, h http.Header) {
 }
 
 // describeSelf adds to a header what the cluster id does not cover: the number of groups, the
-// release, and the bootstrap id if it is known.
+// release, the rank, and the bootstrap id if it is known.
 func (t *Transport) describeSelf(h http.Header) {
 	h.Set(headerGroups, strconv.Itoa(t.cfg.Groups))
 	release := Release{Supported: formats.Cluster}
@@ -179,6 +181,9 @@ func (t *Transport) describeSelf(h http.Header) {
 		release = t.cfg.Release()
 	}
 	h.Set(headerRelease, release.encode())
+	if ranks := t.cfg.Dialer.Ranks; ranks != nil {
+		h.Set(headerRank, ranks.Report())
+	}
 	if t.cfg.Receive != nil {
 		h.Set(headerPosts, "1")
 	}

@@ -102,6 +102,7 @@ func (t *Transport) track(in *inbound) bool {
 	}
 	t.evictLocked(in.from)
 	t.takesPosts[in.from] = in.claim.Posts
+	t.cfg.Dialer.Ranks.Hear(in.from, in.claim.rank)
 	t.accepted++
 	in.number = t.accepted
 	t.open[in] = struct{}{}

@@ -22,6 +22,10 @@ const (
 	headerResting   = "X-Witan-Resting"
 )
 
+// outranked is a value of headerResting for release 0.4.0, which knows no ranks. Its balancer gives no group
+// to a member that sends any value.
+const outranked = "outranked"
+
 // Data says what the data directory of a process holds. It is empty if the process does not say.
 type Data string
 
@@ -68,8 +72,9 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 	desc := Description{Cluster: h.Get(headerClusterID), Running: h.Get(headerRunning) != "", Data: Data(h.Get(headerData))}
 	if desc.Data != "" {
 		desc.Member, _ = parseTarget(h.Get(headerMember))
+		d.Ranks.Hear(desc.Member, h.Get(headerRank))
 	}
-	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) != ""
+	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) == "1"
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

@@ -68,5 +68,6 @@ func (t *Transport) Ask(ctx context.Context, member uint64) (*Claim, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.cfg.Dialer.Ranks.Hear(member, conn.claim.rank)
 	return conn.claim, conn.Close()
 }

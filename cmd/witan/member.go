@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
@@ -305,6 +306,7 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		SnapshotCount:       c.SnapshotCount,
 		Heartbeat:           milliseconds(c.Heartbeat),
 		ElectionTimeout:     milliseconds(c.Election),
+		LeaderPriority:      leadrank.Priority(c.LeaderPriority),
 		Join:                cluster.JoinMode(c.ClusterState),
 		ReplaceLostSelf:     c.ReplaceLostSelf,
 		StrictReconfig:      c.StrictReconfig,

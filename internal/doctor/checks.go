@@ -42,6 +42,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	for _, m := range members {
 		f.checkState(m, members)
 		f.checkResources(m)
+		f.checkSlowLeader(m)
 		f.checkV3(m)
 		f.checkArchive(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())

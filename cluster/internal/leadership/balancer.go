@@ -3,6 +3,7 @@ package leadership
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -10,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/leadrank"
 )
 
 // Times of the Balancer, in election timeouts.
@@ -18,15 +20,21 @@ const (
 	// minUptime is how long a member must have been alive before it is made a leader. A member
 	// that has just started is behind, and a transfer to it would only delay writes.
 	minUptime = 10
+	// retryAfter is the pause after a failure to step aside, because each attempt holds up all writes.
+	retryAfter = 10
 )
 
-// Balancer spreads the leaders of the given groups evenly. Each member runs one, and gives one group
-// away when it leads at least two more than another member. All fields are required.
+// Balancer keeps the leaders on the voters of the highest rank, and spreads them evenly among those. Each
+// member runs a Balancer, which only gives groups away. All exported fields are required.
 type Balancer struct {
-	Groups          func() []*replica.Replica
+	Groups          func() []*replica.Replica // all groups
+	Spread          func() []*replica.Replica // the groups that are spread
 	Members         *membership.Manager
+	Ranks           *leadrank.Table
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
+
+	failed time.Time // when stepAside last failed
 }
 
 // Run balances until ctx ends.
@@ -36,16 +44,79 @@ func (b *Balancer) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-beat.Next(balanceEvery * b.ElectionTimeout):
-			b.balance(ctx)
+			if !b.stepAside(ctx) {
+				b.spread(ctx)
+			}
 		}
 	}
 }
 
-// balance transfers at most one group: the last that this member leads.
-func (b *Balancer) balance(ctx context.Context) {
+// stepAside transfers all groups to a voter of a higher rank, and reports whether it has tried. A leader with a
+// fast disk and the highest priority sends nothing.
+func (b *Balancer) stepAside(ctx context.Context) bool {
+	led := ledOf(b.Groups())
+	if len(led) == 0 || time.Since(b.failed) < retryAfter*b.ElectionTimeout {
+		return false
+	}
+	peers, own := b.Members.Directory.OtherVoterIDs(), leadrank.Rank{Priority: b.Ranks.Priority()}
+	preferred := func(id uint64) bool { return b.settled(id) && b.Members.RankOf(id).Priority > own.Priority }
+	if !b.Ranks.MayBeSlow() && !slices.ContainsFunc(peers, preferred) {
+		return false
+	}
+	b.refreshRanks(ctx)
+	faster, evidence := b.Ranks.Faster(peers)
+	if own.Slow = faster != nil; own.Slow {
+		peers = faster
+	}
+	target, ready := b.Members.Successor(ctx, slices.DeleteFunc(peers, func(id uint64) bool {
+		return !b.settled(id) || !b.Members.RankOf(id).Above(own)
+	}), led...)
+	if !ready {
+		return false
+	}
+	if own.Slow {
+		b.Ranks.Demote(evidence) // first, so that no balancer hands a group back
+	}
+	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
+	defer cancel()
+	moved, to := transferAll(ctx, led, target) == nil, b.Members.Directory.NameOf(target)
+	if !moved {
+		b.failed = time.Now()
+	}
+	if own.Slow {
+		b.Log.Warn().Str("to", to).Bool("moved", moved).Stringer("sync", evidence.Own.Round(time.Millisecond)).
+			Stringer("peerSync", evidence.Peers.Round(time.Microsecond)).Msg("leadership given away because this member's disk is slow")
+	} else {
+		b.Log.Info().Str("to", to).Bool("moved", moved).Msg("leadership given away to a member with a higher --leader-priority")
+	}
+	return true
+}
+
+// settled reports whether a member has been alive for minUptime.
+func (b *Balancer) settled(id uint64) bool {
+	since, alive := b.Members.Transport.Alive(id)
+	return alive && time.Since(since) >= minUptime*b.ElectionTimeout
+}
+
+// refreshRanks gets a new report from each voter, by a handshake.
+func (b *Balancer) refreshRanks(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, id := range b.Members.Directory.OtherVoterIDs() {
+		if _, alive := b.Members.Transport.Alive(id); alive {
+			wg.Go(func() { _ = b.Members.Transport.Probe(ctx, id) }) // a silent member's sync times expire
+		}
+	}
+	wg.Wait()
+}
+
+// spread transfers the last group that this member leads to a member that leads at least two fewer, and whose
+// rank is not lower.
+func (b *Balancer) spread(ctx context.Context) {
 	led := make(map[uint64]int) // number of groups, by leader
 	var r *replica.Replica
-	for _, g := range b.Groups() {
+	for _, g := range b.Spread() {
 		leader, _, _ := g.Leader()
 		led[leader]++
 		if leader == g.Self {
@@ -56,10 +127,9 @@ func (b *Balancer) balance(ctx context.Context) {
 		return
 	}
 	candidates := slices.DeleteFunc(r.Voters(), func(id uint64) bool {
-		since, _ := b.Members.Transport.Alive(id)
-		return led[r.Self] < led[id]+2 || time.Since(since) < minUptime*b.ElectionTimeout
+		return led[r.Self] < led[id]+2 || !b.settled(id) || b.Members.RankOf(id).Priority < b.Ranks.Priority()
 	})
-	if target, ready := b.Members.Successor(ctx, candidates, r); ready {
+	if target, ready := b.Members.Successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow {
 		moved := r.TransferLeader(target, b.ElectionTimeout)
 		b.Log.Info().Any("group", r.Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
 			Msg("leadership given away to spread the load")

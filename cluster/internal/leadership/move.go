@@ -62,8 +62,16 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 	if r, _ := m.Members.State.Record(target); !r.Started() || r.IsLearner || r.Leaving || m.Members.Transport.Probe(ctx, target) != nil {
 		return ErrBadTransferee
 	}
+	if !m.Members.KeepsUp(ctx, target, ledOf(m.Replicas()), m.Members.MetaGroup.Timeout/2) {
+		return ErrBadTransferee
+	}
 	m.movedAway.Store(new(time.Now()))
-	if err := transferAll(ctx, main, m.Replicas(), target); err != nil {
+	// The main group goes last. A failure then leaves it here, so the operator can repeat the request.
+	err := transferAll(ctx, slices.DeleteFunc(m.Replicas(), func(r *replica.Replica) bool { return r == main }), target)
+	if err == nil {
+		err = transfer(ctx, main, target)
+	}
+	if err != nil {
 		m.movedAway.Store(nil)
 		return err
 	}
@@ -77,7 +85,7 @@ func (m *Mover) HandOver() {
 	if offered := m.offered.Load(); offered != nil {
 		time.Sleep(offerTime - time.Since(*offered))
 	}
-	led := slices.DeleteFunc(m.Replicas(), func(r *replica.Replica) bool { return !r.IsLeader() })
+	led := ledOf(m.Replicas())
 	if len(led) == 0 {
 		return
 	}
@@ -85,13 +93,9 @@ func (m *Mover) HandOver() {
 	if target == 0 {
 		return
 	}
-	var wg sync.WaitGroup
-	for _, r := range m.Replicas() {
-		if r.IsLeader() {
-			wg.Go(func() { r.TransferLeader(target, handOverTimeout) })
-		}
-	}
-	wg.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), handOverTimeout)
+	defer cancel()
+	_ = transferAll(ctx, m.Replicas(), target) // after a failure the others hold an election
 }
 
 // Resting reports whether this member would rather be given no group, after HandOver or Move. The rest after
@@ -109,26 +113,27 @@ func (m *Mover) Resting() bool {
 	return time.Since(*moved) < restTime && (main.ID != m.Members.Identity.MemberID || main.Since.Before(*moved))
 }
 
-// transferAll transfers main to target, and before it each of others that this member leads. In that order a
-// failure leaves main here, so the operator can repeat the request. It returns when the new leaders are
-// known, or with the cause of ctx.
-func transferAll(ctx context.Context, main *replica.Replica, others []*replica.Replica, target uint64) error {
-	errs := make([]error, len(others))
+// ledOf removes the groups that this member does not lead.
+func ledOf(groups []*replica.Replica) []*replica.Replica {
+	return slices.DeleteFunc(groups, func(r *replica.Replica) bool { return !r.IsLeader() })
+}
+
+// transferAll transfers each of groups that this member leads. It returns when the new leaders are known, or
+// with the cause of ctx.
+func transferAll(ctx context.Context, groups []*replica.Replica, target uint64) error {
+	errs := make([]error, len(groups))
 	var wg sync.WaitGroup
-	for i, r := range others {
-		if r != main && r.IsLeader() {
+	for i, r := range groups {
+		if r.IsLeader() {
 			wg.Go(func() { errs[i] = transfer(ctx, r, target) })
 		}
 	}
 	wg.Wait()
-	if err := cmp.Or(errs...); err != nil {
-		return err
-	}
-	return transfer(ctx, main, target)
+	return cmp.Or(errs...)
 }
 
 // transfer asks raft until target leads the group. A follower forwards the request, which covers an
-// election that a third member wins meanwhile.
+// election that a third member wins meanwhile. ctx must have a deadline.
 func transfer(ctx context.Context, r *replica.Replica, target uint64) error {
 	for {
 		leader, _, changed := r.Leader()
@@ -136,7 +141,8 @@ func transfer(ctx context.Context, r *replica.Replica, target uint64) error {
 			return nil
 		}
 		if leader != 0 {
-			r.TransferLeader(target, r.ElectionTimeout)
+			deadline, _ := ctx.Deadline()
+			r.TransferLeader(target, min(r.ElectionTimeout, time.Until(deadline)))
 		}
 		select {
 		case <-changed:

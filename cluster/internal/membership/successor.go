@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/leadrank"
 )
 
 // During a transfer the leader drops proposals and ignores other transfers, until the target has won or an
@@ -28,7 +29,8 @@ const (
 )
 
 // Successor chooses among candidates the member that should take over the groups, which this member leads. It
-// returns the first candidate that proves ready. If none does, it returns the best that has responded, or 0.
+// returns the ready candidate of the highest rank, and among equals the first to respond. If none is ready, it
+// returns the best that has responded, or 0.
 func (m *Manager) Successor(ctx context.Context, candidates []uint64, groups ...*replica.Replica) (member uint64, ready bool) {
 	ctx, cancel := context.WithTimeout(ctx, min(max(probeTimeout, m.MetaGroup.ElectionTimeout), maxSuccessorSearch))
 	defer cancel()
@@ -36,27 +38,37 @@ func (m *Manager) Successor(ctx context.Context, candidates []uint64, groups ...
 		member  uint64
 		fitness fitness
 	}
-	verdicts, asked := make(chan verdict), 0
+	verdicts := make(chan verdict)
+	var pending []uint64 // a member once for each of its URLs
 	for _, id := range candidates {
 		record, _ := m.State.Record(id)
 		if _, alive := m.Transport.Alive(id); !alive || record.Leaving {
 			continue
 		}
 		for _, u := range m.Directory.Addresses(id) {
-			asked++
+			pending = append(pending, id)
 			go func() { verdicts <- verdict{id, m.examine(ctx, id, u, groups)} }()
 		}
 	}
 	var best verdict
-	for range asked {
-		if v := <-verdicts; v.fitness > best.fitness {
+	outranksBest := func(id uint64) bool { return m.RankOf(id).Above(m.RankOf(best.member)) }
+	for len(pending) > 0 {
+		v := <-verdicts
+		i := slices.Index(pending, v.member)
+		pending = slices.Delete(pending, i, i+1)
+		if v.fitness > best.fitness || v.fitness == best.fitness && v.fitness != unreachable && outranksBest(v.member) {
 			best = v
 		}
-		if best.fitness == fit {
+		if best.fitness == fit && !slices.ContainsFunc(pending, outranksBest) {
 			cancel()
 		}
 	}
 	return best.member, best.fitness == fit
+}
+
+// RankOf returns the rank of another voter, by its latest report.
+func (m *Manager) RankOf(id uint64) leadrank.Rank {
+	return m.Dialer.Ranks.Of(id, m.Directory.OtherVoterIDs())
 }
 
 // examine asks a member at one of its peer URLs. Transport.Alive is not enough: it lags seconds behind a stop.
@@ -65,7 +77,7 @@ func (m *Manager) examine(ctx context.Context, id uint64, peerURL string, groups
 	switch {
 	case err != nil || d.Member != id && d.Member != 0:
 		return unreachable
-	case !m.keepsUp(ctx, id, groups):
+	case !m.votesIn(id, groups) || !m.KeepsUp(ctx, id, groups, m.MetaGroup.Tick):
 		return lagging
 	case !d.InSync || d.Resting:
 		return busy
@@ -73,18 +85,20 @@ func (m *Manager) examine(ctx context.Context, id uint64, peerURL string, groups
 	return fit
 }
 
-// keepsUp reports whether a member votes in the groups, and within a tick has all that is committed now.
-func (m *Manager) keepsUp(ctx context.Context, id uint64, groups []*replica.Replica) bool {
-	voters, commits := replica.VotersByShard(m.MetaGroup.Host), map[uint64]uint64{}
+func (m *Manager) votesIn(id uint64, groups []*replica.Replica) bool {
+	voters := replica.VotersByShard(m.MetaGroup.Host)
+	return !slices.ContainsFunc(groups, func(r *replica.Replica) bool { return !slices.Contains(voters[r.Shard], id) })
+}
+
+// KeepsUp reports whether a member has, within patience, all that is committed now in groups that this member leads.
+func (m *Manager) KeepsUp(ctx context.Context, id uint64, groups []*replica.Replica, patience time.Duration) bool {
+	commits := map[uint64]uint64{}
 	for _, r := range groups {
-		if !slices.Contains(voters[r.Shard], id) {
-			return false
-		}
 		at, _ := r.Host.Position(r.Shard)
 		commits[r.Shard] = at.Commit
 	}
 	lags := func(r *replica.Replica) bool { return m.Transport.Acknowledged(id, r.Shard) < commits[r.Shard] }
-	for deadline := time.Now().Add(m.MetaGroup.Tick); slices.ContainsFunc(groups, lags); time.Sleep(ackPoll) {
+	for deadline := time.Now().Add(patience); slices.ContainsFunc(groups, lags); time.Sleep(ackPoll) {
 		if ctx.Err() != nil || time.Now().After(deadline) {
 			return false
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/watch"
 	"github.com/witan-kv/witan/watch/flatwatch"
 )
@@ -27,8 +28,19 @@ type Latencies struct {
 	roundTrips *prometheus.HistogramVec // by peer
 }
 
-// NewLatencies returns empty histograms.
-func NewLatencies() Latencies {
+// rankedSyncs is a histogram of syncs that also feeds the ranking of leaders.
+type rankedSyncs struct {
+	prometheus.Histogram
+	ranks *leadrank.Table
+}
+
+func (h rankedSyncs) Observe(seconds float64) {
+	h.Histogram.Observe(seconds)
+	h.ranks.ObserveSync(time.Duration(seconds * float64(time.Second)))
+}
+
+// NewLatencies returns empty histograms. Fsync passes its observations on to ranks.
+func NewLatencies(ranks *leadrank.Table) Latencies {
 	options := func(name, help string) prometheus.HistogramOpts {
 		return prometheus.HistogramOpts{Name: name, Help: help, Buckets: prometheus.ExponentialBuckets(0.000125, 2, 17)} // up to 8 s
 	}
@@ -36,7 +48,7 @@ func NewLatencies() Latencies {
 	return Latencies{
 		Proposal: histogram("witan_proposal_duration_seconds", "Time until a batch of proposals is applied on this member, or fails."),
 		Apply:    histogram("witan_apply_duration_seconds", "Time to apply a batch of committed entries and pass their events to watchers."),
-		Fsync:    histogram("witan_raft_log_fsync_duration_seconds", "Time of a write to the raft log, with its fsync."),
+		Fsync:    rankedSyncs{histogram("witan_raft_log_fsync_duration_seconds", "Time of a write to the raft log, with its fsync."), ranks},
 		Snapshot: histogram("witan_snapshot_duration_seconds", "Time to flush a store for a raft snapshot."),
 
 		roundTrips: prometheus.NewHistogramVec(
@@ -64,6 +76,7 @@ type Source struct {
 	V3        func() *v3group.Group // nil while the member has none
 	Transport *peer.Transport
 	Latencies Latencies
+	Ranks     *leadrank.Table
 
 	Members  *membership.State
 	Position func(shard uint64) (peer.Position, bool) // in the raft log
@@ -164,6 +177,14 @@ func (m *Source) collectLeaders(s samples) {
 		s.counter("witan_group_leader_changes_total", "New leaders that this member has seen.", g.LeaderInfo().Changes)
 	}
 	s.flag("witan_has_leader", "Whether this member knows a leader of every group.", all)
+	s.gauge("witan_leader_priority", "This member's --leader-priority.", float64(m.Ranks.Priority()))
+	var age, own, peers time.Duration
+	if d, holds := m.Ranks.Demotion(); holds {
+		age, own, peers = time.Since(d.At), d.Own, d.Peers
+	}
+	s.gauge("witan_slow_leader_age_seconds", "Time since this member gave its leadership away for a slow disk; 0 once it may lead again.", age.Seconds())
+	s.gauge("witan_slow_leader_sync_seconds", "Time of this member's syncs at that moment, or 0.", own.Seconds())
+	s.gauge("witan_slow_leader_peer_sync_seconds", "Time of its peers' syncs at that moment, or 0.", peers.Seconds())
 }
 
 func (m *Source) collectWatchers(s samples) {

@@ -22,7 +22,7 @@ import (
 
 // createParts creates the parts and connects them. It opens and starts nothing.
 func (s *starter) createParts() {
-	c, id, latency := s.cfg, s.id, metrics.NewLatencies()
+	c, id, latency := s.cfg, s.id, metrics.NewLatencies(s.cfg.Dialer.Ranks)
 	table := membership.NewState(id)
 	directory := membership.NewDirectory(id, table, s.Life)
 	s.rejections = bootstrap.NewRejectionHandler(&c.Config, id, directory, s.Life)
@@ -102,7 +102,10 @@ func (s *starter) startBackground() {
 	}
 	s.wg.Go(func() { monitor.Run(ctx) })
 	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })
-	balancer := leadership.Balancer{Groups: s.Groups.BalancedReplicas, Members: s.Members, ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log}
+	balancer := leadership.Balancer{
+		Groups: replicas, Spread: s.Groups.BalancedReplicas, Members: s.Members, Ranks: s.cfg.Dialer.Ranks,
+		ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log,
+	}
 	s.wg.Go(func() { balancer.Run(ctx) })
 	s.wg.Go(func() { leadership.RemindNonVoters(ctx, replicas, table, transport, s.cfg.ElectionTimeout/2) })
 	s.wg.Go(func() { leadership.Announce(ctx, replicas, table, transport, s.cfg.ElectionTimeout/5) })

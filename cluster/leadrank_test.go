@@ -1,0 +1,163 @@
+package cluster_test
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
+	"github.com/witan-kv/witan/internal/leadrank"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+const slowSync = 200 * time.Millisecond
+
+// rankedCluster is a cluster whose members have priorities.
+type rankedCluster struct {
+	*clustertest.Cluster
+	t    *testing.T
+	logs []*simtest.Log
+	slow [3]bool
+}
+
+func runRanked(t *testing.T, groups int, priorities [3]leadrank.Priority, test func(*testing.T, *rankedCluster)) {
+	t.Helper()
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := &rankedCluster{Cluster: clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: groups}), t: t}
+		for i, p := range priorities {
+			c.Config(i).LeaderPriority = p
+			c.logs = append(c.logs, nodetest.KeepLog(c.Cluster, i))
+		}
+		c.Restart(0, 1, 2)
+		poll.Until(t, "the v3 group runs", func() bool { return len(c.Nodes[0].Status().Added) > 0 })
+		test(t, c)
+	})
+}
+
+// leads reports for each group whether member i leads it.
+func (c *rankedCluster) leads(i int) []bool {
+	s := c.Nodes[i].Status()
+	all := []bool{s.Meta.Leader == s.ID}
+	for _, g := range s.Groups {
+		all = append(all, g.Leader == s.ID)
+	}
+	for _, g := range s.Added {
+		all = append(all, g.Leader == s.ID)
+	}
+	return all
+}
+
+func (c *rankedCluster) awaitLeader(i int) {
+	c.t.Helper()
+	poll.Until(c.t, c.Config(i).Name+" leads all groups", func() bool { return !slices.Contains(c.leads(i), false) })
+}
+
+// write makes about two writes a second, while the disks for which slow holds are slow.
+func (c *rankedCluster) write(d time.Duration, slow func(i int) bool) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(400 * time.Millisecond) {
+		for i := range c.Nodes {
+			if slow(i) != c.slow[i] { // SlowDisk cuts a running sync short
+				c.slow[i] = !c.slow[i]
+				c.Host(i).SlowDisk(map[bool]time.Duration{true: slowSync}[c.slow[i]])
+			}
+		}
+		mustPut(c.t, c.Nodes[1], "/k", "v")
+	}
+}
+
+func (c *rankedCluster) expectMoves(reason string, want int) {
+	c.t.Helper()
+	var lines []string
+	for _, log := range c.logs {
+		lines = append(lines, log.With("leadership given away", reason)...)
+	}
+	if len(lines) != want {
+		c.t.Errorf("want %d moves, got %v", want, lines)
+	}
+}
+
+// expectAside checks that member i leads nothing, and that a balancer of release 0.4.0 would give it nothing.
+func (c *rankedCluster) expectAside(i int) {
+	c.t.Helper()
+	client := http.Client{Transport: simtest.Transport(c.t, simtest.NetworkOf(c.t))}
+	resp, err := client.Get(c.Config(i).AdvertisePeerURLs[0] + "/members")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if slices.Contains(c.leads(i), true) || resp.Header.Get("X-Witan-Resting") == "" {
+		c.t.Errorf("m%d leads %v, and sends %v", i, c.leads(i), resp.Header)
+	}
+}
+
+// Neither its priority nor the spreading brings a group back, even when it has no recent syncs.
+func TestSlowLeaderStepsAside(t *testing.T) {
+	runRanked(t, 3, [3]leadrank.Priority{1, 0, 0}, func(_ *testing.T, c *rankedCluster) {
+		c.awaitLeader(0)
+		c.write(25*time.Second, func(i int) bool { return i == 0 })
+		c.expectAside(0)
+		time.Sleep(30 * time.Second)
+		c.expectAside(0)
+		c.expectMoves(`"sync":"200ms"`, 1)
+	})
+}
+
+func TestSlowMembersKeepTheLead(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates minutes")
+	}
+	runRanked(t, 1, [3]leadrank.Priority{}, func(_ *testing.T, c *rankedCluster) {
+		c.write(30*time.Second, func(int) bool { return true })
+		c.expectMoves("", 0)
+		// If every disk is slow only while its member leads, each member is tried once.
+		c.write(90*time.Second, func(i int) bool { return c.leads(i)[1] })
+		c.expectMoves("", 2)
+	})
+}
+
+func TestLeaderPriority(t *testing.T) {
+	runRanked(t, 2, [3]leadrank.Priority{1, 0, -1}, func(t *testing.T, c *rankedCluster) {
+		c.awaitLeader(0)
+		time.Sleep(5 * time.Second)
+		c.expectAside(1)
+		c.expectMoves("spread", 0)
+
+		c.Stop(0)
+		if slices.Contains(c.leads(2), true) {
+			t.Error("a stop has handed over to the lowest priority")
+		}
+		c.Restart(0)
+		c.awaitLeader(0)
+
+		// The target of a move passes the lead on, but not back.
+		if err := c.Nodes[0].MoveLeader(t.Context(), c.Nodes[2].Status().ID); err != nil {
+			t.Fatal(err)
+		}
+		c.awaitLeader(1)
+		time.Sleep(15 * time.Second)
+		c.expectAside(0)
+	})
+}
+
+func TestLaggingMemberGetsNoLead(t *testing.T) {
+	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {
+		letLeadAll(t, c.Nodes[0])
+		poll.Until(t, "m0 leads the meta group", c.Nodes[0].LeadMeta)
+		resume := c.Host(2).StallDisk()
+		defer resume()
+		mustPut(t, c.Nodes[0], "/k", "v")
+		if err := c.Nodes[0].MoveLeader(t.Context(), c.Nodes[2].Status().ID); !errors.Is(err, cluster.ErrBadTransferee) {
+			t.Errorf("moving by hand: %v", err)
+		}
+		time.Sleep(12 * time.Second)
+		c.expectMoves("", 0)
+		resume()
+		c.awaitLeader(2)
+	})
+}

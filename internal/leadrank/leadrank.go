@@ -1,0 +1,202 @@
+// Package leadrank ranks members as leaders: first by whether their disks are slow, then by priority.
+//
+// Each member times its own syncs, and adds a report to the handshakes and responses of its peer port.
+// Nothing is stored, and nothing is sent periodically.
+package leadrank
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	// A disk may be slow only under a leader's load, and look healthy afterwards. So a demotion lasts at
+	// least minDemotion, and each further demotion lasts demotionGrowth times as long.
+	minDemotion, maxDemotion = 10 * time.Minute, 24 * time.Hour
+	demotionGrowth           = 4
+
+	// reportLife is how long the sync times in a peer's report count.
+	reportLife = 10 * time.Second
+	// reportFormat may get more fields at its end.
+	reportFormat = "priority=%d demoted=%t low=%d high=%d"
+)
+
+// Priority is a member's --leader-priority.
+type Priority int
+
+// Rank says how well a member suits as a leader.
+type Rank struct {
+	Slow     bool
+	Priority Priority
+}
+
+// Above reports whether r is the better leader.
+func (r Rank) Above(other Rank) bool {
+	if r.Slow != other.Slow {
+		return other.Slow
+	}
+	return r.Priority > other.Priority
+}
+
+// Demotion records that a leader has found its disk slow.
+type Demotion struct {
+	At         time.Time
+	Own, Peers time.Duration // of a sync
+}
+
+// report is what a member says about itself. A release that says nothing has the zero report.
+type report struct {
+	priority Priority
+	demoted  bool
+	syncs    syncTimes
+	heard    time.Time
+}
+
+// Table is what a member knows of itself and of its peers. It is safe for concurrent use.
+type Table struct {
+	priority Priority
+	epoch    time.Time
+
+	mu       sync.Mutex // no other lock is taken under it
+	window   window
+	peers    map[uint64]report
+	demoted  bool
+	demotion Demotion      // the latest
+	lasts    time.Duration // the least duration of that demotion
+}
+
+// New returns the Table of a member.
+func New(p Priority) *Table {
+	return &Table{priority: p, epoch: time.Now(), peers: map[uint64]report{}}
+}
+
+// Priority returns this member's priority.
+func (t *Table) Priority() Priority { return t.priority }
+
+func (t *Table) second() int64 { return int64(time.Since(t.epoch) / time.Second) }
+
+// ObserveSync records a write to the raft log. Only fast writes end a demotion: idle time proves nothing.
+func (t *Table) ObserveSync(took time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.window.add(t.second(), took)
+	if t.demoted && time.Since(t.demotion.At) > t.lasts {
+		own, _ := t.window.times(t.second())
+		t.demoted = slowFactor*own.high > t.demotion.Own
+	}
+}
+
+// Report returns this member's report, for Hear of its peers.
+func (t *Table) Report() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	own, _ := t.window.times(t.second())
+	return fmt.Sprintf(reportFormat, t.priority, t.demoted, own.low, own.high)
+}
+
+// Hear records a peer's report. A nil Table ignores it.
+func (t *Table) Hear(member uint64, text string) {
+	if t == nil {
+		return
+	}
+	r := report{heard: time.Now()}
+	if _, err := fmt.Sscanf(text, reportFormat, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high); err != nil {
+		r = report{}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.peers[member] = r
+}
+
+// Of returns the rank of a member. peers are all voters but this member.
+func (t *Table) Of(member uint64, peers []uint64) Rank {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	all := t.syncsLocked(peers)
+	its := all[member]
+	delete(all, member)
+	if own, _ := t.window.times(t.second()); own.high > 0 {
+		all[0] = own // no member has this id
+	}
+	return Rank{Slow: t.peers[member].demoted || fasterMajority(its, all) != nil, Priority: t.peers[member].priority}
+}
+
+// MayBeSlow reports whether this member's syncs take long enough to be worth a comparison.
+func (t *Table) MayBeSlow() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	own, steady := t.window.times(t.second())
+	return steady && own.low > slowMargin
+}
+
+// Faster returns the peers whose disks show that this member's disk is slow, with the evidence, or nil.
+func (t *Table) Faster(peers []uint64) ([]uint64, Demotion) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	own, steady := t.window.times(t.second())
+	if !steady {
+		return nil, Demotion{}
+	}
+	faster, d := fasterMajority(own, t.syncsLocked(peers)), Demotion{At: time.Now(), Own: own.low}
+	for _, id := range faster {
+		d.Peers = max(d.Peers, t.peers[id].syncs.high)
+	}
+	return faster, d
+}
+
+// syncsLocked returns the sync times that are a fair measure: recent, and not of a demoted peer.
+func (t *Table) syncsLocked(peers []uint64) map[uint64]syncTimes {
+	all := map[uint64]syncTimes{}
+	for _, id := range peers {
+		if r := t.peers[id]; r.syncs.high > 0 && !r.demoted && time.Since(r.heard) < reportLife {
+			all[id] = r.syncs
+		}
+	}
+	return all
+}
+
+// fasterMajority returns the others that are much faster than s, if they are more than half. With fewer, a
+// write waits for a slow disk whoever leads.
+func fasterMajority(s syncTimes, others map[uint64]syncTimes) (faster []uint64) {
+	for id, other := range others {
+		if s.muchSlower(other) {
+			faster = append(faster, id)
+		}
+	}
+	if 2*len(faster) <= len(others) {
+		return nil
+	}
+	return faster
+}
+
+// Demote makes this member rank as slow among its peers, whatever its later sync times.
+func (t *Table) Demote(d Demotion) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d.At.Sub(t.demotion.At) > 2*maxDemotion {
+		t.lasts = minDemotion
+	} else if !t.demoted {
+		t.lasts = min(demotionGrowth*t.lasts, maxDemotion)
+	}
+	t.demoted, t.demotion = true, d
+}
+
+// Demotion returns the latest demotion, and whether it still holds.
+func (t *Table) Demotion() (Demotion, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.demotion, t.demoted
+}
+
+// Outranked reports whether this member might pass on a leadership that it is given.
+func (t *Table) Outranked() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.peers {
+		if r.priority > t.priority {
+			return true
+		}
+	}
+	return t.demoted
+}

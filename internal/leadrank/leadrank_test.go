@@ -1,0 +1,90 @@
+package leadrank
+
+import (
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const ms = time.Millisecond
+
+// disk returns the time of a sync in a second of the test, or 0 for no sync.
+type disk func(second int) time.Duration
+
+func during(from, to int, then, otherwise time.Duration) disk {
+	return func(second int) time.Duration {
+		if from <= second && second < to {
+			return then
+		}
+		return otherwise
+	}
+}
+
+func always(d time.Duration) disk { return during(0, 0, 0, d) }
+
+func TestSlowness(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	noisy := func(int) time.Duration { return ms << random.IntN(9) }
+	fast, slow := always(ms), always(200*ms)
+	for _, tt := range []struct {
+		name  string
+		disks []disk // the leader's first
+		want  int    // the second in which it is found slow
+	}{
+		{"turns slow", []disk{during(0, 100, ms, 200*ms), fast, fast}, 114},
+		{"two of five", []disk{slow, slow, fast, fast, fast}, 10},
+		{"two of three", []disk{slow, slow, fast}, -1},
+		{"all slow", []disk{slow, slow, slow}, -1},
+		{"slower but fast", []disk{always(15 * ms), fast, fast}, -1},
+		{"a stall", []disk{during(50, 51, time.Minute, ms), fast, fast}, -1},
+		{"a burst after idling", []disk{during(50, 58, 200*ms, 0), fast, fast}, -1},
+		{"peers without figures", []disk{slow, always(0), always(0)}, -1},
+		{"noise", []disk{noisy, noisy, noisy}, -1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			tables, got := []*Table{New(0), New(0), New(0), New(0), New(0)}, -1
+			for second := 0; second < 3600 && got < 0; second++ {
+				for i, d := range tt.disks {
+					for range 3 {
+						if took := d(second); took > 0 {
+							tables[i].ObserveSync(took)
+						}
+					}
+					tables[0].Hear(uint64(i), tables[i].Report())
+				}
+				if faster, _ := tables[0].Faster([]uint64{1, 2, 3, 4}); faster != nil {
+					got = second
+				}
+				time.Sleep(time.Second)
+			}
+			if got != tt.want {
+				t.Errorf("%s: slow in second %d, want %d", tt.name, got, tt.want)
+			}
+		})
+	}
+}
+
+func TestDemotionEndsWithTimeAndFastSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		own, peer := New(1), New(0)
+		for _, lasts := range []time.Duration{10 * time.Minute, 40 * time.Minute} {
+			own.Demote(Demotion{At: time.Now(), Own: 200 * ms})
+			for i, step := range []struct {
+				wait, sync time.Duration
+				slow       bool
+			}{{lasts - time.Second, ms, true}, {time.Minute, 0, true}, {0, 200 * ms, true}, {time.Minute, ms, false}} {
+				if time.Sleep(step.wait); step.sync > 0 {
+					own.ObserveSync(step.sync)
+				}
+				peer.Hear(1, own.Report()+" later=1")
+				if got := peer.Of(1, []uint64{1}); got != (Rank{step.slow, 1}) || own.Outranked() != step.slow {
+					t.Errorf("%v, step %d: %+v", lasts, i, got)
+				}
+			}
+		}
+		if peer.Hear(1, ""); peer.Outranked() {
+			t.Error("a member keeps its priority after going back to an earlier release")
+		}
+	})
+}
