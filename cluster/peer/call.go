@@ -73,7 +73,7 @@ func (t *Transport) handshake(c *call, method, host string, h http.Header) error
 
 // exchange sends the request once and reads the response header.
 func (c *call) exchange(r *bufio.Reader, method, host string, h http.Header) error {
-	if err := c.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
+	if err := c.conn.SetDeadline(time.Now().Add(responseTimeout(c.transcript.request))); err != nil {
 		return err
 	}
 	req, err := http.NewRequest(method, "http://"+host+c.transcript.request, nil)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/sampling"
 )
 
 // Info supplies the responses of the peer port's HTTP endpoints.
@@ -35,9 +37,11 @@ type Info struct {
 	Report func(context.Context) []byte
 	// Hashes responds to a member that compares its data, or returns nil if it cannot yet. It may be nil.
 	Hashes func(ctx context.Context, member uint64, question []byte) []byte
+	// Sample counts the requests of this member's clients for another member. It may be nil.
+	Sample sampling.Sampler
 }
 
-// Server serves the peer port: /members, /version, /join, /store, /report and /hashes beside raft.
+// Server serves the peer port: /members, /version, /join, /store, /report, /sample and /hashes beside raft.
 type Server struct {
 	srv *http.Server
 	log zerolog.Logger
@@ -72,6 +76,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("POST "+storePath, serveStore(t, info.Store))
 	mux.HandleFunc("POST "+reportPath, serveReport(t, info.Report))
 	mux.HandleFunc("POST "+hashesPath, serveHashes(t, info.Hashes))
+	mux.HandleFunc("POST "+samplePath, serveSample(t, info.Sample))
 	return &Server{log: log, srv: newHTTPServer(mux)}
 }
 
