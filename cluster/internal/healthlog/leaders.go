@@ -133,6 +133,9 @@ func (m *Monitor) leads() []groupLeader {
 }
 
 func (m *Monitor) logTakeover(t *takeover) {
+	if only, _ := m.Members.OnlyMember(t.leader); only && len(t.before) == 0 {
+		return // a single member always leads
+	}
 	var before []string
 	for _, old := range t.before {
 		before = append(before, m.Directory.NameOf(old))
