@@ -100,15 +100,21 @@ func (m *member) pin(program string) (*store.Backup, error) {
 		Unified: isUnified(v3Users), FoundedWithV3: m.meta.ClaimsV3(),
 	}
 	info.Auth, info.FlatAuth = encodeUsers(v2Users, v3Users)
-	for _, st := range m.stores {
+	_, v3 := m.v3()
+	return pinStores(m.stores, v3, info)
+}
+
+// pinStores returns a backup of stores to which nothing is being applied. v3 may be nil.
+func pinStores(trees []*store.Store, v3 v3Store, info backup.Info) (*store.Backup, error) {
+	for _, st := range trees {
 		info.Index = max(info.Index, st.Frontier())
 	}
-	b, err := store.NewBackup(m.stores, info)
+	b, err := store.NewBackup(trees, info)
 	if err != nil {
 		return nil, err
 	}
-	if _, st := m.v3(); st != nil {
-		pinned, err := st.Export()
+	if v3 != nil {
+		pinned, err := v3.Export()
 		if err != nil {
 			b.Close()
 			return nil, err

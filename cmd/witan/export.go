@@ -71,10 +71,10 @@ func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	return exitOK
 }
 
-// exportTo lets write fill a temporary file, gives that the name path, and reports.
-func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Exported, error)) error {
+// writeNewFile lets write fill a temporary file, and gives that the name path. what names the content in an error.
+func writeNewFile(path, what string, write func(*os.File) error) error {
 	if path == "-" || strings.Contains(path, "://") {
-		return fmt.Errorf("--to: %q is no file; a snapshot for etcd cannot be written as a stream", path)
+		return fmt.Errorf("--to: %q is no file; %s cannot be written as a stream", path, what)
 	}
 	if _, err := os.Lstat(path); err == nil {
 		return fmt.Errorf("--to: %s exists; name a new file", path)
@@ -84,10 +84,19 @@ func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Expor
 		return fmt.Errorf("--to: %w", err)
 	}
 	defer temp.Discard()
-	x, err := write(temp.File)
-	if err == nil {
-		err = temp.Commit(path)
+	if err := write(temp.File); err != nil {
+		return err
 	}
+	return temp.Commit(path)
+}
+
+// exportTo lets write fill the new file path, and reports.
+func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Exported, error)) error {
+	var x offline.Exported
+	err := writeNewFile(path, "a snapshot for etcd", func(f *os.File) (err error) {
+		x, err = write(f)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/startindex"
 )
 
@@ -24,10 +25,15 @@ That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
 3.4 to 3.7.
 
 usage: witan restore FILE [--name=value …]
+       witan restore --from ARCHIVE --at TIME [--name=value …]
 
 FILE can also be s3://BUCKET/NAME[?endpoint=URL], or - for standard input.
+ARCHIVE is the --backup-dir or --backup-to of a member with --backup-continuous.
 
-  --from                         another way to give FILE
+  --from                         another way to give FILE, or ARCHIVE
+  --at                           latest, or a time such as ` + moment.Forms + `
+  --before                       in place of --at: just before a time that witan changes has printed
+  --founding                     which history to take if the archive has several; witan verify lists them
   --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
   --index-bump                   begin exactly so far above the backup's index and revision
                                  (default: begin at a number of 14 digits from the clock)
@@ -49,8 +55,8 @@ from the clock, unless you give a bump. Check the members' clocks.
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
 type restoration struct {
-	from                    string
-	identityFiles           []string
+	archiveSource           // from is a backup unless a moment is given
+	moment                  momentFlags
 	indexBump, revisionBump uint64
 	requireHash, skipHash   bool // see offline.Config
 }
@@ -58,8 +64,8 @@ type restoration struct {
 // flags returns those of `witan restore`. restoreHelp describes them.
 func (r *restoration) flags() *flag.FlagSet {
 	set := flag.NewFlagSet("restore", flag.ContinueOnError)
-	set.StringVar(&r.from, "from", "", "")
-	set.Func("identity", "", appendTo(&r.identityFiles))
+	r.addFlags(set)
+	r.moment.addFlags(set)
 	set.Func("index-bump", "", wholeNumber(&r.indexBump))
 	set.Func("bump-revision", "", wholeNumber(&r.revisionBump))
 	set.Bool("mark-compacted", false, "") // every restore does that
@@ -127,18 +133,18 @@ func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr 
 		return err
 	}
 	memory := memlimit.Find(c.MemoryBytes)
-	defer memory.LimitHeap(c.Groups)()
 	node := nodeConfig(c, memory, newLogger(stderr, "warn"))
 	cfg := node.Offline()
 	if !c.IsSet("groups") {
 		cfg.Groups = 0
 	}
 	cfg.RevisionBump, cfg.RequireHash, cfg.SkipHashCheck = r.revisionBump, r.requireHash, r.skipHash
-	in, err := openBackup(ctx, r.from, r.identityFiles...)
+	in, err := r.open(ctx, &cfg, report, stderr)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // it was only read
+	defer memory.LimitHeap(c.Groups)()
 	restored, err := offline.Restore(ctx, cfg, in, r.indexBump)
 	if err != nil {
 		return err

@@ -13,9 +13,10 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/archive"
 )
 
-const verifyHelp = `witan verify checks a backup, a snapshot of etcd, or a stopped member's data directory.
+const verifyHelp = `witan verify checks a backup, an archive, a snapshot of etcd, or a stopped member's data directory.
 
 usage: witan verify [--identity FILE] PATH
 
@@ -25,6 +26,9 @@ It reads everything there is, says what it found, and ends with status 1 if
 something is wrong. A backup can be an s3:// URL, or - for standard input.
 The keys of a snapshot of etcd are sorted in $TMPDIR, and a read-only
 directory is copied there.
+
+An archive is the --backup-dir or --backup-to of a member with --backup-continuous.
+It is replayed in $TMPDIR or /var/tmp, and the spans that can be restored are printed.
 `
 
 // runVerify is `witan verify`.
@@ -73,10 +77,15 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer, identity
 		if err := config.RejectEtcdData(path); err != nil {
 			return err
 		}
+		if !isDataDir(path) && backups.HasArchive(ctx, path) {
+			return verifyArchive(ctx, path, identityFiles, stdout, stderr)
+		}
 		return verifyDir(path, stdout, stderr)
 	}
 	f, err := backups.Open(ctx, path, identityFiles...)
-	if err != nil {
+	if err != nil && backups.HasArchive(ctx, path) {
+		return verifyArchive(ctx, path, identityFiles, stdout, stderr)
+	} else if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }()                        // it was only read
@@ -84,6 +93,14 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer, identity
 		printWarnings(stderr, []string{sourceName(path) + " is not encrypted, so --identity is not used"})
 	}
 	return verifyBackup(ctx, f, path, stdout)
+}
+
+func verifyArchive(ctx context.Context, path string, identityFiles []string, stdout, stderr io.Writer) error {
+	source := archiveSource{from: path, identityFiles: identityFiles}
+	return source.read(ctx, scratchDir(), stderr, func(r *archive.Reader) error {
+		fmt.Fprintf(stdout, "%s: a continuous backup\n", r.Target.Path(archive.Root))
+		return r.Verify(ctx, stdout)
+	})
 }
 
 func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Writer) error {

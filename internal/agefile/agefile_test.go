@@ -174,7 +174,7 @@ func TestFilesThatCannotBeDecrypted(t *testing.T) {
 		identities []string
 		want       error
 	}{
-		"no identity":         {file, nil, errNoIdentity},
+		"no identity":         {file, nil, ErrNoIdentity},
 		"another identity":    {file, files(t, agePair().private), errWrongIdentity},
 		"a passphrase":        {encrypt(t, Recipients{passphrase}), identity, errPassphrase},
 		"cut in the header":   {file[:60], identity, errDamaged},

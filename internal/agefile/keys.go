@@ -52,6 +52,14 @@ func ReadRecipients(keys, files []string) (Recipients, error) {
 	return all, nil
 }
 
+// Identities are the private keys with which files are decrypted.
+type Identities []age.Identity
+
+// ReadIdentities parses the keys in files.
+func ReadIdentities(files []string) (Identities, error) {
+	return readKeyFiles("identity file", files, parseIdentities)
+}
+
 func parseRecipients(text string) ([]age.Recipient, error) {
 	if HoldsPrivateKey(text) {
 		return nil, errors.New("it holds a private key; give the public key, which age-keygen -y or ssh-keygen -y prints")

@@ -21,7 +21,8 @@ const (
 )
 
 var (
-	errNoIdentity    = errors.New("the file is encrypted with age; name the file of its private key with --identity")
+	// ErrNoIdentity means that a file is encrypted, and that no identity was given.
+	ErrNoIdentity    = errors.New("the file is encrypted with age; name the file of its private key with --identity")
 	errWrongIdentity = errors.New("no --identity fits the file: it is encrypted to other keys, or its header was altered")
 	errPassphrase    = errors.New("the file is encrypted with a passphrase, not to a key; pipe it from age -d")
 	// errDamaged stands for both causes because a chunk that is cut fails its authentication like an altered one.
@@ -64,10 +65,15 @@ func isArmored(head []byte) bool {
 // encrypted. Each byte that the reader returns is authenticated, but only io.EOF shows that the
 // content is whole.
 func Decrypt(src io.Reader, identityFiles []string) (_ io.Reader, wasEncrypted bool, _ error) {
-	identities, err := readKeyFiles("identity file", identityFiles, parseIdentities)
+	identities, err := ReadIdentities(identityFiles)
 	if err != nil {
 		return nil, false, err
 	}
+	return identities.Decrypt(src)
+}
+
+// Decrypt is like the function Decrypt, for a caller that reads many files.
+func (identities Identities) Decrypt(src io.Reader) (_ io.Reader, wasEncrypted bool, err error) {
 	raw := &source{r: src}
 	buffered := bufio.NewReader(raw)
 	head, _ := buffered.Peek(headBytes) // raw has the error
@@ -78,7 +84,7 @@ func Decrypt(src io.Reader, identityFiles []string) (_ io.Reader, wasEncrypted b
 	case !IsEncrypted(head):
 		return in, false, nil
 	case len(identities) == 0:
-		return nil, true, errNoIdentity
+		return nil, true, ErrNoIdentity
 	case isArmored(head):
 		in = armor.NewReader(transform.NewReader(in, byteOrderMark()))
 	}

@@ -23,10 +23,15 @@ import (
 //
 // About half a minute after a burst of writes, unused memory is returned to the operating system.
 func (m Limit) LimitHeap(groups int) (stop func()) {
+	return m.LimitHeapFrom(256<<20 + int64(groups)*(16<<20))
+}
+
+// LimitHeapFrom is LimitHeap with another initial limit, for a command that runs no member.
+func (m Limit) LimitHeapFrom(initial int64) (stop func()) {
 	if m.heap == 0 {
 		return func() {}
 	}
-	l := heapLimit{floor: min(256<<20+int64(groups)*(16<<20), m.heap), ceiling: m.heap}
+	l := heapLimit{floor: min(initial, m.heap), ceiling: m.heap}
 	l.set(l.floor)
 	done := make(chan struct{})
 	var wg sync.WaitGroup

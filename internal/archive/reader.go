@@ -1,0 +1,149 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/moment"
+)
+
+// Latest stands for the end of an archive. It is after every time that can be typed.
+var Latest = time.Date(10001, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// State is the stores and users of a base, on which records are replayed. Its errors wrap ErrDamaged or
+// strictjson.ErrNotUnderstood if the archive is at fault.
+type State interface {
+	// Apply applies a record unless the base has it, and checks its hash. If changed is not nil,
+	// it gets the changes below prefix, without their times.
+	Apply(record *Record, prefix string, changed func(Change)) error
+	// WriteBackup writes an ordinary backup with the time at. Equal states give equal bytes.
+	WriteBackup(ctx context.Context, w io.Writer, at time.Time) error
+	// Position returns the index of v2 and the revision of v3.
+	Position() (index uint64, revision int64)
+	// Close removes the files of the stores.
+	Close() error
+}
+
+// Reader replays the archive in a target, which it never changes. Set Target and Load, and call Open.
+// It is not safe for concurrent use.
+type Reader struct {
+	Target     Target
+	Load       func(ctx context.Context, base Name, content io.Reader) (State, error)
+	Identities agefile.Identities
+	Founding   string         // the beginning of CLUSTER_FOUNDING or of FOUNDING; "" selects all
+	Zone       *time.Location // of the times in messages; nil means UTC
+	Warn       func(string)   // may be nil
+
+	foundings []founding
+}
+
+// Open lists the archive. The Reader does not see the files that a member adds later.
+func (r *Reader) Open(ctx context.Context) error {
+	chains, err := readCatalog(ctx, r.Target, Root)
+	if err == nil && slices.ContainsFunc(founding(chains).runs(), func(run replayRun) bool { return run.fault != nil }) {
+		chains, err = readCatalog(ctx, r.Target, Root) // a listing is not atomic, and a member may be adding or removing files
+	}
+	if err != nil {
+		return err
+	}
+	if len(chains) == 0 {
+		return fmt.Errorf("found no archive in %s; name the --backup-dir or --backup-to of a member with --backup-continuous", r.Target.Path(Root))
+	}
+	all := splitFoundings(chains)
+	r.foundings = slices.DeleteFunc(slices.Clone(all), func(f founding) bool {
+		return !strings.HasPrefix(f.id(), r.Founding) && !strings.HasPrefix(f[0].Founding, r.Founding)
+	})
+	if len(r.foundings) == 0 {
+		return fmt.Errorf("the archive has no founding %q; it has:%s", r.Founding, r.listFoundings(all))
+	}
+	return nil
+}
+
+// Spans returns the moments that can be restored, unless a file that was not read yet is damaged.
+func (r *Reader) Spans() (spans []Span) {
+	for _, f := range r.foundings {
+		spans = append(spans, f.spans()...)
+	}
+	return spans
+}
+
+// chooseFounding returns the only founding with files in a span. Latest does not choose: the newest founding
+// may be an empty cluster that started by accident after the disaster.
+func (r *Reader) chooseFounding(s Span) (founding, error) {
+	if len(r.foundings) == 1 {
+		return r.foundings[0], nil
+	}
+	found := slices.DeleteFunc(slices.Clone(r.foundings), func(f founding) bool {
+		return f.extent().From.After(s.To) || f.extent().To.Before(s.From)
+	})
+	if len(found) != 1 {
+		return nil, fmt.Errorf("the archive holds several histories, and the time does not single one out. "+
+			"Each restore, recovery or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
+	}
+	r.warnf("the archive holds several histories, and only %s has that time:%s", found[0].id(), r.listFoundings(r.foundings))
+	return found[0], nil
+}
+
+func (r *Reader) listFoundings(all []founding) string {
+	var b strings.Builder
+	for _, f := range all {
+		fmt.Fprintf(&b, "\n  --founding %s   %s, saved by %q", f.id(), r.formatSpan(f.extent()), f.members())
+	}
+	return b.String()
+}
+
+// faults describes why runs end early, once for each file. With a file it names the last moment before it.
+func (r *Reader) faults(runs []replayRun) (faults []error) {
+	position := map[string]int{}
+	for _, run := range runs {
+		if run.fault == nil {
+			continue
+		}
+		i, seen := position[run.fault.Error()]
+		if !seen {
+			i, faults = len(faults), append(faults, run.fault)
+			position[run.fault.Error()] = i
+		}
+		if spans := run.spans(); len(spans) > 0 {
+			faults[i] = fmt.Errorf("%w; the last moment before it is %s", run.fault, r.format(spans[len(spans)-1].To))
+		}
+	}
+	return faults
+}
+
+// unavailable returns the error for a moment that cannot be restored, with the nearest moments that can.
+func (r *Reader) unavailable(f founding, at time.Time) error {
+	spans := f.spans()
+	switch next := slices.IndexFunc(spans, func(s Span) bool { return s.From.After(at) }); {
+	case len(spans) == 0:
+		return errors.New("no moment of the archive can be restored")
+	case at.Equal(Latest):
+		return fmt.Errorf("the end of the archive cannot be restored; to go without the later changes, use --at %s", r.format(spans[len(spans)-1].To))
+	case at.After(f.extent().To):
+		return fmt.Errorf("%s is after the end of the archive, which has %s; for its end, use --at latest",
+			r.format(at), r.formatSpan(Span{spans[0].From, spans[len(spans)-1].To}))
+	case next < 0:
+		return fmt.Errorf("%s cannot be restored; the last moment that can is %s", r.format(at), r.format(spans[len(spans)-1].To))
+	case next == 0:
+		return fmt.Errorf("%s cannot be restored; the first moment that can is %s", r.format(at), r.format(spans[0].From))
+	default:
+		return fmt.Errorf("%s is in a gap of the archive; the nearest moments are %s and %s", r.format(at), r.format(spans[next-1].To), r.format(spans[next].From))
+	}
+}
+
+func (r *Reader) format(t time.Time) string { return moment.Format(t, cmp.Or(r.Zone, time.UTC)) }
+
+func (r *Reader) formatSpan(s Span) string { return r.format(s.From) + " to " + r.format(s.To) }
+
+func (r *Reader) warnf(format string, args ...any) {
+	if r.Warn != nil {
+		r.Warn(fmt.Sprintf(format, args...))
+	}
+}

@@ -1,0 +1,116 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+)
+
+// tipSlack is how far a chain may end before a broken one, and still stand in for Latest. Members save
+// their pieces at different times.
+const tipSlack = 5 * time.Second
+
+// Replayed is the result of Reader.Replay.
+type Replayed struct {
+	Chain
+	At       time.Time // never Latest
+	Entries  int       // the records that were read after the base
+	Index    uint64    // of v2
+	Revision int64     // of v3
+}
+
+// Replay writes a backup of the cluster as it was at a moment, or at Latest. If a file is unusable, it tries older
+// bases and other members' chains, and warns. It writes nothing until a replay has reached the moment.
+func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replayed, error) {
+	f, err := r.chooseFounding(Span{at, at})
+	if err != nil {
+		return Replayed{}, err
+	}
+	for {
+		plan, ok := r.plan(f, at)
+		if !ok {
+			return Replayed{}, errors.Join(append(plan.faults, r.unavailable(f, at))...)
+		}
+		result := Replayed{Chain: plan.run.base.Chain, At: plan.at}
+		err := r.play(ctx, plan.run, plan.at, func(s State, record *Record) error {
+			result.Entries++
+			return s.Apply(record, "", nil)
+		}, func(s State) error {
+			r.warnOfPlan(&plan)
+			result.Index, result.Revision = s.Position()
+			return s.WriteBackup(ctx, w, plan.at)
+		})
+		if !errors.Is(err, errBadFile) {
+			return result, err
+		}
+	}
+}
+
+// replayPlan says how to reach a moment.
+type replayPlan struct {
+	run    replayRun
+	at     time.Time
+	behind bool    // the member was behind at that moment
+	faults []error // of the runs that were passed over
+}
+
+// plan chooses a run for a moment. If there is none, it returns only the faults.
+func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
+	if at.Equal(Latest) {
+		return r.planLatest(f)
+	}
+	var passed []replayRun
+	for _, run := range f.runs() {
+		if slices.ContainsFunc(run.spans(), func(s Span) bool { return s.has(at) }) {
+			return replayPlan{run: run, at: at, faults: r.faults(passed)}, true
+		}
+		if (Span{run.base.To, run.chain.extent.To}).has(at) && !run.reaches(at) {
+			passed = append(passed, run)
+		}
+	}
+	// A moment that Latest has reported must work for the other members, even if it is the end of a piece that is behind.
+	if p, ok := r.planLatest(f); ok && at.After(p.run.chain.lastCurrent()) && slices.ContainsFunc(p.run.pieces, func(n Name) bool { return n.To.Equal(at) }) {
+		p.at = at
+		return p, true
+	}
+	return replayPlan{faults: r.faults(passed)}, false
+}
+
+func (r *Reader) planLatest(f founding) (p replayPlan, ok bool) {
+	tips := f.tips()
+	for _, tip := range tips {
+		if tips[0].current.Sub(tip.current) > tipSlack {
+			break
+		}
+		runs := tip.runs()
+		if p.faults = append(p.faults, r.faults(runs)...); len(runs) == 0 {
+			p.faults = append(p.faults, r.noBase(tip.chainFiles))
+		}
+		for _, run := range runs {
+			if run.fault == nil {
+				p.run, p.at, p.behind = run, tip.extent.To, !tip.current.Equal(tip.extent.To)
+				return p, true
+			}
+		}
+	}
+	return p, false
+}
+
+func (r *Reader) noBase(c *chainFiles) error {
+	return fmt.Errorf("%s has the changes from %s, but its base is missing or still being saved", c.Folder(), r.formatSpan(c.extent))
+}
+
+func (r *Reader) warnOfPlan(p *replayPlan) {
+	for _, fault := range p.faults {
+		r.warnf("%v", fault)
+	}
+	if len(p.faults) > 0 {
+		r.warnf("reached %s by other files, from %s", r.format(p.at), p.run.base)
+	}
+	if p.behind {
+		r.warnf("member %q was behind or without a quorum at the end of its archive; if the cluster went on without it, those writes are missing", p.run.base.Member)
+	}
+}
