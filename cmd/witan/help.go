@@ -38,10 +38,12 @@ usage: witan [--name=value …]
        witan version                                 print the version
        witan man                                     print the manual page
        witan restore FILE [--name=value …]           a member's data of a backup
+       witan replay --from PATH --at TIME --to FILE  a backup of any moment in an archive
+       witan changes --from PATH [PREFIX]            list the changes in an archive
        witan snapshot restore|status FILE            the commands of etcdutl
        witan recover [--apply] DIR...                go on after a quorum is lost for good
        witan export --from PATH --to FILE            a snapshot that etcd restores
-       witan verify PATH                             check a backup or data directory
+       witan verify PATH                             check a backup, archive or data directory
 
 Flags may have one dash or two. Each can also be set as WITAN_NAME or ETCD_NAME
 (capitals, "_" for "-"), or in the YAML file that --config-file names. A flag

@@ -28,6 +28,8 @@ func subcommands() []subcommand {
 		{name: "rotate-key", help: rotateKeyHelp},
 		{name: "health", help: healthHelp},
 		{name: "restore", help: restoreHelp, settings: true},
+		{name: "replay", help: replayHelp},
+		{name: "changes", help: changesHelp},
 		{name: "export", help: exportHelp},
 		{name: "snapshot", help: snapshotHelp},
 		{name: "recover", help: recoverHelp},

@@ -39,6 +39,10 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return runMan(args[1:], stdout, stderr)
 		case "restore":
 			return runRestore(ctx, args[1:], env, stdout, stderr)
+		case "replay":
+			return runReplay(ctx, args[1:], stdout, stderr)
+		case "changes":
+			return runChanges(ctx, args[1:], stdout, stderr)
 		case "export":
 			return runExport(ctx, args[1:], stdout, stderr)
 		case "snapshot":

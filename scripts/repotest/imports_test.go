@@ -19,7 +19,7 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
@@ -72,7 +72,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/nodetest", "simtest cluster clustertest datadir store v3kv poll", "it is only for tests"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "leadrank usage sampling cluster/internal/... offline peer auth store watch v3kv v3auth", "httpapi uses it, not the other way round"},
-	{"cluster/offline", "bootstrap membership v2groups raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob strictjson groupid v3group etcdsnap v3auth startindex storefiles pipe", "it needs no Node"},
+	{"cluster/offline", "bootstrap membership v2groups raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob strictjson groupid v3group etcdsnap v3auth startindex storefiles pipe archive keyrange largerev", "it needs no Node"},
 	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset hashcheck healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat", "it returns finished parts, and serves no request"},
 	{"cluster/internal/peerhandler", "sampling catchup authlease datadir groupid groupset hashcheck lifecycle membership replica upgrade peer store", "it serves other members, and starts nothing"},
 	{"cluster/internal/hashcheck", "datadir groupid groupset lifecycle membership replica wakeup", "it only compares; startup stops the member"},
