@@ -146,6 +146,9 @@ func TestLeaderPriority(t *testing.T) {
 }
 
 func TestLaggingMemberGetsNoLead(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates half a minute")
+	}
 	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {
 		letLeadAll(t, c.Nodes[0])
 		poll.Until(t, "m0 leads the meta group", c.Nodes[0].LeadMeta)

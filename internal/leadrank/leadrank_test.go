@@ -44,7 +44,7 @@ func TestSlowness(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			tables, got := []*Table{New(0), New(0), New(0), New(0), New(0)}, -1
-			for second := 0; second < 3600 && got < 0; second++ {
+			for second := 0; second < 900 && got < 0; second++ {
 				for i, d := range tt.disks {
 					for range 3 {
 						if took := d(second); took > 0 {
