@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -73,11 +74,17 @@ type Read struct {
 
 	// History, if set, asks for the past changes of the key and not for its node.
 	History *store.RevisionQuery
+
+	// Time, if set, chooses At by a time, which needs a quorum. The Node fills in Started.
+	Time *timeindex.Query
 }
 
 // Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller
 // must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
 func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
+	if r.Time != nil {
+		r.Time = &timeindex.Query{At: r.Time.At, Now: r.Time.Now, Started: n.parts.Started}
+	}
 	found, err := n.keys.Get(ctx, v2groups.Read(r))
 	return n.answer(found), err
 }

@@ -159,6 +159,7 @@ paths:
         - $ref: '#/components/parameters/count'
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/atTime'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/heartbeat'
@@ -168,10 +169,10 @@ paths:
         '200': { $ref: '#/components/responses/Read' }
         '204': { $ref: '#/components/responses/NoEvent' }
         '304': { $ref: '#/components/responses/NotModified' }
-        '400': { $ref: '#/components/responses/Error' }
-        '401': { $ref: '#/components/responses/Error' }
-        '403': { $ref: '#/components/responses/Error' }
-        '404': { $ref: '#/components/responses/Error' }
+        '400': { $ref: '#/components/responses/ReadError' }
+        '401': { $ref: '#/components/responses/ReadError' }
+        '403': { $ref: '#/components/responses/ReadError' }
+        '404': { $ref: '#/components/responses/ReadError' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
@@ -195,6 +196,7 @@ paths:
         - $ref: '#/components/parameters/count'
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/atTime'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/knownETags'
@@ -426,6 +428,7 @@ paths:
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/quorum'
         - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/atTime'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/seen'
@@ -438,14 +441,15 @@ paths:
             X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
             X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
             Link: { $ref: '#/components/headers/Link' }
+            X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
             X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
           content:
             application/json:
               schema: { $ref: '#/components/schemas/SearchPage' }
               example: { action: search, index: 4, nodes: [{ key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 }] }
-        '400': { $ref: '#/components/responses/Error' }
-        '401': { $ref: '#/components/responses/Error' }
-        '404': { $ref: '#/components/responses/Error' }
+        '400': { $ref: '#/components/responses/ReadError' }
+        '401': { $ref: '#/components/responses/ReadError' }
+        '404': { $ref: '#/components/responses/ReadError' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
@@ -2429,6 +2433,7 @@ paths:
           in: query
           description: Read the keys as they were at this revision. With `wait`, the first revision to report.
           schema: { type: integer, format: int64, minimum: 1 }
+        - $ref: '#/components/parameters/atTime'
         - name: serializable
           in: query
           description: Read this member's copy, which needs no quorum and may be behind.
@@ -2497,8 +2502,8 @@ paths:
         '304': { $ref: '#/components/responses/FlatNothing' }
         '401': { $ref: '#/components/responses/FlatUnauthorized' }
         '403': { $ref: '#/components/responses/FlatForbidden' }
-        '404': { $ref: '#/components/responses/V3Error' }
-        '410': { $ref: '#/components/responses/V3Error' }
+        '404': { $ref: '#/components/responses/FlatReadError' }
+        '410': { $ref: '#/components/responses/FlatReadError' }
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
     head: { tags: [flat keys], operationId: headFlatKey, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
@@ -3504,6 +3509,13 @@ components:
       in: query
       description: Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
+    atTime:
+      name: atTime
+      in: query
+      description: >-
+        Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC.
+        It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+      schema: { type: string }
     minIndex:
       name: minIndex
       in: query
@@ -3692,6 +3704,12 @@ components:
     X-Witan-Revision:
       description: The revision of the flat key space that the response shows. Wait from the next one to miss nothing.
       schema: { type: integer, format: int64 }
+    X-Witan-Time:
+      description: The moment that `atTime` names, in RFC 3339; also with status 404. If it is missing, the server has ignored `atTime`.
+      schema: { type: string }
+    X-Witan-Revision-Time:
+      description: When `X-Witan-Revision` was made, in RFC 3339. Only for one key at a past revision or time; also with status 404.
+      schema: { type: string }
     X-Witan-Create-Revision:
       description: The revision that created the key.
       schema: { type: integer, format: int64 }
@@ -3790,6 +3808,7 @@ components:
         X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
         ETag: { $ref: '#/components/headers/ETag' }
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
         Link: { $ref: '#/components/headers/Link' }
         X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
         Content-Security-Policy:
@@ -3850,6 +3869,13 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 100, message: Key not found, cause: /message, index: 12 }
+    ReadError:
+      description: An error of a read, with a code.
+      headers:
+        X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+      content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     Unavailable:
       description: The member is starting, overloaded or short of disk space. Nothing was done; retry, or try another member.
       headers:
@@ -3935,6 +3961,8 @@ components:
         X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
         X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
         X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+        X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
         Link: { $ref: '#/components/headers/Link' }
         Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
       content:
@@ -3953,6 +3981,8 @@ components:
         X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
         X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
         X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+        X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
         Link: { $ref: '#/components/headers/Link' }
     FlatDeleted:
       description: The number of keys that were deleted.
@@ -3964,6 +3994,8 @@ components:
     FlatConflict:
       description: A condition has failed. The headers show the key as it is.
       headers:
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+        X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
         X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
@@ -3982,6 +4014,14 @@ components:
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
+    FlatReadError:
+      description: The key is missing, or the history does not reach back so far.
+      headers:
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+        X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
+        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+      content: { application/json: { schema: { $ref: '#/components/schemas/V3Error' } } }
     FlatUnauthorized:
       description: Auth is enabled, and the request has no credentials, a wrong password, or a token that has ended.
       content:

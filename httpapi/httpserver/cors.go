@@ -36,7 +36,7 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term, ETag, Link, X-Witan-After, "+
 		"X-Request-Id, Retry-After, Content-Disposition, Location, "+
 		"X-Witan-Revision, X-Witan-Create-Revision, X-Witan-Mod-Revision, X-Witan-Version, X-Witan-Lease, X-Witan-TTL, X-Witan-No-Quorum, "+
-		"X-Witan-Claim, X-Witan-Job, X-Witan-Queue, X-Witan-Tries, X-Witan-Token")
+		"X-Witan-Claim, X-Witan-Job, X-Witan-Queue, X-Witan-Tries, X-Witan-Token, X-Witan-Time, X-Witan-Revision-Time")
 }
 
 // RemoveCORS deletes the CORS headers from a forwarded response.

@@ -114,7 +114,11 @@ func (c *Client) call(ctx context.Context, req request, out any) (http.Header, e
 	if req.err != nil {
 		return nil, req.err
 	}
-	return c.exchange(req.WithContext(ctx), out)
+	h, err := c.exchange(req.WithContext(ctx), out)
+	if (err == nil || IsMissing(err)) && ignoredTime(req.URL, h) {
+		return h, ErrTimeIgnored
+	}
+	return h, err
 }
 
 // when returns a parameter that is sent only on a condition.

@@ -26,6 +26,10 @@ type GetOptions struct {
 	KeysOnly bool   // leave out the values
 	Hidden   bool   // also list keys that begin with "_"
 	Base64   bool   // transfer values as base64, which keeps bytes that are not UTF-8
+
+	// AtTime reads the state at this time, in place of AtIndex. Response.Index is the index that the member chose.
+	// A time before the history is [ErrHistoryCleared].
+	AtTime time.Time
 }
 
 func (o GetOptions) params() *api.GetKeyParams {
@@ -35,6 +39,7 @@ func (o GetOptions) params() *api.GetKeyParams {
 		Quorum:    optional(o.Quorum),
 		MinIndex:  optionalIndex(o.MinIndex),
 		AtIndex:   optionalIndex(o.AtIndex),
+		AtTime:    optionalTime(o.AtTime),
 		Limit:     optional(o.Limit),
 		MaxBytes:  optional(o.MaxBytes),
 		After:     optional(o.After),

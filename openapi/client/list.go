@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/openapi/client/api"
 )
@@ -35,6 +36,7 @@ func (c *Client) Pages(ctx context.Context, dir string, opts *GetOptions) iter.S
 				return
 			}
 			o.After, o.AtIndex = page.After, cmp.Or(o.AtIndex, page.Index)
+			o.AtTime = time.Time{}
 			o.MinIndex, o.Quorum = o.AtIndex, false // the next page may come from a member that is behind
 		}
 	}

@@ -142,6 +142,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/pipe", "", "it is only a goroutine"},
 	{"internal/leadrank", "", "it only compares reports, and moves no leader"},
 	{"internal/beat", "", "it knows only the clock"},
+	{"internal/timeindex", "", "it sees a history only as indexes with times"},
 	{"internal/moment", "", "it knows only times, and reads no clock"},
 	{"internal/wakeup", "", "it is only a channel"},
 	{"internal/reauth", "", "it is only a key of contexts"},
@@ -179,7 +180,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/beat internal/moment internal/formats internal/etcdversion internal/origin internal/unixsocket"
+const anyLayer = "internal/beat internal/moment internal/timeindex internal/formats internal/etcdversion internal/origin internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

@@ -20,7 +20,7 @@ import (
 // Numbers are varints, and bytes are preceded by their length. The encoding is not protobuf's, so a field
 // that this build does not know never gets into the log, where a later build would give it a meaning.
 type Codec struct {
-	// Now, if not nil, is the proposer's wall clock. Only [Store.RevisionAt] depends on it.
+	// Now, if not nil, is the proposer's wall clock. Only [Store.Times] depends on it.
 	Now func() time.Time
 }
 

@@ -1,8 +1,6 @@
 package flat
 
 import (
-	"errors"
-	"sort"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -50,27 +48,6 @@ func (s *Store) Compacted() int64 {
 func (s *Store) HistorySize() (revisions int, oldest uint64) {
 	h := s.engine.Head()
 	return h.Events, h.Oldest
-}
-
-// RevisionAt returns the revision that was current at time t, by the wall clocks of the members that
-// proposed the commands. If the history does not reach back to t, the result is below its oldest revision,
-// and at most the compacted one or 1.
-func (s *Store) RevisionAt(t time.Time) (int64, error) {
-	var v view
-	if err := s.viewHistory(&v); err != nil {
-		return 0, err
-	}
-	defer v.Release()
-	if v.head.Events == 0 {
-		return v.head.revision(), nil
-	}
-	var failed error
-	older := sort.Search(v.head.Events, func(i int) bool {
-		record, err := v.historyRecord(v.head.Oldest + uint64(i))
-		failed = errors.Join(failed, err)
-		return record.time > t.UnixMilli()
-	})
-	return int64(v.head.Oldest) + int64(older) - 1, s.base.FailIfDamaged(failed)
 }
 
 // Reclaim gives the disk space of compacted versions back, and returns 0. It never shortens the history,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -17,6 +18,7 @@ type Read struct {
 	Recursive, Quorum bool
 	Seen, At          uint64
 	History           *store.RevisionQuery
+	Time              *timeindex.Query
 }
 
 // ErrIndexNotReached means that WaitIndex has timed out.
@@ -29,6 +31,9 @@ func (k *Keyspace) Get(ctx context.Context, r Read) (Response, error) {
 	}
 	if err := k.WaitSeen(ctx, r.Seen); err != nil {
 		return Response{}, err
+	}
+	if r.Time != nil {
+		return k.getAtTime(ctx, r)
 	}
 	if r.At != 0 {
 		return k.getAt(ctx, r)

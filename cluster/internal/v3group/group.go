@@ -67,6 +67,7 @@ type Group struct {
 	Proposer proposal.Client[flat.Command, flat.Result]
 
 	cfg        Config
+	started    time.Time // by cfg.WallClock
 	reads      *replica.ReadBarrier
 	aloneUntil atomic.Pointer[<-chan struct{}] // see linearize
 	raised     atomic.Uint32                   // a bit for each type of alarm that a client has activated
@@ -74,12 +75,15 @@ type Group struct {
 	adviceLog  zerolog.Logger // for rejections, which may be many
 }
 
-var _ v3kv.Space = (*Group)(nil)
+var (
+	_ v3kv.Space = (*Group)(nil)
+	_ v3kv.Times = (*Group)(nil)
+)
 
 // newGroup returns the space of a machine whose replica has not started.
 func newGroup(m *Machine, c raftgroup.Config) *Group {
 	s := &Group{Store: m.Store, Hub: flatwatch.New(m.Store, m.Config.TailBytes), cfg: m.Config, log: c.Log}
-	s.Watches = s.Hub
+	s.Watches, s.started = s.Hub, m.Config.WallClock()
 	s.adviceLog = c.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 	s.Group, s.Proposer = raftgroup.New(c, raftgroup.Machine[flat.Command, flat.Result]{
 		Store:    groupStore{m},

@@ -47,6 +47,7 @@ const (
 	paramCount
 	paramHidden
 	paramAtIndex
+	paramAtTime
 	paramMinIndex
 	paramTimeout
 	paramHeartbeat
@@ -85,6 +86,7 @@ var paramNames = [numParams]string{
 	paramCount:            "count",
 	paramHidden:           "hidden",
 	paramAtIndex:          "atIndex",
+	paramAtTime:           "atTime",
 	paramMinIndex:         "minIndex",
 	paramTimeout:          "timeout",
 	paramHeartbeat:        "heartbeat",

@@ -27,6 +27,7 @@ func (s *Server) handleHistory(w http.ResponseWriter, r *http.Request) {
 func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	key := store.ParseKey(strings.TrimPrefix(route.Path(r.URL.Path), route.History))
 	f := parseForm(r)
+	f.rejectTime()
 	o := readOptions{
 		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, maxLimit), defaultLimit),
 		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout),

@@ -89,7 +89,7 @@ func (l *listing) linkNext(path string, after store.Key) {
 	for rest := l.r.URL.RawQuery; rest != ""; {
 		var name, value string
 		name, value, rest, _ = httpserver.NextParameter(rest) // parseForm has checked it
-		if p, known := paramNamed(name); known && p != paramAfter && p != paramAtIndex && p != paramMinIndex {
+		if p, known := paramNamed(name); known && p != paramAfter && p != paramAtIndex && p != paramAtTime && p != paramMinIndex {
 			query.WriteString(name + "=" + escapeParameter(value) + "&")
 		}
 	}

@@ -35,6 +35,7 @@ type readOptions struct {
 	after           store.Key
 
 	atIndex, minIndex uint64
+	atTime            string // as it was typed
 
 	timeout, heartbeat time.Duration
 	eventStream        bool // server-sent events
@@ -53,11 +54,15 @@ func (f *form) readOptions() readOptions {
 		limit:     f.number(paramLimit, maxLimit),
 		maxBytes:  f.number(paramMaxBytes, math.MaxInt32),
 		atIndex:   f.uint(paramAtIndex),
+		atTime:    f.values[paramAtTime],
 		minIndex:  f.uint(paramMinIndex),
 		heartbeat: f.duration(paramHeartbeat),
 	}
 	if o.minIndex > 0 || f.bool(paramWait) { // elsewhere it means nothing and is ignored, as in v2
 		o.timeout = f.duration(paramTimeout)
+	}
+	if f.given[paramAtTime] && (o.atTime == "" || o.atIndex > 0 || f.bool(paramWait)) {
+		f.fail(apierror.V2InvalidField, `"atTime" needs a time, and cannot be used with "atIndex" or "wait"`)
 	}
 	if f.given[paramAfter] {
 		o.after = f.key(paramAfter)
@@ -93,6 +98,13 @@ func (f *form) parseKeyRead(r *http.Request, p *params) {
 		f.fail(apierror.V2InvalidField, `"heartbeat" needs wait=true and stream=true`)
 	}
 	p.read = o
+}
+
+// rejectTime is for the routes that list changes, where a client might take atTime for a filter.
+func (f *form) rejectTime() {
+	if f.given[paramAtTime] {
+		f.fail(apierror.V2InvalidField, `"atTime" is for /v2/keys and /v2/search, whose X-Etcd-Index is the index of that time`)
+	}
 }
 
 // selection returns the part of a directory that the options ask for.

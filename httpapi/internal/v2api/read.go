@@ -1,6 +1,7 @@
 package v2api
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -17,7 +20,7 @@ const maxIndexWait = time.Minute
 
 // read serves a GET or HEAD of a key, in the form that its options and its size call for.
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
-	result, err := s.get(r, key, p)
+	result, err := s.get(w, r, key, p)
 	if err != nil {
 		s.writeError(w, r, err)
 		return
@@ -50,23 +53,38 @@ func writeNode(w http.ResponseWriter, r *http.Request, result cluster.Answer) {
 }
 
 // get reads a node for a GET, a count or a search. The caller closes the result's Tree.
-func (s *Server) get(r *http.Request, key store.Key, p *params) (cluster.Answer, error) {
+func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *params) (cluster.Answer, error) {
 	if after := p.read.after; !after.IsRoot() && !key.Contains(after) {
 		return cluster.Answer{}, reply.NewV2Error(apierror.V2InvalidField, `"after" must be a whole key below `+key.String())
 	}
 	if err := s.awaitIndex(r, key, &p.read); err != nil {
 		return cluster.Answer{}, err
 	}
-	if p.quorum {
+	var when *timeindex.Query
+	if p.read.atTime != "" {
+		now := s.config.Now()
+		at, err := moment.Parse(p.read.atTime, now, time.UTC)
+		if err != nil {
+			return cluster.Answer{}, reply.NewV2Error(apierror.V2InvalidField, `invalid value for "atTime": `+err.Error())
+		}
+		when = &timeindex.Query{At: at, Now: now}
+	}
+	if p.quorum || when != nil {
 		defer clientconn.CancelOnDisconnect(r)()
 	}
-	return s.backend.Get(r.Context(), cluster.Read{
+	result, err := s.backend.Get(r.Context(), cluster.Read{
 		Key:       key,
 		Recursive: p.recursive,
 		Quorum:    p.quorum && r.Method != http.MethodHead, // docs/internals/v2-contract.md §1.2
 		Seen:      p.seen,
 		At:        p.read.atIndex,
+		Time:      when,
 	})
+	e, rejected := errors.AsType[*store.Error](err)
+	if when != nil && (err == nil || rejected && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir)) {
+		w.Header().Set(moment.Header, moment.Format(when.At, time.UTC))
+	}
+	return result, err
 }
 
 // awaitIndex waits for minIndex, if the request has one.

@@ -22,7 +22,7 @@ func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 		s.writeError(w, r, f.err)
 		return
 	}
-	result, err := s.get(r, prefix, &p)
+	result, err := s.get(w, r, prefix, &p)
 	if err != nil {
 		s.writeError(w, r, err)
 		return

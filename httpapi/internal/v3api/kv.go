@@ -25,7 +25,11 @@ func (s kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResp
 			return s.rangeOrParts(ctx, space, r, w)
 		}
 	}
-	return space.Range(ctx, r, s.Reserve(ctx))
+	resp, err := space.Range(ctx, r, s.Reserve(ctx))
+	if err == nil && r.CountOnly {
+		err = s.answerTimes(ctx, r)
+	}
+	return resp, err
 }
 
 // RangeStream holds one chunk at a time.

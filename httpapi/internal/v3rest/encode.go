@@ -14,6 +14,7 @@ import (
 // Response headers, in canonical form.
 const (
 	headerRevision       = "X-Witan-Revision"
+	headerRevisionTime   = "X-Witan-Revision-Time"
 	headerCreateRevision = "X-Witan-Create-Revision"
 	headerModRevision    = "X-Witan-Mod-Revision"
 	headerVersion        = "X-Witan-Version"

@@ -69,6 +69,7 @@ func (q *request) nextQuery(revision int64, other ...string) string {
 	for name, value := range parseQuery(q.r.URL.RawQuery).values {
 		values.Set(name, value)
 	}
+	values.Del("atTime")
 	values.Set("revision", strconv.FormatInt(revision, 10))
 	if len(other) > 0 {
 		values.Set(other[0], other[1])

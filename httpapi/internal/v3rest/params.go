@@ -53,6 +53,7 @@ var parameters = map[string]struct {
 	"key":          {opRead | opList | opCount | opWait | opPut | opDelete, "any request"},
 	"prefix":       {opList | opCount | opWait | opDelete, "a GET or DELETE"},
 	"revision":     {opRead | opList | opCount | opWait, "a GET"},
+	"atTime":       {opRead | opList | opCount, "a GET without wait"},
 	"serializable": {opRead | opList | opCount, "a GET without wait"},
 	"keysOnly":     {opList | opWait, "a GET with prefix=true or wait=true, and without count"},
 	"limit":        {opList, aPage},
@@ -83,6 +84,7 @@ type params struct {
 	prefix, serializable, keysOnly, all bool
 
 	revision int64
+	atTime   string // as it was typed
 	limit    int
 	after    []byte
 
@@ -113,7 +115,7 @@ func parseParams(r *http.Request) (params, error) {
 	p := params{
 		key: []byte(key), prefix: q.bool("prefix"), serializable: q.bool("serializable"), keysOnly: q.bool("keysOnly"), all: q.bool("all"),
 		revision: q.number("revision", 1, math.MaxInt64), limit: int(q.number("limit", 1, maxLimit)), after: []byte(q.values["after"]),
-		delimiter: q.text("delimiter"), withLeases: q.bool("leases"),
+		delimiter: q.text("delimiter"), withLeases: q.bool("leases"), atTime: q.text("atTime"),
 		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"),
 		ttl: q.seconds("ttl"), lease: q.number("lease", math.MinInt64, math.MaxInt64),
 	}
@@ -176,6 +178,8 @@ func (p *params) check(r *http.Request) error {
 		return v3http.Invalid(`"after" must be a whole key that begins with the prefix`)
 	case p.search != nil && p.delimiter != "":
 		return v3http.Invalid(`"q" cannot be used with "delimiter": a search reads all keys that have the prefix`)
+	case p.atTime != "" && (p.revision != 0 || p.serializable):
+		return v3http.Invalid(`"atTime" cannot be used with "revision" or "serializable"`)
 	case p.ttl != 0 && p.lease != 0:
 		return v3http.Invalid(`"ttl" cannot be used with "lease"`)
 	case p.heartbeat != 0 && !p.eventStream:

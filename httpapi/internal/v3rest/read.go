@@ -19,6 +19,11 @@ func (q *request) read() error {
 		return err
 	}
 	q.setRevision(cmp.Or(q.revision, found.Header.Revision))
+	if q.revision != 0 {
+		if made := q.services.TimeOf(q.revision); made != "" {
+			q.w.Header().Set(headerRevisionTime, made)
+		}
+	}
 	if len(found.Kvs) == 0 {
 		return notFound()
 	}

@@ -8,6 +8,7 @@
 //	condition.go          If-Match and If-None-Match
 //	read.go, list.go      a value; a page of keys, or their number
 //	page.go               which keys and sub-prefixes a page has
+//	times.go              the revision that atTime stands for
 //	write.go, lease.go    PUT and DELETE; the lease behind a TTL
 //	wait.go               long polls and server-sent events
 //	encode.go             keys as JSON and as headers
@@ -119,6 +120,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 		return q.wait()
 	}
 	defer clientconn.CancelOnDisconnect(r)()
+	if p.atTime != "" {
+		if err := q.resolveTime(); err != nil {
+			return err
+		}
+	}
 	switch p.op {
 	case opList:
 		return q.list()

@@ -1037,6 +1037,9 @@ type After = string
 // AtIndex defines model for atIndex.
 type AtIndex = int64
 
+// AtTime defines model for atTime.
+type AtTime = string
+
 // Count defines model for count.
 type Count = bool
 
@@ -1387,6 +1390,9 @@ type GetRootParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
@@ -1446,6 +1452,9 @@ type HeadRootParams struct {
 
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
+
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1595,6 +1604,9 @@ type GetKeyParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
@@ -1654,6 +1666,9 @@ type HeadKeyParams struct {
 
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
+
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1825,6 +1840,9 @@ type SearchParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
@@ -1890,6 +1908,9 @@ type HeadSearchParams struct {
 
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
+
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -5786,6 +5807,18 @@ func NewGetRootRequest(server string, params *GetRootParams) (*http.Request, err
 
 		}
 
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -6036,6 +6069,18 @@ func NewHeadRootRequest(server string, params *HeadRootParams) (*http.Request, e
 		if params.AtIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atIndex", *params.AtIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -6653,6 +6698,18 @@ func NewGetKeyRequest(server string, key Key, params *GetKeyParams) (*http.Reque
 
 		}
 
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -6910,6 +6967,18 @@ func NewHeadKeyRequest(server string, key Key, params *HeadKeyParams) (*http.Req
 		if params.AtIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atIndex", *params.AtIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -7826,6 +7895,18 @@ func NewSearchRequest(server string, params *SearchParams) (*http.Request, error
 
 		}
 
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -8062,6 +8143,18 @@ func NewHeadSearchRequest(server string, params *HeadSearchParams) (*http.Reques
 		if params.AtIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atIndex", *params.AtIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -11691,6 +11784,7 @@ type GetRootResponse200Headers struct {
 	XRaftIndex            *int64
 	XRaftTerm             *int64
 	XWitanAfter           *string
+	XWitanTime            *string
 }
 
 // GetRootResponse204Headers the declared response headers of an HTTP 204 response for GetRoot
@@ -12456,6 +12550,7 @@ type GetKeyResponse200Headers struct {
 	XRaftIndex            *int64
 	XRaftTerm             *int64
 	XWitanAfter           *string
+	XWitanTime            *string
 }
 
 // GetKeyResponse204Headers the declared response headers of an HTTP 204 response for GetKey
@@ -13910,6 +14005,7 @@ type SearchResponse200Headers struct {
 	XRaftIndex     *int64
 	XRaftTerm      *int64
 	XWitanAfter    *string
+	XWitanTime     *string
 }
 
 // SearchResponse400Headers the declared response headers of an HTTP 400 response for Search
@@ -18770,6 +18866,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 			}
 			headers.XWitanAfter = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers GetRootResponse204Headers
@@ -19972,6 +20075,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.XWitanAfter = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
@@ -22062,6 +22172,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 				return nil, err
 			}
 			headers.XWitanAfter = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 400:

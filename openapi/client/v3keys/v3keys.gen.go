@@ -276,6 +276,9 @@ type V3Error struct {
 	Message *string `json:"message,omitempty"`
 }
 
+// AtTime defines model for atTime.
+type AtTime = string
+
 // FlatIfMatch defines model for flatIfMatch.
 type FlatIfMatch = string
 
@@ -325,6 +328,9 @@ type GetFlatKeysParams struct {
 
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
+
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
@@ -407,6 +413,9 @@ type GetFlatKeyParams struct {
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
@@ -475,6 +484,9 @@ type HeadFlatKeyParams struct {
 
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
+
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
@@ -941,6 +953,18 @@ func NewGetFlatKeysRequest(server string, params *GetFlatKeysParams) (*http.Requ
 
 		}
 
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Serializable != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "serializable", *params.Serializable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -1307,6 +1331,18 @@ func NewGetFlatKeyRequest(server string, key string, params *GetFlatKeyParams) (
 
 		}
 
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Serializable != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "serializable", *params.Serializable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -1576,6 +1612,18 @@ func NewHeadFlatKeyRequest(server string, key string, params *HeadFlatKeyParams)
 		if params.Revision != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "revision", *params.Revision, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AtTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -2146,7 +2194,9 @@ type GetFlatKeysResponse200Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2158,7 +2208,9 @@ type GetFlatKeysResponse204Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2170,7 +2222,9 @@ type GetFlatKeysResponse304Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2421,7 +2475,9 @@ type GetFlatKeyResponse200Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2433,7 +2489,9 @@ type GetFlatKeyResponse204Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2445,7 +2503,9 @@ type GetFlatKeyResponse304Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -3124,12 +3184,26 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3183,12 +3257,26 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3242,12 +3330,26 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3651,12 +3753,26 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3710,12 +3826,26 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3769,12 +3899,26 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64

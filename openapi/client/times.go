@@ -1,0 +1,37 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/internal/moment"
+)
+
+// ErrTimeIgnored means that a server has responded to a read at a time with the present.
+var ErrTimeIgnored = errors.New("reading at a time needs witan 0.5.0 or later, and this endpoint is older or another server; give an index or a revision")
+
+// IndexAt returns the index that shows key, and all below it, as they were at a time. The key need not have existed.
+// With several groups the index holds only for the key's top-level directory. A zero time means now. Witan only.
+func (c *Client) IndexAt(ctx context.Context, key string, at time.Time) (uint64, error) {
+	r, err := c.Get(ctx, key, &GetOptions{AtTime: at, Limit: 1, KeysOnly: true})
+	if e, ok := errors.AsType[*Error](err); ok && IsMissing(err) {
+		return e.Index, nil
+	}
+	return orZero(r).Index, err
+}
+
+func optionalTime(t time.Time) *string {
+	if t.IsZero() {
+		return nil
+	}
+	return new(moment.Format(t, time.UTC))
+}
+
+// ignoredTime reports whether a generated request has atTime, and the response does not confirm it.
+func ignoredTime(request *url.URL, response http.Header) bool {
+	return strings.Contains(request.RawQuery, "atTime=") && response.Get(moment.Header) == ""
+}
