@@ -22,6 +22,7 @@ import (
 type Client interface {
 	Layout() treefile.Layout
 	Close() error
+	cli.IndexFinder
 
 	// Get returns one node as it is now, or nil.
 	Get(ctx context.Context, key string) (*treefile.Node, error)
@@ -32,8 +33,8 @@ type Client interface {
 	Outline(ctx context.Context, root string, o OutlineOptions) ([]*Entry, error)
 	// Search yields the nodes at and below o.Prefix whose key or value has text.
 	Search(ctx context.Context, text string, o client.SearchOptions) iter.Seq2[*Entry, error]
-	// History yields the retained versions of a key, newest first.
-	History(ctx context.Context, key string) iter.Seq2[Version, error]
+	// History yields the retained versions of a key, newest first. In v3 their times take a request each.
+	History(ctx context.Context, key string, withTimes bool) iter.Seq2[Version, error]
 	// AwaitChange returns nil when what Walk has read at index may be out of date. It fails when no
 	// endpoint responds, so that the user hears of it.
 	AwaitChange(ctx context.Context, root string, index uint64) error
@@ -54,7 +55,8 @@ type WalkOptions struct {
 // OutlineOptions are the options of Client.Outline.
 type OutlineOptions struct {
 	At               uint64
-	Depth            int // 0 for all levels
+	MinIndex         uint64 // v2: a member that lags waits for this index
+	Depth            int    // 0 for all levels
 	Hidden, KeysOnly bool
 }
 
@@ -69,7 +71,7 @@ type Entry struct {
 type Version struct {
 	Index         uint64
 	Action, Value string
-	Time          *time.Time // v2, if known
+	Time          *time.Time // if known
 	User          string     // v2, if known
 	Number, Lease int64      // v3: the number of puts since the key's creation
 	JSON          any        // what -o json prints for it

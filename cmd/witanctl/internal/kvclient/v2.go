@@ -56,6 +56,7 @@ func nodeOf(n *client.Node) treefile.Node {
 func (s v2) Outline(ctx context.Context, root string, o OutlineOptions) ([]*Entry, error) {
 	r, err := s.client.Get(ctx, root, &client.GetOptions{
 		Recursive: true, Sorted: true, Base64: true, Depth: o.Depth, KeysOnly: o.KeysOnly, Hidden: o.Hidden, AtIndex: o.At,
+		MinIndex: o.MinIndex,
 	})
 	if err != nil {
 		return nil, err
@@ -75,7 +76,11 @@ func (s v2) Search(ctx context.Context, text string, o client.SearchOptions) ite
 	return convert(s.client.Search(ctx, text, &o), entryOf)
 }
 
-func (s v2) History(ctx context.Context, key string) iter.Seq2[Version, error] {
+func (s v2) IndexAt(ctx context.Context, root string, at time.Time) (uint64, error) {
+	return s.client.IndexAt(ctx, root, at)
+}
+
+func (s v2) History(ctx context.Context, key string, _ bool) iter.Seq2[Version, error] {
 	return convert(s.client.History(ctx, key), func(e *client.Event) Version {
 		return Version{Index: e.Node.ModifiedIndex, Action: e.Action, Value: e.Node.Value, Time: e.Time, User: e.User, JSON: e}
 	})

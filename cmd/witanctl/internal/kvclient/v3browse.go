@@ -22,10 +22,11 @@ var errEnough = errors.New("no more is needed")
 // v3JSON is an entry or a version as -o json prints it: as in a dump, with further fields.
 type v3JSON struct {
 	treefile.DumpNode
-	Action      string `json:"action,omitempty"`
-	ModRevision uint64 `json:"modRevision,omitempty"`
-	Version     int64  `json:"version,omitempty"`
-	Nodes       []any  `json:"nodes,omitempty"`
+	Action      string     `json:"action,omitempty"`
+	ModRevision uint64     `json:"modRevision,omitempty"`
+	Version     int64      `json:"version,omitempty"`
+	Time        *time.Time `json:"time,omitempty"`
+	Nodes       []any      `json:"nodes,omitempty"`
 }
 
 func v3Entry(n treefile.Node) *Entry {

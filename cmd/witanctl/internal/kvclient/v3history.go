@@ -7,22 +7,42 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
+func (s *v3) times() cli.V3Times { return cli.V3Times{Client: s.client, Timeout: s.timeout} }
+
+func (s *v3) IndexAt(ctx context.Context, root string, at time.Time) (uint64, error) {
+	revision, err := s.times().IndexAt(ctx, root, at)
+	if IsDenied(err) { // see list
+		return s.times().IndexAt(ctx, treefile.Below(root), at)
+	}
+	return revision, err
+}
+
 // History reads each version at the revision before the next one, so that it holds only one at a time.
 // Only a watch tells when a missing key was deleted.
-func (s *v3) History(ctx context.Context, key string) iter.Seq2[Version, error] {
+func (s *v3) History(ctx context.Context, key string, withTimes bool) iter.Seq2[Version, error] {
 	return func(yield func(Version, error) bool) {
 		err := s.history(ctx, key, func(n treefile.Node, action string, number int64) bool {
+			var made *time.Time
+			if withTimes {
+				var err error
+				if made, err = s.times().TimeOf(ctx, key, revisionOf(n.Index)); err != nil && !errors.Is(err, rpctypes.ErrCompacted) {
+					yield(Version{}, err)
+					return false
+				}
+			}
 			return yield(Version{
-				Index: n.Index, Action: action, Value: n.Value, Number: number, Lease: n.Lease,
-				JSON: v3JSON{DumpNode: n.Dump(), Action: action, ModRevision: n.Index, Version: number},
+				Index: n.Index, Action: action, Value: n.Value, Number: number, Lease: n.Lease, Time: made,
+				JSON: v3JSON{DumpNode: n.Dump(), Action: action, ModRevision: n.Index, Version: number, Time: made},
 			}, nil)
 		})
 		if err != nil && !errors.Is(err, rpctypes.ErrCompacted) {

@@ -119,7 +119,8 @@ func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
 // isImplied reports whether writing what is below the wanted node at i creates that node too.
 func (p *Plan) isImplied(i int) bool {
 	n := p.wanted.At(i)
-	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < kvclient.MaxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
+	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < kvclient.MaxBatchDepth &&
+		i+1 < p.wanted.Len() && !p.unchanged[i+1] && treefile.Within(p.wanted.At(i+1).Key, n.Key)
 }
 
 // InOrder yields the changes in the order in which they are made: parents are written before their

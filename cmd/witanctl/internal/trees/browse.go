@@ -21,6 +21,7 @@ import (
 
 func treeCommand(app *cli.App) *cobra.Command {
 	var opts kvclient.OutlineOptions
+	var at cli.Point[uint64]
 	cmd := &cobra.Command{
 		Use:   "tree [DIR]",
 		Short: "Draw a directory and everything below it",
@@ -33,6 +34,12 @@ as a key and as a directory. Without DIR, "." stands for all keys.`,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			root := rootArg(s, args, 0)
+			if err := at.Resolve(ctx, app, s, root); err != nil {
+				return err
+			}
+			if opts.At = at.Number; at.Time != nil {
+				opts.MinIndex = at.Number
+			}
 			tops, err := s.Outline(ctx, root, opts)
 			if err != nil {
 				return err
@@ -44,7 +51,7 @@ as a key and as a directory. Without DIR, "." stands for all keys.`,
 	cmd.Flags().IntVarP(&opts.Depth, "depth", "L", 0, "show at most this many `levels`")
 	cmd.Flags().BoolVar(&opts.KeysOnly, "keys-only", false, "leave out the values")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also show keys that begin with an underscore")
-	cmd.Flags().Uint64Var(&opts.At, "at-index", 0, "show the state right after this `index` or revision")
+	at.Bind(cmd.Flags(), "at-index")
 	return cmd
 }
 

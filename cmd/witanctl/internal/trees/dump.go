@@ -13,7 +13,7 @@ import (
 
 func dumpCommand(app *cli.App) *cobra.Command {
 	var asYAML bool
-	var at uint64
+	var at cli.Point[uint64]
 	cmd := &cobra.Command{
 		Use:   "dump [DIR]",
 		Short: "Print a tree as JSON or YAML, for load",
@@ -27,13 +27,16 @@ and the seconds that the lease has left.`,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
 			root := rootArg(s, args, 0)
+			if err := at.Resolve(ctx, app, s, root); err != nil {
+				return err
+			}
 			return cli.Interruptible(ctx, func() error {
-				return dump(ctx, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at)
+				return dump(ctx, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at.Number)
 			})
 		}),
 	}
 	cmd.Flags().BoolVar(&asYAML, "yaml", false, "write YAML instead of JSON")
-	cmd.Flags().Uint64Var(&at, "at-index", 0, "dump the state right after this `index` or revision")
+	at.Bind(cmd.Flags(), "at-index")
 	return cmd
 }
 

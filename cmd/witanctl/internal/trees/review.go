@@ -19,6 +19,7 @@ type review struct {
 	app                       *cli.App
 	dryRun, yes, quiet, prune bool
 	ifUnchanged               bool
+	leaveExpiring             bool
 	renumber                  bool // queues and topics may be changed so that they work
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 }
@@ -37,6 +38,15 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	p, err := r.compare(ctx, s, wanted)
 	if err != nil {
 		return err
+	}
+	if r.leaveExpiring {
+		left, err := p.LeaveExpiring(ctx, s)
+		if err != nil {
+			return err
+		}
+		if left > 0 {
+			r.app.Warnf("Left %s alone; --expiring includes such keys.", cli.Count(left, "expiring key"))
+		}
 	}
 	changes := plan.Count(p.ByKey())
 	if changes == 0 {

@@ -15,15 +15,30 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-func bindReadFlags(cmd *cobra.Command, opts *client.GetOptions) {
+// readFlags is what get and ls have in common.
+type readFlags struct {
+	client.GetOptions
+	at cli.Point[uint64]
+}
+
+// resolve sets the options that --at stands for.
+func (opts *readFlags) resolve(ctx context.Context, app *cli.App, c *client.Client, key string) error {
+	err := opts.at.Resolve(ctx, app, c, key)
+	if opts.AtIndex = opts.at.Number; opts.at.Time != nil { // the read may go to a member that lags
+		opts.MinIndex = max(opts.MinIndex, opts.AtIndex)
+	}
+	return err
+}
+
+func (opts *readFlags) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort names as text, also the items of a list (10 before 2)")
 	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "linearizable read: see every write that was acknowledged before")
-	cmd.Flags().Uint64Var(&opts.AtIndex, "at-index", 0, "read the state right after this `index`")
+	opts.at.Bind(cmd.Flags(), "at-index")
 	cmd.Flags().Uint64Var(&opts.MinIndex, "min-index", 0, "wait until the member has seen this `index`")
 }
 
 func getCommand(app *cli.App) *cobra.Command {
-	var opts client.GetOptions
+	var opts readFlags
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key",
@@ -37,7 +52,10 @@ func getCommand(app *cli.App) *cobra.Command {
 				app.WaitForServer(cmd)
 			}
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				r, err := c.Get(ctx, args[0], &opts)
+				if err := opts.resolve(ctx, app, c, args[0]); err != nil {
+					return err
+				}
+				r, err := c.Get(ctx, args[0], &opts.GetOptions)
 				switch {
 				case err != nil:
 					return err
@@ -50,13 +68,13 @@ func getCommand(app *cli.App) *cobra.Command {
 			})
 		},
 	}
-	bindReadFlags(cmd, &opts)
+	opts.bind(cmd)
 	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "keep the bytes of a binary value, and add no newline")
 	return cmd
 }
 
 type listing struct {
-	client.GetOptions
+	readFlags
 	app                *cli.App
 	slash, long, count bool
 }
@@ -78,7 +96,7 @@ func lsCommand(app *cli.App) *cobra.Command {
 			return cli.Interruptible(ctx, func() error { return l.run(ctx, c, dir) })
 		},
 	}
-	bindReadFlags(cmd, &l.GetOptions)
+	l.bind(cmd)
 	cmd.Flags().BoolVarP(&l.Recursive, "recursive", "r", false, "also list what is in subdirectories")
 	cmd.Flags().BoolVarP(&l.slash, "slash", "p", false, "print a slash after directories")
 	cmd.Flags().BoolVarP(&l.Hidden, "hidden", "a", false, "also list keys that begin with an underscore")
@@ -88,6 +106,9 @@ func lsCommand(app *cli.App) *cobra.Command {
 }
 
 func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
+	if err := l.resolve(ctx, l.app, c, dir); err != nil {
+		return err
+	}
 	switch {
 	case l.count:
 		n, err := c.Count(ctx, dir, &l.GetOptions)

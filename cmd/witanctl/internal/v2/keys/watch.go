@@ -16,12 +16,12 @@ import (
 // watcher is what watch and exec-watch have in common.
 type watcher struct {
 	app                       *cli.App
-	after                     uint64
+	after                     cli.Point[uint64]
 	recursive, hidden, resync bool
 }
 
 func (w *watcher) bind(cmd *cobra.Command) {
-	cmd.Flags().Uint64Var(&w.after, "after-index", 0, "begin with the first change after this `index` (default: now)")
+	cmd.Flags().Var(&w.after, "after-index", "begin with the first change after this `index` or time (default: now)")
 	cmd.Flags().BoolVarP(&w.recursive, "recursive", "r", false, "also watch everything below KEY")
 	cmd.Flags().BoolVarP(&w.hidden, "hidden", "a", false, "also watch keys that begin with an underscore")
 	cmd.Flags().BoolVar(&w.resync, "resync", false, `report the current values as action "get", at the start and after missed changes`)
@@ -79,7 +79,10 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 	if err != nil {
 		return err
 	}
-	if w.after == 0 { // whoever has an index knows the API
+	if err := w.after.Resolve(ctx, w.app, c, key); err != nil {
+		return err
+	}
+	if w.after.Number == 0 { // whoever has an index knows the API
 		defer otherapi.Meanwhile(ctx, w.app, otherapi.Watched(key, cli.V3Range{}))()
 	}
 	warned := false // since the last change
@@ -94,8 +97,8 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 		warned = true
 		return true
 	}}
-	if w.after > 0 {
-		opts.Since = w.after + 1
+	if w.after.Number > 0 {
+		opts.Since = w.after.Number + 1
 	}
 	for r, err := range c.Watch(ctx, key, &opts) {
 		if err != nil {
@@ -114,13 +117,13 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 // expand turns a snapshot into one response per key, and records the position.
 func (w *watcher) expand(r *client.Response) (changes []*client.Response) {
 	if r.Action != client.ActionGet {
-		w.after = r.Node.ModifiedIndex
+		w.after.Number = r.Node.ModifiedIndex
 		return []*client.Response{r}
 	}
-	if w.after > 0 {
-		w.app.Warnf("The history was cleared: changes from index %d to %d are missed. The current values follow.", w.after+1, r.Index)
+	if w.after.Number > 0 {
+		w.app.Warnf("The history was cleared: changes from index %d to %d are missed. The current values follow.", w.after.Number+1, r.Index)
 	}
-	w.after = r.Index
+	w.after.Number = r.Index
 	for n := range r.Node.All() {
 		if !n.Dir && (w.recursive || n == r.Node) {
 			changes = append(changes, &client.Response{Event: client.Event{Action: r.Action, Node: n}, Index: r.Index})

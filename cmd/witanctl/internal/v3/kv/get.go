@@ -26,7 +26,8 @@ type getRequest struct {
 	rangeFlags                           cli.V3Range
 	consistency                          cli.Consistency
 	order, sortBy                        string
-	limit, revision                      int64
+	limit                                int64
+	at                                   cli.Point[int64]
 	minCreate, maxCreate, minMod, maxMod int64
 	keysOnly, countOnly, valueOnly       bool
 	stream                               bool
@@ -53,7 +54,7 @@ func (g *getRequest) bind(flags *pflag.FlagSet) {
 	flags.StringVar(&g.order, "order", "", "ASCEND or DESCEND")
 	flags.StringVar(&g.sortBy, "sort-by", "", "KEY, VALUE, VERSION, CREATE or MODIFY")
 	flags.Int64Var(&g.limit, "limit", 0, "print at most this `number` of keys")
-	flags.Int64Var(&g.revision, "rev", 0, "read the state at this `revision`")
+	g.at.Bind(flags, "rev")
 	flags.Int64Var(&g.minCreate, "min-create-rev", 0, "only keys created at or after this `revision`")
 	flags.Int64Var(&g.maxCreate, "max-create-rev", 0, "only keys created at or before this `revision`")
 	flags.Int64Var(&g.minMod, "min-mod-rev", 0, "only keys last changed at or after this `revision`")
@@ -87,12 +88,15 @@ func (g *getRequest) options(args []string) (key string, _ []clientv3.OpOption, 
 	opts := switches(map[*bool]clientv3.OpOption{
 		&serializable: clientv3.WithSerializable(), &g.keysOnly: clientv3.WithKeysOnly(), &g.countOnly: clientv3.WithCountOnly(),
 	})
-	return key, append(opts, clientv3.WithRange(end), clientv3.WithLimit(g.limit), clientv3.WithRev(max(g.revision, 0)), clientv3.WithSort(target, order),
+	return key, append(opts, clientv3.WithRange(end), clientv3.WithLimit(g.limit), clientv3.WithRev(max(g.at.Number, 0)), clientv3.WithSort(target, order),
 		clientv3.WithMinCreateRev(max(g.minCreate, 0)), clientv3.WithMaxCreateRev(max(g.maxCreate, 0)),
 		clientv3.WithMinModRev(max(g.minMod, 0)), clientv3.WithMaxModRev(max(g.maxMod, 0))), err
 }
 
 func (g *getRequest) op(args []string) (clientv3.Op, error) {
+	if g.at.Time != nil {
+		return clientv3.Op{}, cli.BadArgsf("a transaction takes a revision, not a time")
+	}
 	key, opts, err := g.options(args)
 	return clientv3.OpGet(key, opts...), err
 }
@@ -106,7 +110,10 @@ func (g *getRequest) run(cmd *cobra.Command, app *cli.App, args []string) error 
 		return cli.BadArgsf("--print-value-only is only for --write-out=simple")
 	}
 	return output.Call(cmd, app, func(ctx context.Context, c *clientv3.Client) (output.Result, error) {
-		r, err := g.read(ctx, c, key, opts)
+		if err := g.at.Resolve(ctx, app, app.V3Times(c), key); err != nil {
+			return output.Result{}, err
+		}
+		r, err := g.read(ctx, c, key, append(opts, clientv3.WithRev(max(g.at.Number, 0))))
 		if err != nil {
 			return output.Result{}, err
 		}

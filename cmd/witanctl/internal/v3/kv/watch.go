@@ -28,7 +28,7 @@ const (
 // watchRequest is one watch: the command line, or a line of input.
 type watchRequest struct {
 	rangeFlags       cli.V3Range
-	revision         int64
+	from             cli.Point[int64]
 	prevKV, progress bool
 
 	args     []string // KEY [RANGE_END]
@@ -68,7 +68,10 @@ the watch ends.`,
 			if interactive {
 				return w.interact(cmd.Context())
 			}
-			if len(r.args) == 1 && r.revision == 0 { // whoever has a revision knows the API
+			if err := w.resolve(cmd.Context(), &r); err != nil {
+				return err
+			}
+			if len(r.args) == 1 && r.from.Number == 0 { // whoever has a revision knows the API
 				defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Watched(r.args[0], r.rangeFlags))()
 			}
 			return w.follow(cmd.Context(), &r, w.start(cmd.Context(), &r))
@@ -81,7 +84,7 @@ the watch ends.`,
 
 func (r *watchRequest) bind(flags *pflag.FlagSet) {
 	r.rangeFlags.Bind(flags)
-	flags.Int64Var(&r.revision, "rev", 0, "begin at this `revision` (default: the next)")
+	flags.Var(&r.from, "rev", "begin at this `revision`, or after a time (default: the next)")
 	flags.BoolVar(&r.prevKV, "prev-kv", false, "also print each key as it was before")
 	flags.BoolVar(&r.progress, "progress-notify", false, "print the revision now and then while nothing changes")
 }
@@ -121,10 +124,19 @@ type watcher struct {
 	printing sync.Mutex // keeps the messages of several watches apart
 }
 
+// resolve turns a time in --rev into the first revision after it.
+func (w *watcher) resolve(ctx context.Context, r *watchRequest) error {
+	err := r.from.Resolve(ctx, w.app, w.app.V3Times(w.client), r.key)
+	if r.from.Time != nil {
+		r.from.Number++
+	}
+	return err
+}
+
 func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan {
 	opts := switches(map[*bool]clientv3.OpOption{&r.prevKV: clientv3.WithPrevKV(), &r.progress: clientv3.WithProgressNotify()})
 	// A member that is cut off from the others would otherwise just fall silent.
-	return w.client.Watch(clientv3.WithRequireLeader(ctx), r.key, append(opts, clientv3.WithRange(r.end), clientv3.WithRev(r.revision))...)
+	return w.client.Watch(clientv3.WithRequireLeader(ctx), r.key, append(opts, clientv3.WithRange(r.end), clientv3.WithRev(r.from.Number))...)
 }
 
 // follow prints a watch and runs its command. It returns nil when ctx ends.

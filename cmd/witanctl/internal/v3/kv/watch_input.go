@@ -62,6 +62,9 @@ func (w *watcher) obey(ctx context.Context, line string) (*watchRequest, error) 
 	if err == nil {
 		err = r.setArgs(flags)
 	}
+	if err == nil {
+		err = w.resolve(ctx, &r)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"path"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+// LeaveExpiring drops the changes of keys that expire in the wanted tree or in the cluster, and returns their number.
+// A key expires with its TTL, its lease, or any directory above it. The directories that hold such a key stay.
+func (p *Plan) LeaveExpiring(ctx context.Context, s kvclient.Client) (left int, _ error) {
+	expiring, err := p.findExpiring(ctx, s)
+	if err != nil {
+		return 0, err
+	}
+	stays := map[string]bool{}
+	for c := range p.ByKey() {
+		expires := expiring[c.Key()]
+		for dir := range p.parents(c.Key()) {
+			expires = expires || expiring[dir]
+		}
+		if !expires {
+			continue
+		}
+		if !stays[c.Key()] { // a key that becomes a directory has two changes
+			left++
+		}
+		stays[c.Key()] = true
+		for dir := range p.parents(c.Key()) {
+			stays[dir] = stays[dir] || c.Old != nil
+		}
+	}
+	var old treefile.Builder
+	for n := range p.old.All() {
+		if !stays[n.Key] {
+			old.Add(n)
+		}
+	}
+	p.old = old.Tree(p.old.Layout, p.old.Root)
+	for i := range p.unchanged {
+		p.unchanged[i] = p.unchanged[i] || stays[p.wanted.At(i).Key]
+	}
+	return left, nil
+}
+
+var errSeen = errors.New("the first node was seen")
+
+// findExpiring returns the nodes that have or had a TTL or a lease, with the directories above the root that the user may read.
+func (p *Plan) findExpiring(ctx context.Context, s kvclient.Client) (map[string]bool, error) {
+	expiring := map[string]bool{}
+	note := func(n treefile.Node) {
+		if n.TTL > 0 || n.Lease != 0 {
+			expiring[n.Key] = true
+		}
+	}
+	for _, tree := range []*treefile.Tree{p.wanted, p.old} {
+		for n := range tree.All() {
+			note(n)
+		}
+	}
+	for dir := range p.parents(p.wanted.Root) {
+		for _, at := range []uint64{p.wanted.Index, 0} {
+			_, err := s.Walk(ctx, dir, kvclient.WalkOptions{At: at}, func(n treefile.Node) error {
+				note(n)
+				return errSeen
+			})
+			if err != nil && !errors.Is(err, errSeen) && !kvclient.IsMissing(err) && !kvclient.IsDenied(err) {
+				return nil, err
+			}
+		}
+	}
+	return expiring, nil
+}
+
+// parents yields the directories above a key, without "/". v3 has none.
+func (p *Plan) parents(key string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for dir := path.Dir(key); p.wanted.Layout == treefile.V2 && dir != "/"; dir = path.Dir(dir) {
+			if !yield(dir) {
+				return
+			}
+		}
+	}
+}
