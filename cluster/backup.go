@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -18,6 +19,11 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 // committed, which may not be every acknowledged write, and is marked with NoQuorum.
 func (n *Node) OpenLocalBackup() (*store.Backup, error) {
 	return n.groups.OpenLocalBackup(cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
+}
+
+// ArchiveMember returns what the server's continuous backup needs of this member. Other programs cannot use it.
+func (n *Node) ArchiveMember() archive.Member {
+	return n.groups.ArchiveMember(n.cfg.Name, cmp.Or(n.cfg.ProgramVersion, n.cfg.Version))
 }
 
 // CutOff returns a channel that is closed if the member knows no leader and reaches no majority of the voters,

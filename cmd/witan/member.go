@@ -39,6 +39,7 @@ type member struct {
 	removed     bool  // from the cluster; set by wait
 
 	stopBackups     context.CancelFunc // nil without scheduled backups
+	stopArchive     func()             // nil without --backup-continuous
 	stopMetricsURLs func()             // nil before they are served
 	stopAudit       func()             // nil before the audit log is opened
 	stopHeapLimit   func()
@@ -153,7 +154,7 @@ func (m *member) serveClients(files *fdlimit.Budget) {
 	m.serving.Go(func() { files.Run(m.closing) })
 }
 
-// startBackups starts scheduled backups, if they are configured.
+// startBackups starts scheduled backups and the archive, if they are configured.
 func (m *member) startBackups() {
 	if m.cfg.BackupDir == "" && m.cfg.BackupTo == "" || m.cfg.BackupInterval == 0 {
 		return
@@ -162,10 +163,14 @@ func (m *member) startBackups() {
 	if m.cfg.BackupTo != "" {
 		target = m.cfg.BackupS3
 	}
-	scheduler := backups.NewScheduler(m.node, backups.Config{
+	settings := backups.Config{
 		Target: target, Member: m.cfg.Name, Interval: m.cfg.BackupInterval, Keep: m.cfg.BackupKeep,
 		Recipients: m.cfg.Recipients, Observer: m.observer, Logger: m.log,
-	})
+	}
+	if m.cfg.BackupContinuous {
+		m.stopArchive = backups.StartArchive(m.node, settings)
+	}
+	scheduler := backups.NewScheduler(m.node, settings)
 	ctx, stop := context.WithCancel(context.Background())
 	m.stopBackups = stop
 	m.serving.Go(func() { scheduler.Run(ctx) })
@@ -216,6 +221,9 @@ func (m *member) close() error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("closing the API: %w", err))
 		}
+	}
+	if m.stopArchive != nil {
+		m.stopArchive() // after the drain, so that it has the last writes
 	}
 	if m.stopMetricsURLs != nil {
 		m.stopMetricsURLs()

@@ -1,6 +1,10 @@
 package archive
 
-import "time"
+import (
+	"cmp"
+	"errors"
+	"time"
+)
 
 // Status says how far a member's archive reaches.
 type Status struct {
@@ -11,6 +15,70 @@ type Status struct {
 	End time.Time
 	// Failures counts failed requests to the target, and the gaps that a slow target or a lost base has caused.
 	Failures uint64
-	// Error says what holds the archive up at present, or is "". It may name the target.
+	// Error says why the last attempt to save a piece or a base has failed, or is "". It may name the target.
 	Error string
+}
+
+// activity is a part of a Writer's work that can fail by itself.
+type activity int
+
+const (
+	savingPieces activity = iota
+	savingBase
+	activities // their number
+)
+
+// Status is safe for concurrent use.
+func (w *Writer) Status() Status {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := Status{Age: time.Since(w.safe), End: w.end, Failures: w.failures}
+	if err := cmp.Or(w.problems[:]...); err != nil {
+		s.Error = err.Error()
+	}
+	return s
+}
+
+// report records the outcome of an attempt. It logs only the beginning and the end of a run of failures.
+func (w *Writer) report(a activity, err error) {
+	w.mu.Lock()
+	before := w.problems[a]
+	if w.problems[a] = err; err != nil {
+		w.failures++
+	}
+	w.mu.Unlock()
+	if err != nil && before == nil {
+		w.cfg.Log.Error().Err(err).Bool("base", a == savingBase).Msg("the archive cannot be written")
+	} else if err == nil && before != nil {
+		w.cfg.Log.Info().Bool("base", a == savingBase).Msg("the archive is written again")
+	}
+}
+
+func (w *Writer) countFailure() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.failures++
+}
+
+func (w *Writer) noteGap(cause error) {
+	w.cfg.Log.Warn().AnErr("reason", cause).Msg("the archive has a gap, and continues with a new base")
+	if errors.Is(cause, errOverflow) || errors.Is(cause, errBaseGone) {
+		w.countFailure()
+	}
+}
+
+// noteIdle is for a chain whose next piece has no change. If all others are saved, nothing can be lost.
+func (w *Writer) noteIdle(c *openChain) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.queue) == 0 {
+		c.safe = c.confirmed
+		w.publishLocked(c)
+	}
+}
+
+func (w *Writer) publishLocked(c *openChain) {
+	if c.base.Seq != 0 {
+		w.safe, w.end = c.safe, c.end
+	}
 }

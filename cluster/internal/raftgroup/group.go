@@ -72,6 +72,7 @@ type Group struct {
 	halt      func(error) error
 	latency   Latency
 	log       zerolog.Logger
+	observer  atomic.Pointer[Observer]
 
 	droppableLog func(uint64) uint64
 	installing   func() (io.Writer, func(bool))

@@ -25,6 +25,8 @@ type stateMachine[C, R any] struct {
 	// Buffers of Update, which Dragonboat never calls concurrently.
 	commands []C
 	results  []R
+
+	observedIndex uint64 // the store's index after the last entry that an Observer saw
 }
 
 // Open implements sm.IOnDiskStateMachine. The member opens and closes the store itself, because
@@ -61,6 +63,7 @@ func (m *stateMachine[C, R]) update(entries []sm.Entry) error {
 			return err
 		}
 		m.g.Hashes.record(m.g.Store, false)
+		m.observeEntry(e.Index, e.Cmd, m.commands[first:])
 		e.Result = sm.Result{Value: 1}
 		m.g.logSize.add(e.Index, len(e.Cmd))
 	}
@@ -117,6 +120,8 @@ func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct
 		defer func() { end(err == nil) }()
 		r = io.TeeReader(r, progress)
 	}
+	m.g.observeSnapshot()
+	defer m.g.observeSnapshot()
 	if err := m.g.Store.Restore(r, stop); err != nil {
 		return snapshotError(err)
 	}

@@ -109,18 +109,19 @@ type Config struct {
 	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these public keys of age or SSH; may be repeated"`
 	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one a line"`
 
-	EtcdVersion     string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
-	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
-	BackupTo        string        `flag:"backup-to" path:"true" help:"where to put scheduled backups in S3: s3://BUCKET/PREFIX[?endpoint=URL]"`
-	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
-	BackupKeep      int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
-	SnapshotFormat  string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`
-	Groups          int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; cannot be changed later"`
-	EventHistory    int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
-	MaxValueBytes   int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
-	MaxBatchBytes   int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
-	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`
-	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with --initial-cluster-state=auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
+	EtcdVersion      string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
+	BackupDir        string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
+	BackupTo         string        `flag:"backup-to" path:"true" help:"where to put scheduled backups in S3: s3://BUCKET/PREFIX[?endpoint=URL]"`
+	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
+	BackupKeep       int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
+	BackupContinuous bool          `flag:"backup-continuous" help:"archive every change beside the scheduled backups, to restore to any second"`
+	SnapshotFormat   string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`
+	Groups           int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; cannot be changed later"`
+	EventHistory     int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
+	MaxValueBytes    int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
+	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
+	MemoryLimit      string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`
+	ReplaceLostSelf  bool          `flag:"replace-lost-self" help:"with --initial-cluster-state=auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
 
 	DNS    DNS
 	Limits Limits

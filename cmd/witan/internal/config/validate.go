@@ -25,7 +25,7 @@ func (c *Config) Validate() error {
 		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
 			c.Election, c.Heartbeat))
 	}
-	errs = append(errs, c.parseBackupTo(), c.parseEtcdVersion(), c.DNS.validate())
+	errs = append(errs, c.parseBackupTo(), c.checkContinuous(), c.parseEtcdVersion(), c.DNS.validate())
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
@@ -128,6 +128,18 @@ func quoted(value any) any {
 		return fmt.Sprintf("%q", s)
 	}
 	return value
+}
+
+// checkContinuous rejects a --backup-continuous that would archive nothing.
+func (c *Config) checkContinuous() error {
+	switch {
+	case !c.BackupContinuous:
+	case c.BackupDir == "" && c.BackupTo == "":
+		return errors.New("--backup-continuous needs a place for the archive: set --backup-dir or --backup-to")
+	case c.BackupInterval == 0:
+		return errors.New("--backup-continuous needs a --backup-interval above 0, which is the time between two bases")
+	}
+	return nil
 }
 
 // parseBackupTo checks --backup-to and sets BackupS3.

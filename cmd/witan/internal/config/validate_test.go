@@ -86,6 +86,8 @@ func TestValidationErrors(t *testing.T) {
 		{"state", "--initial-cluster-state maybe", []string{`--initial-cluster-state: "maybe" is not one of: new, existing, auto`}},
 		{"short backup interval", "--backup-interval 5ms", []string{"--backup-interval: 5ms is too short; the least is 1s, and 0 is for none"}},
 		{"backup interval before now", "--backup-interval -1h", []string{"--backup-interval: -1h0m0s is too short; the least is 1s, and 0 is for none"}},
+		{"an archive without a place", "--backup-continuous", []string{"--backup-continuous needs a place for the archive: set --backup-dir or --backup-to"}},
+		{"an archive without bases", "--backup-continuous --backup-dir b --backup-interval 0", []string{"--backup-continuous needs a --backup-interval above 0, which is the time between two bases"}},
 		{"keeping no backup", "--backup-keep 0", []string{"--backup-keep: 0 is too small; the least is 1"}},
 		{"port 0", "--initial-advertise-peer-urls http://h:0 --initial-cluster default=http://h:0,b=http://h:1", []string{
 			"--initial-advertise-peer-urls: http://h:0: others cannot connect to port 0; write the port this member listens on",

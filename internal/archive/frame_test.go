@@ -1,0 +1,79 @@
+package archive
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/internal/strictjson"
+)
+
+func TestParseName(t *testing.T) {
+	const chain, at = "archive/a-b_%2Fc-1f_2e/000003-00000000000000ff/", "20260102T150405.678Z"
+	for path, want := range map[string]bool{
+		"0000001234-" + at + ".base":                                true,
+		"0000001234-" + at + ".base.age":                            true,
+		"0000001/0000001234-" + at + "-" + at + ".piece":            true,
+		"0000001/0000001234-" + at + "-" + at + "-behind.piece.age": true,
+		"0000002/0000001234-" + at + "-" + at + ".piece":            false,
+		"0000001234-" + at + ".base.tmp":                            false,
+		"0000001234-20261302T150405.678Z.base":                      false,
+		"":                                                          false,
+	} {
+		n, ok := ParseName(chain + path)
+		if ok != want || ok && (n.Chain != Chain{"a-b_/c", 0x1f, "2e", 3, 0xff} || n.Seq != 1234) {
+			t.Errorf("%s: %#v, %v", path, n, ok)
+		}
+	}
+}
+
+func TestEveryDamageIsDetected(t *testing.T) {
+	at := time.Unix(1e9, 5).UTC()
+	name := Name{Seq: 1, Encrypted: true}
+	records := []Record{{Time: at, Group: 64, RaftIndex: 7, Hash: 1 << 63, Entry: []byte("entry")}, {Time: at, Users: &Users{V2: []byte("v2"), Unified: true}}}
+	var piece, base bytes.Buffer
+	if err := errors.Join(WritePiece(&piece, name, records), WriteBase(&base, name, BaseHeader{Stores: make([]Store, 2)}, func(group int, w io.Writer) error {
+		_, err := io.WriteString(w, strings.Repeat("s", group+1))
+		return err
+	})); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		file []byte
+		want any
+		read func([]byte, Name) (any, error)
+	}{
+		{piece.Bytes(), records, func(b []byte, n Name) (any, error) { return ReadPiece(bytes.NewReader(b), n) }},
+		{base.Bytes(), "s,ss,", func(b []byte, n Name) (any, error) {
+			var all string
+			_, err := ReadBase(bytes.NewReader(b), n, func(_ Store, r io.Reader) error {
+				snapshot, _ := io.ReadAll(r)
+				all += string(snapshot) + ","
+				return nil
+			})
+			return all, err
+		}},
+	} {
+		if got, err := tt.read(tt.file, Name{Seq: 1}); err != nil || !reflect.DeepEqual(got, tt.want) {
+			t.Errorf("read %v, %v; want %v", got, err, tt.want)
+		}
+		wantError := func(file []byte, n Name) {
+			if _, err := tt.read(file, n); !errors.Is(err, ErrDamaged) && !errors.Is(err, strictjson.ErrNotUnderstood) {
+				t.Errorf("%q as %v: %v", file, n, err)
+			}
+		}
+		wantError(tt.file, Name{Seq: 2})
+		wantError(tt.file, Name{Seq: 1, Chain: Chain{Nonce: 1}})
+		wantError(append(bytes.Clone(tt.file), 0), name)
+		for i := range tt.file {
+			altered := bytes.Clone(tt.file)
+			altered[i] ^= 2
+			wantError(altered, name)
+			wantError(tt.file[:i], name)
+		}
+	}
+}
