@@ -92,7 +92,7 @@ func (s *Set) gainGroup(ctx context.Context, of membership.AddedGroup) error {
 	if count := len(s.Dir.Identity.Added); len(of.Founders) > 1 && !g.begin.Joined && s.Keys.Groups[0].IsLeader() {
 		s.wg.Go(func() { leadership.CampaignFirst(ctx, g.Replica, of.Founders, count, s.Members.Transport) })
 	}
-	s.Log.Info().Str("group", g.Name()).Bool("founder", !g.begin.Joined).Msg("the cluster has gained a group, and this member runs its replica")
+	s.Log.Debug().Str("group", g.Name()).Bool("founder", !g.begin.Joined).Msg("the cluster has gained a group, and this member runs its replica")
 	return nil
 }
 
