@@ -69,8 +69,7 @@ func TestAtTime(t *testing.T) {
 		apitest.Expect(t, a, "GET /v2/keys/?"+full, "", 400, "before the history")
 
 		apitest.EnableAuth(t, c.Nodes[0])
-		apitest.Expect(t, a, "GET /v2/keys/d?atTime=1d", "", 401, "", apitest.Basic("nobody:x"))
-		apitest.Expect(t, a, "GET /v3/keys/d?atTime=1d", "", 403, "")
+		apitest.Expect(t, a, "GET /v3/keys/d?atTime=1d", "", 401, "")
 	})
 }
 

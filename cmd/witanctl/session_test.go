@@ -20,7 +20,7 @@ func TestSession(t *testing.T) {
 	}
 	session, _, _ = strings.Cut(session, "\n```")
 	env := append(testEnv(witantest.Start(t).URL), "PATH="+os.Getenv("PATH"), "TZ=UTC")
-	dir, timestamp := t.TempDir(), regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`)
+	dir, timestamp := t.TempDir(), regexp.MustCompile(`[\d-]{10}T[\d:.]+Z +|TIME +`)
 	for step := range strings.SplitSeq(session, "\n$ ") {
 		line, want, _ := strings.Cut(step+"\n", "\n")
 		cmd := exec.Command("sh", "-c", line)
