@@ -173,6 +173,33 @@ func (f founding) spans() (spans []Span) {
 	return mergeSpans(spans)
 }
 
+// handover is how long after a base other members' chains are preferred. A listing that moves to a chain
+// right at its base would miss the changes that the base has, and the previous member applied later.
+const handover = 5 * time.Second
+
+// runSpan is a span that a run can serve.
+type runSpan struct {
+	Span
+	run *replayRun
+}
+
+// choices returns the spans of all runs. The first that has a moment names the chain for that moment.
+func (f founding) choices() []runSpan {
+	var settled, all []runSpan
+	for _, run := range f.runs() {
+		for _, s := range run.spans() {
+			all = append(all, runSpan{s, &run})
+			if from := run.base.To.Add(handover); from.After(s.From) {
+				s.From = from
+			}
+			if !s.From.After(s.To) {
+				settled = append(settled, runSpan{s, &run})
+			}
+		}
+	}
+	return append(settled, all...)
+}
+
 // chainTip is the newest chain of a member, and the last moment at which the member was not behind.
 type chainTip struct {
 	*chainFiles

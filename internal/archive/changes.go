@@ -76,32 +76,23 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 // leg returns the run from which to list the changes at a moment, or nil in a gap, and the last moment up to end
 // for which that holds.
 func (f founding) leg(at, end time.Time) (*replayRun, time.Time) {
-	type offer struct {
-		Span
-		run *replayRun
+	preferred := f.choices()
+	var chosen runSpan
+	if i := slices.IndexFunc(preferred, func(c runSpan) bool { return c.has(at) }); i >= 0 {
+		chosen, preferred = preferred[i], preferred[:i]
 	}
-	var offers, behind []offer // pieces that are behind serve where no member has better ones
-	for _, run := range f.runs() {
-		for _, s := range run.spans() {
-			offers = append(offers, offer{s, &run})
-		}
-		if len(run.pieces) > 0 {
-			behind = append(behind, offer{Span{run.base.To, run.pieces[len(run.pieces)-1].To}, &run})
+	for _, run := range f.runs() { // pieces that are behind serve where no member has better ones
+		if chosen.run == nil && run.reaches(at) {
+			chosen = runSpan{Span{at, run.pieces[len(run.pieces)-1].To}, &run}
 		}
 	}
-	offers = append(offers, behind...)
-	var run *replayRun
-	if i := slices.IndexFunc(offers, func(o offer) bool { return o.has(at) }); i >= 0 {
-		run, end = offers[i].run, slices.MinFunc([]time.Time{end, offers[i].To}, time.Time.Compare)
-		if i >= len(offers)-len(behind) {
-			i = len(offers) - len(behind)
-		}
-		offers = offers[:i]
+	if chosen.run != nil && chosen.To.Before(end) {
+		end = chosen.To
 	}
-	for _, o := range offers { // those that are preferred
-		if o.From.After(at) && !o.From.After(end) && (run == nil || o.run.chain != run.chain) {
-			end = o.From.Add(-time.Nanosecond)
+	for _, c := range preferred {
+		if c.From.After(at) && !c.From.After(end) && (chosen.run == nil || c.run.chain != chosen.run.chain) {
+			end = c.From.Add(-time.Nanosecond)
 		}
 	}
-	return run, end
+	return chosen.run, end
 }

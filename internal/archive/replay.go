@@ -62,9 +62,11 @@ func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
 	if at.Equal(Latest) {
 		return r.planLatest(f)
 	}
+	choices := f.choices()
+	chosen := slices.IndexFunc(choices, func(c runSpan) bool { return c.has(at) })
 	var passed []replayRun
 	for _, run := range f.runs() {
-		if slices.ContainsFunc(run.spans(), func(s Span) bool { return s.has(at) }) {
+		if chosen >= 0 && run.chain == choices[chosen].run.chain && run.reaches(at) {
 			return replayPlan{run: run, at: at, faults: r.faults(passed)}, true
 		}
 		if (Span{run.base.To, run.chain.extent.To}).has(at) && !run.reaches(at) {
