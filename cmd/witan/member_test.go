@@ -124,6 +124,16 @@ func TestReadyLines(t *testing.T) {
 	}
 }
 
+// A newcomer reads the log of the first start, so it is short and ends with the next step.
+func TestLogOfFirstStart(t *testing.T) {
+	p := startProcess(t, t.TempDir())
+	console := "the console is at " + p.url + "/ui/"
+	p.awaitLog(t, console)
+	if before, _, _ := strings.Cut(p.Log(), console); strings.Count(before, `"level":"info"`) > 8 {
+		t.Errorf("the start logs more than 8 lines:\n%s", p.Log())
+	}
+}
+
 // A removed member exits with status 0 even if a request outlasts drainTime.
 func TestRemovedWithRequestInProgress(t *testing.T) {
 	t.Parallel()
