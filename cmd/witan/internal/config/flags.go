@@ -126,7 +126,7 @@ type Config struct {
 	DNS    DNS
 	Limits Limits
 
-	LeaderPriority int `flag:"leader-priority" help:"a leader hands over to a healthy voter with a higher number; -1 keeps the lead off this member while the others have the default of 0"`
+	LeaderPriority int `flag:"leader-priority" help:"a leader hands over to a healthy voter with a higher number; -1 keeps the lead off this member"`
 
 	_ section `title:"Monitoring and shutdown" env:"WITAN"`
 
