@@ -19,6 +19,7 @@ import (
 const MaxLag = 5 * time.Second
 
 const (
+	promisedAge    = 10 * time.Second // a piece, a failed CatchUp and an upload fit into it
 	roundEvery     = time.Second
 	catchUpTimeout = 3 * time.Second
 	sealEvery      = 5*time.Second - roundEvery/2 // every fifth round
@@ -87,9 +88,12 @@ func (w *Writer) Run(ctx context.Context) {
 	<-ctx.Done()
 	select {
 	case <-done:
+		if w.Status().Age <= promisedAge {
+			return
+		}
 	case <-time.After(stopGrace):
-		w.cfg.Log.Warn().Stringer("age", w.Status().Age.Round(time.Second)).Msg("the member stops before all of its archive is saved")
 	}
+	w.cfg.Log.Warn().Stringer("age", w.Status().Age.Round(time.Second)).Msg("the member stops before all of its archive is saved")
 }
 
 func (w *Writer) runRounds(ctx, uploads context.Context) {

@@ -9,8 +9,6 @@ import (
 	"time"
 )
 
-const promisedAge = 10 * time.Second
-
 func rejectRequest(context.Context, string) error { return errors.New("access denied") }
 
 func hangRequest(ctx context.Context, _ string) error {
