@@ -32,7 +32,7 @@ func (s *drills) flags(f *flag.FlagSet) {
 	f.StringVar(&s.witanctl, "witanctl", "", "the operator's tool and the mirror (default beside witan, or bin/witanctl)")
 	f.StringVar(&s.etcd, "etcd", "bin/test/etcd-3.7", "etcd 3.7: the source of the move, and the server of --kind etcd")
 	f.StringVar(&s.etcdutl, "etcdutl", "bin/test/etcdutl-3.7", "restores for --kind etcd")
-	f.Func("only", "run one `drill`: replace, cut-off, move, recover or restore", func(name string) error {
+	f.Func("only", "run one `drill`: replace, cut-off, move, recover, restore or archive", func(name string) error {
 		i := slices.IndexFunc(drill.All, func(d drill.Drill) bool { return d.Name == name })
 		if i < 0 {
 			return errors.New("no such drill")

@@ -1,7 +1,7 @@
 // Package drill keeps real programs running while an operator follows the manual through a disaster.
 //
-// A drill passes when the programs work again without a restart, not when the store is healthy. Each drill also
-// runs on etcd 3.7, which shows that it asks no more than etcd gives.
+// A drill passes when the programs work again without a restart, not when the store is healthy. Each drill but
+// that of the archive also runs on etcd 3.7, which shows that it asks no more than etcd gives.
 package drill
 
 import (
@@ -25,6 +25,7 @@ type Drill struct {
 	flags       []string // for all members
 	fromEtcd    bool     // the cluster begins as etcd
 	keepsQuorum bool     // so PostgreSQL must stay the primary
+	archives    bool     // all members have --backup-continuous, which etcd lacks
 }
 
 // All lists the drills.
@@ -34,6 +35,7 @@ var All = []Drill{
 	{Name: "move", steps: (*site).moveIn, fromEtcd: true},
 	{Name: "recover", steps: (*site).recoverSurvivor},
 	{Name: "restore", steps: (*site).restoreBackup},
+	{Name: "archive", steps: (*site).restoreArchive, archives: true},
 }
 
 // Tools has the paths of the binaries beside the server.
@@ -54,6 +56,10 @@ type site struct {
 // Run boots a cluster and performs the drill. A program that stays broken is a violation in the run's report. An
 // error means that the set-up or a step of the operator failed.
 func (d Drill) Run(ctx context.Context, run *harness.Run, tools Tools) error {
+	if d.archives && run.Config.Kind != procs.Witan {
+		run.Logf("skipped: etcd has no archive")
+		return nil
+	}
 	s := &site{Run: run, tools: tools, seen: map[string]uint64{}}
 	if err := s.boot(ctx, d); err != nil {
 		return err
@@ -86,6 +92,9 @@ func (s *site) boot(ctx context.Context, d Drill) (err error) {
 		c.Kind, c.Binary = procs.Etcd37, s.tools.Etcd
 	}
 	c.Extra = slices.Concat(d.flags, c.Extra)
+	if d.archives {
+		c.Extra = append(c.Extra, "--backup-continuous", "--backup-dir", s.file(archiveDir))
+	}
 	s.network.Attach(s.Run, &c)
 	if s.Cluster, err = procs.New(c); err != nil {
 		return err

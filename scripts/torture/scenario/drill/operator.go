@@ -100,9 +100,9 @@ func (s *site) addAgain(ctx context.Context, via, m *procs.Member) error {
 	return cmp.Or(m.Wipe(), s.witanctl(ctx, via, "member", "add", m.Name, "--peer-urls", m.Peer))
 }
 
-// rebuild destroys all members, and restores the server under test from a file, at the same URLs. An empty bump
-// stands for the usual one.
-func (s *site) rebuild(ctx context.Context, file, bump string) error {
+// rebuild destroys all members, and restores the server under test from a file or an archive, at the same URLs.
+// An empty bump stands for the usual one.
+func (s *site) rebuild(ctx context.Context, file, bump string, flags ...string) error {
 	if err := s.Cluster.Kill(); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (s *site) rebuild(ctx context.Context, file, bump string) error {
 	}
 	for _, m := range s.Cluster.Members {
 		own := []string{"--name", m.Name, "--data-dir", m.DataDir, "--initial-cluster", m.Initial, "--initial-advertise-peer-urls", m.Peer}
-		if err := cmp.Or(m.Wipe(), s.enter(ctx, tool, slices.Concat(args, own)...)); err != nil {
+		if err := cmp.Or(m.Wipe(), s.enter(ctx, tool, slices.Concat(args, flags, own)...)); err != nil {
 			return err
 		}
 	}
