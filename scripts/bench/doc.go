@@ -17,11 +17,14 @@
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
+//	make bench ARGS=--archive                   what continuous backup costs, and how fast a replay is
+//	make bench ARGS=--usage                     what du and top cost
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
 // uses.go those of --uses, replace.go that of --replace, and everyday.go those of --everyday.
+// archive.go and usage.go have the rows of --archive and --usage, and task.go measures their long tasks.
 // pages.go writes tables and pictures into the manual.
 package main

@@ -50,34 +50,18 @@ func fillBothAPIs(ctx context.Context, t *target, p parameters) error {
 	return fillV3(v3Keys)(ctx, t, p)
 }
 
-// pacedPuts returns the measurement of a caller that overwrites a key in every interval. etcd 3.7 has no v2 API,
-// so it always gets v3's puts.
+// pacedPuts returns the measurement of a loneWriter, with what it causes on the disk.
 func pacedPuts(api string, interval, syncDelay time.Duration) measurement {
 	return func(ctx context.Context, t *target, u turn) (sample, error) {
-		cs, err := dialV3(t.addrs(), 1)
+		w, err := t.dialLoneWriter(ctx, api, interval, u)
 		if err != nil {
 			return sample{}, err
 		}
-		defer cs.close()
-		callers, op := cs.callers(1, u.parameters, u.round), putV3(v3Keys)
-		callers[0].interval = interval
-		if api == "v2" && t.product.name != etcdName {
-			v2, err := dialAll(ctx, t.addrs(), 1)
-			if err != nil {
-				return sample{}, err
-			}
-			defer v2.close()
-			v2.prepare([]requestTemplate{put(keyPath)}, u.valueSize, u.randomKeys)
-			op = func(context.Context, *caller) error {
-				r, _ := v2[0].next()
-				_, err := v2[0].call(r)
-				return err
-			}
-		}
+		defer w.close()
 		var used diskUse // by the last run, which follows the warm-up
 		s, err := t.measure(ctx, u, func(ctx context.Context, until time.Time) (latency *histogram, err error) {
 			used, err = t.diskUseOf(syncDelay, func() (puts float64, err error) {
-				latency, err = repeat(ctx, callers, op, until)
+				latency, err = w.run(ctx, until)
 				return float64(latency.TotalCount()), errors.Join(err, pause(ctx, min(flushPause, u.duration)))
 			})
 			return latency, err

@@ -53,7 +53,7 @@ func describeHost(ctx context.Context, products []product, dir string) (host, er
 	return h, err
 }
 
-// versionOf extracts the version of a product and its Go version from the output of --version.
+// versionOf extracts the version of a product, its Go version and witan's commit from the output of --version.
 func versionOf(product, text string) string {
 	if version, ok := strings.CutPrefix(text, "nats-server: v"); ok {
 		return strings.TrimSpace(version)
@@ -62,6 +62,8 @@ func versionOf(product, text string) string {
 	for line := range strings.Lines(text) {
 		if name, version, ok := strings.Cut(line, " Version: "); ok {
 			found[strings.ToLower(name)] = strings.TrimSpace(version)
+		} else if commit, ok := strings.CutPrefix(line, "Git SHA: "); ok && product != etcdName {
+			found["commit"] = " from " + strings.TrimSpace(commit)
 		}
 	}
 	if product == otherName {
@@ -70,7 +72,7 @@ func versionOf(product, text string) string {
 	if found[product] == "" {
 		return "unknown"
 	}
-	return fmt.Sprintf("%s, made with %s", found[product], found["go"])
+	return fmt.Sprintf("%s, made with %s%s", found[product], found["go"], found["commit"])
 }
 
 // shortVersion returns the major and minor version of a kernel, without the vendor's suffix.

@@ -28,6 +28,7 @@ type options struct {
 	dns, uses         bool
 	replacing         bool
 	everyday          bool
+	archive, usage    bool
 	sizes             []int  // numbers of keys, for sizing
 	profiles          string // directory; "" = none
 	dir               string
@@ -49,6 +50,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+
 		"; with --everyday, of "+strings.Join(namesOf(everydayWorkloads()), ", ")+
 		"; with --dns, of "+strings.Join(namesOf(dnsWorkloads()), ", ")+
+		"; with --archive, of "+strings.Join(namesOf(archiveWorkloads()), ", ")+
+		"; with --usage, of "+strings.Join(namesOf(usageWorkloads()), ", ")+
 		"; with --uses, of "+strings.Join(namesOf(usesWorkloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
 	fs.IntVar(&o.replace.members, "members", 0, "members of a cluster"+own)
@@ -65,7 +68,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.restart, "restart", false, "kill and start the servers between the preparation of a workload and its rounds")
 	fs.IntVar(&o.groups, "groups", 1, "witan's key groups")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
-	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String())
+	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String()+", and with --archive "+archiveRound.String())
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
@@ -73,6 +76,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes, NATS JetStream and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
+	fs.BoolVar(&o.archive, "archive", false, "measure what --backup-continuous costs a member, and the speed and memory of a replay")
+	fs.BoolVar(&o.usage, "usage", false, "measure what witanctl du and witanctl top cost a member")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -86,11 +91,20 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if fs.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	}
+	o.fillDefaults(fs)
+	return o, o.validate()
+}
+
+// fillDefaults sets the options whose defaults depend on other flags.
+func (o *options) fillDefaults(fs *flag.FlagSet) {
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
 	if o.everyday && !isSet(fs, "duration") {
 		o.duration = everydayRound
+	}
+	if o.archive && !isSet(fs, "duration") {
+		o.duration = archiveRound
 	}
 	if o.v3 = o.v3 || o.auth || o.everyday || o.replacing; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
@@ -100,14 +114,13 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	case o.servers != nil:
 	case o.uses:
 		o.servers = o.usesServers()
-	case o.sizing || o.dns || o.replacing:
+	case o.sizing || o.dns || o.replacing || o.archive || o.usage:
 		o.servers = []string{witanName}
 	case o.against != "":
 		o.servers = []string{etcdName, otherName, witanName}
 	default:
 		o.servers = []string{etcdName, witanName}
 	}
-	return o, o.validate()
 }
 
 func isSet(fs *flag.FlagSet, name string) (set bool) {
@@ -151,6 +164,10 @@ func (o options) validate() error {
 	check(!o.replacing || !o.sizing && !o.auth && slices.Equal(o.servers, []string{witanName}) && cmp.Or(o.replace.members, 3) >= 3,
 		"--replace measures witan alone, with three members or more")
 	check(!o.everyday || !o.auth && !o.replacing && o.replace.members <= 1, "--everyday measures one member, with its own workloads")
+	if o.archive || o.usage {
+		check(o.archive != o.usage && !o.v3 && !o.sizing && !o.dns && !o.uses, "--archive and --usage each have their own workloads, for both APIs")
+		check(o.against == "" && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--archive and --usage measure one member of witan")
+	}
 	between("--scale", o.scale, 1, 100)
 	check(!o.write || o.memoryLimit == "" && !o.restart, "--write: the tables cannot show --memory-limit or --restart")
 	between("--groups", o.groups, 1, 64)
@@ -168,6 +185,10 @@ func (o options) all() []workload {
 		return replaceWorkloads()
 	case o.everyday:
 		return everydayWorkloads()
+	case o.archive:
+		return archiveWorkloads()
+	case o.usage:
+		return usageWorkloads()
 	case o.dns:
 		return dnsWorkloads()
 	case o.uses:
@@ -204,6 +225,10 @@ func (o options) section() string {
 		return "replace"
 	case o.everyday:
 		return "everyday"
+	case o.archive:
+		return "archive"
+	case o.usage:
+		return "usage"
 	case o.dns:
 		return "dns"
 	case o.uses:

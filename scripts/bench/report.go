@@ -38,8 +38,8 @@ func (r report) tables() []*table {
 		return []*table{r.everydayTable()}
 	case r.options.dns:
 		return r.dnsTables()
-	case r.options.uses:
-		return r.usesTables()
+	case r.options.uses, r.options.archive, r.options.usage:
+		return r.baselineTables()
 	case r.options.auth:
 		return []*table{r.authTable()}
 	}

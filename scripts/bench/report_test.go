@@ -160,7 +160,7 @@ func TestPagesHaveTheirMarks(t *testing.T) {
 			}
 		}
 	}
-	for _, o := range []options{{}, {sizing: true}, {uses: true}} {
+	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
 		}

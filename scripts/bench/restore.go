@@ -62,12 +62,16 @@ func (t *target) restore(ctx context.Context, c contents) (time.Duration, error)
 }
 
 func (t *target) restoreMember(ctx context.Context, m *procs.Member, file string) error {
-	out, err := exec.CommandContext(ctx, t.product.binary, "restore", "--from", file, "--data-dir", m.DataDir, "--name", m.Name,
-		"--initial-cluster", m.Initial, "--initial-advertise-peer-urls", m.Peer, "--groups", fmt.Sprint(t.groups)).CombinedOutput()
+	out, err := exec.CommandContext(ctx, t.product.binary, t.restoreArgs(m, file)...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("restore: %w: %s", err, out)
 	}
 	return nil
+}
+
+func (t *target) restoreArgs(m *procs.Member, from string) []string {
+	return []string{"restore", "--from", from, "--data-dir", m.DataDir, "--name", m.Name,
+		"--initial-cluster", m.Initial, "--initial-advertise-peer-urls", m.Peer, "--groups", fmt.Sprint(t.groups)}
 }
 
 func writeBackup(path string, c contents) (err error) {

@@ -20,7 +20,7 @@ const (
 	witanName = "witan"
 	otherName = "other" // another witan
 
-	baselineName = "baseline" // the same witan, with the load that a row of --uses is compared with
+	baselineName = "baseline" // the same witan, with the load that a row is compared with
 )
 
 // etcd37 is where make puts the etcd that --v3 and --uses compare with.
@@ -39,7 +39,7 @@ type product struct {
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name, v3: o.v3 || o.uses && name == etcdName, dns: o.dns}
+		p := product{name: name, v3: o.v3 || o.archive || o.usage || o.uses && name == etcdName, dns: o.dns}
 		if o.memoryLimit != "" && name != etcdName {
 			p.flags = []string{"--memory-limit", o.memoryLimit}
 		}
@@ -157,7 +157,7 @@ const (
 // settle waits until the cluster is quiet, but no longer than settleLimit. Flushes and compactions
 // go on after a load. They are part of its cost, and must not disturb the next server's turn.
 func (c *cluster) settle(ctx context.Context) error {
-	for end := time.Now().Add(settleLimit); !c.busy && time.Now().Before(end); {
+	for end := time.Now().Add(settleLimit); !c.busy && c.Members[0].Running() && time.Now().Before(end); {
 		share, err := c.cpuShare(ctx, quietTime)
 		if err != nil || share < quietShare*float64(len(c.Members)) {
 			return err

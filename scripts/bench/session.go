@@ -31,6 +31,7 @@ type sample struct {
 	Replacement *replacement `json:"replacement,omitempty"` // with --replace
 
 	diskUse // with --everyday
+	task    // with --archive and --usage
 }
 
 // turn is what a measurement needs to know.

@@ -22,7 +22,7 @@ type workload struct {
 	once    bool                 // there is only one round
 	unit    func(float64) string // formats the cost; nil for µs
 
-	baseline *baseline // with --uses; may be nil
+	baseline *baseline // may be nil
 }
 
 type (
@@ -147,7 +147,7 @@ func (w workload) title() string {
 		"{contenders}", counted(w.connections, "contender"), "{waiters}", counted(w.watchers, "waiter"),
 		"{callers}", counted(w.callers, "caller"), "{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
 		"{updates}", fmt.Sprint(w.updates.Seconds(), " s"), "{volume}", exactBytes(w.volume),
-		"{revisions}", counted(w.keys, "revision"),
+		"{revisions}", counted(w.keys, "revision"), "{writes}", counted(w.keys, "write"),
 	).Replace(w.label)
 	if w.members > 1 {
 		title += ", " + counted(w.members, "member")

@@ -1,0 +1,25 @@
+//go:build e2e
+
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// TestE2EArchiveAndUsageRun runs a few rows. Each row fails if its work is not done.
+func TestE2EArchiveAndUsageRun(t *testing.T) {
+	for args, want := range map[string]string{
+		"--archive --workloads base-200,replay-200,restore-200": "witan restore, 20 keys",
+		"--usage --workloads du-v3":                             "slowest put",
+	} {
+		t.Run(args, func(t *testing.T) {
+			t.Parallel()
+			if out := runHere(t, args+" --keys 20 --rounds 1 --binary "+witantest.Binary(t, "witan")); !strings.Contains(out, want) {
+				t.Errorf("%q is not in:\n%s", want, out)
+			}
+		})
+	}
+}
