@@ -39,7 +39,7 @@ func TestE2EPrometheus(t *testing.T) {
 	t.Parallel()
 	backups := filepath.Join(t.TempDir(), "backups")
 	must(t, os.Symlink(t.TempDir(), backups))
-	members := witantest.StartCluster(t, 3, "--groups", "3", "--backup-dir", backups, "--backup-interval", "3s")
+	members := witantest.StartCluster(t, 3, "--groups", "3", "--backup-dir", backups, "--backup-interval", "3s", "--backup-continuous")
 	gateway := witantest.StartGateway(t, members[0], "--proxy-failure-wait", "500", "--auto-tls") // for the metrics of TLS
 	load := startCounter(t, "/load", gateway.URL)
 	stopV3 := useV3(t, members[2].URL)
@@ -56,6 +56,7 @@ func TestE2EPrometheus(t *testing.T) {
 		must(t, os.Rename(backups+".new", backups))
 	}, "WitanNoRecentBackup")
 	p.await(t, "witan_backup_failures_total > 0")
+	p.await(t, "witan_archive_failing == 1")
 	p.expectAlerts(t, members[0].Kill, "WitanMemberDown", "WitanPeerUnreachable")
 	p.expectAlerts(t, members[1].Kill, "WitanNoLeader", "WitanGatewayWithoutMembers")
 }

@@ -37,6 +37,9 @@ type servers struct {
 	gatewayHost *simtest.Host
 
 	addresses sync.Map // of the client ports, by the HOST:PORT that clients know or that members advertise
+
+	// beside starts what runs beside each member that serves, and returns its end. It may be nil.
+	beside func(*seat) (stop func())
 }
 
 // seat is a member as clients know it. Its URL stays when another member takes its place, like a name in DNS.
@@ -44,6 +47,8 @@ type seat struct {
 	harness.Member
 	node   int             // its number in servers.nodes
 	server *httpapi.Server // nil while it is stopped
+
+	stopBeside func() // nil without servers.beside
 }
 
 // startServers starts a cluster, and makes it the subject of run. The members write their logs to logs.
@@ -104,6 +109,9 @@ func (s *servers) serve(m *seat) {
 	server := httpapi.NewServer(s.node(m), httpapi.Config{Logger: s.logger(m.Name)})
 	go func() { _ = server.Serve(l) }() // clients notice if it ends
 	m.server = server
+	if s.beside != nil {
+		m.stopBeside = s.beside(m)
+	}
 	s.addresses.Store(m.Name+":2379", l.Addr().String())
 	s.addresses.Store(procs.Address(s.nodes.Config(m.node).AdvertiseClientURLs[0]), l.Addr().String())
 }
@@ -117,6 +125,9 @@ func abort(closeServer func(context.Context) error) {
 
 func (m *seat) closeServer() {
 	if m.server != nil {
+		if m.stopBeside != nil {
+			m.stopBeside()
+		}
 		abort(m.server.Close)
 		m.server = nil
 	}

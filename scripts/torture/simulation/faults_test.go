@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/internal/simtest"
@@ -99,6 +100,14 @@ type nemesis struct {
 	deck []int // the faults that are still to come before any comes again
 
 	outages history.Stalls // when a holder may have lost its lease through no fault of the cluster
+}
+
+// deckOf returns a deck that begins a run with the named faults.
+func deckOf(names ...string) (deck []int) {
+	for _, name := range names {
+		deck = append(deck, slices.IndexFunc(faults, func(f fault) bool { return f.name == name }))
+	}
+	return deck
 }
 
 // episode injects overlapping faults, each after up to gap, and heals them. Half of them are aimed at a leader.

@@ -55,6 +55,16 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 		"t.TTL > placeTTL", "false",
 		"dead-waiter",
 	},
+	{
+		"a replay runs 300 ms past its moment", "internal/archive/play.go",
+		"record.Time.After(until)", "record.Time.After(until.Add(300 * time.Millisecond))",
+		"archive-state|archive-moment",
+	},
+	{
+		"a piece waits for 15 s", "internal/archive/writer.go",
+		"since >= sealEvery", "since >= 15*time.Second",
+		"archive-loss|archive-gap",
+	},
 }
 
 // TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,
@@ -77,7 +87,11 @@ func TestMutants(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(mutated, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", "TestPromises|TestWaiters", ".", "-seeds", "5").CombinedOutput()
+			tests := "TestPromises|TestWaiters"
+			if strings.HasPrefix(m.checks, "archive-") {
+				tests = "TestArchive"
+			}
+			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", tests, ".", "-archive", "-seeds", "5").CombinedOutput()
 			violation := regexp.MustCompile(`(?m)^ +(` + m.checks + `): .*`).Find(out)
 			if err == nil || violation == nil {
 				t.Fatalf("no violation of %s: %v\n%s", m.checks, err, out)

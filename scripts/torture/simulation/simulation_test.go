@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,27 +69,8 @@ func simulate(t *testing.T, seed uint64, dir string) {
 	rng, c, total := run.Rand(1<<40), &run.Config, run.Report
 	c.Members, c.Groups, c.SnapshotCount = []int{3, 3, 5}[rng.IntN(3)], []int{1, 1, 2, 4}[rng.IntN(4)], 200<<rng.IntN(5)
 	total.Seed, total.Members, total.Groups = seed, c.Members, c.Groups
-	defer func() { // also after t.Fatal
-		var table strings.Builder
-		total.Finish(run.History, run.Now())
-		total.Pass = total.Pass && !t.Failed()
-		total.PrintTable(&table)
-		if total.Pass {
-			t.Logf("\n%s", &table)
-			return
-		}
-		t.Errorf("seed %d failed after %v of simulated time\n%s%s"+
-			"To repeat these faults, though not the schedule of goroutines, and keep the logs and the history:\n"+
-			"go test ./scripts/torture/simulation -run TestPromises -v -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v",
-			seed, run.Now().Round(time.Second), &journal, &table, *length, *calm)
-	}()
-	logs, err := os.Create(filepath.Join(dir, "members.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = logs.Close() })
-	replace := slices.IndexFunc(faults, func(f fault) bool { return f.name == "replace" })
-	n := &nemesis{servers: startServers(t, run, logs), run: run, rng: rng, deck: []int{replace}} // so the shortest run changes members too
+	defer conclude(t, run, &journal)
+	n := &nemesis{servers: startServers(t, run, createLog(t, dir)), run: run, rng: rng, deck: deckOf("replace")} // so the shortest run changes members too
 
 	for number := 0; (number < 2 || run.Now() < *length) && len(total.Violations) == 0; number++ {
 		if number%2 == 0 {
@@ -102,11 +84,43 @@ func simulate(t *testing.T, seed uint64, dir string) {
 	if *length >= longRun {
 		needed = slices.Concat(required, rare)
 	}
+	requireCounts(run, needed)
+}
+
+// requireCounts fails a run that has found nothing because it has checked nothing.
+func requireCounts(run *harness.Run, needed []string) {
+	total := run.Report
 	for _, what := range needed {
 		if total.Checked[what] == 0 && len(total.Violations) == 0 {
 			total.MarkInconclusive("the count of %q is 0", what)
 		}
 	}
+}
+
+// conclude prints the report of a run. It is deferred, so that it also runs after t.Fatal.
+func conclude(t *testing.T, run *harness.Run, journal *strings.Builder) {
+	total := run.Report
+	var table strings.Builder
+	total.Finish(run.History, run.Now())
+	total.Pass = total.Pass && !t.Failed()
+	total.PrintTable(&table)
+	if total.Pass {
+		t.Logf("\n%s", &table)
+		return
+	}
+	t.Errorf("seed %d failed after %v of simulated time\n%s%s"+
+		"To repeat these faults, though not the schedule of goroutines, and keep the logs and the history:\n"+
+		"go test ./scripts/torture/simulation -run %[7]s -v -archive -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v",
+		total.Seed, run.Now().Round(time.Second), journal, &table, *length, *calm, path.Dir(t.Name()))
+}
+
+func createLog(t *testing.T, dir string) *os.File {
+	logs, err := os.Create(filepath.Join(dir, "members.log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = logs.Close() })
+	return logs
 }
 
 // round calls play with empty key spaces, and adds its findings to the run. Faults may leave a single round with
