@@ -73,11 +73,11 @@ run: build ## run one member on 127.0.0.1:2379, its data in ./run.witan
 cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their data in ./cluster.witan
 	exec scripts/cluster.sh $(ARGS)
 
-EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election
+EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
 EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
 
 .PHONY: example
-example: $(if $(EXAMPLE),build) ## run one of the six examples (NAME=locks-queues); without NAME, list them
+example: $(if $(EXAMPLE),build) ## run one of the examples (NAME=locks-queues); without NAME, list them
 ifeq ($(EXAMPLE),)
 	@printf 'make example NAME=%s\n' $(EXAMPLES)
 	@$(if $(filter command line,$(origin NAME)),echo "NAME must be one of these" >&2; exit 2)
@@ -158,7 +158,7 @@ SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./s
 
 .PHONY: simulate
 simulate: ## check the guarantees under random faults, for hours of simulated time (ARGS="-seed 7 -seeds 1 -simulate 10m")
-	$(SIMULATE) -run TestPromises -seeds 4 -simulate 1h $(ARGS)
+	$(SIMULATE) -run 'TestPromises|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
 
 .PHONY: mutants
 mutants: ## put faults into the server, and fail unless the simulation finds each
@@ -283,7 +283,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: drills
-drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through five disasters (ARGS="--only restore --kind etcd")
+drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters (ARGS="--only restore --kind etcd")
 	bin/torture drills $(ARGS)
 
 .PHONY: soak

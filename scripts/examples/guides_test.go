@@ -76,6 +76,9 @@ func TestGuidesBeginWithCurl(t *testing.T) {
 	const uses = `(locks|elections|barriers|queues|topics|services)/`
 	route, rawKey := regexp.MustCompile(`(?s)curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
 	for _, name := range names(t) {
+		if name == "mistaken-delete" { // an operator's task, which has no route
+			continue
+		}
 		guide := read(t, "../../docs/guides/"+name+".md")
 		if first := shellBlock.FindString(guide); !route.MatchString(first) || strings.Contains(first, "witanctl") {
 			t.Errorf("%s must begin with curl on the routes, but begins with:\n%s", name, first)
