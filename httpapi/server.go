@@ -26,8 +26,10 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
+	"github.com/witan-kv/witan/httpapi/internal/usageapi"
 	"github.com/witan-kv/witan/httpapi/internal/uses"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
@@ -129,7 +131,7 @@ type Config struct {
 	// ten minutes, and less than 100 ms counts as that.
 	WatchProgressInterval time.Duration
 
-	// SlowCall is the time above which a request of the v3 API is logged. 0 means that none is.
+	// SlowCall is the time above which a request for keys, or any other of the v3 API, is logged. 0 means that none is.
 	SlowCall time.Duration
 
 	// ConvertSnapshot reads a whole backup, and returns the file that the v3 API's Snapshot sends in its place. The
@@ -150,6 +152,7 @@ type Server struct {
 	pauses  *clientconn.Pauses
 	limiter *admission.Limiter
 	backups *backupslot.Slots
+	meter   *usageapi.Meter
 	memory  *budget.Budget // for large request bodies and responses
 
 	router  atomic.Pointer[router] // replaced by Start
@@ -210,6 +213,7 @@ func newServer(c Config) *Server {
 		bodies: httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
 		memory: memory, started: make(chan struct{}), created: time.Now(),
 	}
+	s.meter = usageapi.NewMeter(c.SlowCall, s.log)
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cancel := context.WithCancel(context.Background())
 	s.cancelRequests, s.pauses = cancel, clientconn.WatchPauses(base)
@@ -271,7 +275,11 @@ func (s *Server) Start(b Backend) {
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	reports := clusterreport.New(b, clusterreport.Config{ClusterID: clusterID, Guard: guard, Services: s.services, Local: s.local(guard)})
-	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
+	var usage route.Handlers
+	if m, ok := b.(usageapi.Member); ok {
+		usage = usageapi.New(m, usageapi.Config{Guard: guard, Failures: failures, Monitor: &s.meter.Monitor, Closing: s.closing}).Handlers()
+	}
+	s.router.Store(s.startedRouter(guard, usage, reports.Handlers(), keys.Handlers(), registry.Handlers(), s.uses.Handlers(),
 		administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 	reports.ServePeers()
 	close(s.started)

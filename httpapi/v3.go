@@ -56,11 +56,11 @@ func (s *Server) newV3(
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
 		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
-		Backups: s.backups, Convert: c.ConvertSnapshot,
+		Backups: s.backups, Convert: c.ConvertSnapshot, Monitor: &s.meter.Monitor,
 	})
 	methods := grpcserver.NewMethods(services.Unary, services.Stream)
 	services.Register(methods)
-	serve := grpcserver.Handler(methods.Serve)
+	serve := s.meter.Calls(methods.Serve)
 	if c.Audit != nil {
 		serve = audited(guard, serve)
 	}
@@ -130,7 +130,7 @@ func auditClass(rt *route.Route, need route.Access) route.Access {
 	switch {
 	case rt.Call != "":
 		return route.OfCall(rt.Call).Write
-	case rt.Pattern == route.V3Keys:
+	case rt.Pattern == route.V3Keys, rt.Pattern == route.V3Usage:
 		return route.ByKey
 	case rt.Pattern == route.V3Whoami: // it checks passwords
 		return route.AnyCaller

@@ -4673,7 +4673,7 @@ components:
     Usage:
       type: object
       description: What the keys below a prefix take. `total` is exact, and is the sum of `children` and `rest`.
-      required: [total, children, rest, mostChanged, approximate]
+      required: [total, children, rest, mostChanged, approximate, partial]
       properties:
         total: &usageCounts
           type: object
@@ -4704,6 +4704,7 @@ components:
             required: [prefix, changes]
             properties: { prefix: *usagePrefix, prefixBase64: *usageRaw, changes: *usageChanges }
         approximate: { type: boolean, description: 'There are over 10,000 children, so a part of a listed child may be in `rest`.' }
+        partial: { type: boolean, description: The caller may read only some of the keys that can have the prefix. }
     Traffic:
       type: object
       description: The load during a sample, as totals.

@@ -151,7 +151,9 @@ func (b *sweepBatch) findNodes(budget int) (next string) {
 		if rest != "" || b.err != nil {
 			return rest
 		}
-		if next = b.nextRange(m.dir, treekey.ParentLength(next)+1); next == "" {
+		var err error
+		if next, err = b.view.nextRange(m.dir, treekey.ParentLength(next)+1); next == "" {
+			b.fail(err)
 			return treekey.ExpiryStart
 		}
 	}
@@ -160,21 +162,21 @@ func (b *sweepBatch) findNodes(budget int) (next string) {
 
 // nextRange returns the start of the next range that may hold descendants of dir whose parent's
 // path has at least the given length, or "" if there is none.
-func (b *sweepBatch) nextRange(dir Key, length int) string {
+func (v *view) nextRange(dir Key, length int) (string, error) {
 	from, _ := treekey.DescendantRange(dir.path, length)
 	found := ""
-	b.fail(b.view.Scan(from, treekey.NodesEnd, b.view.head.Frontier, 0, func(key string, _ mvcc.Version) bool {
+	err := v.Scan(from, treekey.NodesEnd, v.head.Frontier, 0, func(key string, _ mvcc.Version) bool {
 		found = key
 		return false
-	}))
-	if found == "" {
-		return ""
+	})
+	if found == "" || err != nil {
+		return "", err
 	}
 	from, to := treekey.DescendantRange(dir.path, treekey.ParentLength(found))
 	if found >= to {
 		from, _ = treekey.DescendantRange(dir.path, treekey.ParentLength(found)+1)
 	}
-	return from
+	return from, nil
 }
 
 // findExpiryEntries is findNodes for the expiry queue.

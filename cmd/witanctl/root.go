@@ -8,6 +8,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/bench"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/coordinate"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/inspect"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/mirror"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
@@ -55,7 +56,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 
 	addGroup(root, "Coordination", coordinate.Commands(app), pubsub.Commands(app))
 	addGroup(root, "Configuration", render.Commands(app))
-	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), bench.Commands(app))
+	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), inspect.Commands(app), bench.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))
 	addGroup(root, "Other", []*cobra.Command{cli.BothAPIs(versionCommand(app)), cli.BothAPIs(completionCommand(app))}, manual.Commands())

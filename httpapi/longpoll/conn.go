@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -37,7 +38,8 @@ type conn struct {
 	// Lock order: conn.mu, then the locks of package watch, then sendQueue.mu or backlog.mu. Pool.mu is also
 	// taken after conn.mu.
 	mu           sync.Mutex
-	watcher      *watch.Watcher // nil while the connection is idle
+	watcher      *watch.Watcher  // nil while the connection is idle
+	sampled      *sampling.Watch // registers watcher for samples; may be nil
 	stream       bool
 	blocked      bool   // writeBlocking is running and is the only writer
 	disconnected bool   // the client has left and readLoop has ended
@@ -94,14 +96,14 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 }
 
 // park starts serving a watch. head, if not nil, is sent before the events and then released.
-func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
+func (c *conn) park(head *buffer, watcher *watch.Watcher, sampled *sampling.Watch, stream bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if head == nil {
 		head = takeBuffer()
 	}
 	defer head.release()
-	c.watcher, c.stream = watcher, stream
+	c.watcher, c.sampled, c.stream = watcher, sampled, stream
 	c.count(1)
 	if c.pool.closing.Load() { // Close may already have passed this connection
 		watcher.Close()
@@ -114,6 +116,10 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 // count counts the connection's watch, or with the sign -1 its end.
 func (c *conn) count(sign int) {
 	c.pool.watches.Add(int64(sign))
+	if sign < 0 {
+		c.sampled.Close()
+		c.sampled = nil
+	}
 	if count := c.pool.config.Count; count != nil {
 		count(c.remote, sign)
 	}

@@ -106,6 +106,7 @@ var (
 // addEvent appends an event to b, as a chunk unless the client uses HTTP/1.0. If next is stateDone,
 // it appends the last chunk too.
 func (c *conn) addEvent(b *buffer, event []byte, next watchState) {
+	c.sampled.AddBytes(len(event))
 	var tail []byte
 	if c.chunked {
 		b.b = strconv.AppendUint(b.b, uint64(len(event)), 16)

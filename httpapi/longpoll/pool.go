@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -130,7 +131,7 @@ func (l *interceptListener) Accept() (net.Conn, error) {
 // of watcher. It does not wait for events, and the handler must return right after it.
 func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watcher, stream bool) {
 	if own := responseWriterOf(w); own != nil {
-		own.park(watcher, stream)
+		own.park(watcher, sampling.TakeWatch(w), stream)
 		return
 	}
 	if !stream {
@@ -152,7 +153,7 @@ func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watch
 		p.running.Done()
 		return // the client is gone
 	}
-	c.park(nil, watcher, stream)
+	c.park(nil, watcher, sampling.TakeWatch(w), stream)
 }
 
 var chunkedEncoding = []string{"chunked"}

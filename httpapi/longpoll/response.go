@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -59,12 +60,12 @@ func (w *responseWriter) head(status int) *buffer {
 }
 
 // park sends the response header and starts the watch.
-func (w *responseWriter) park(watcher *watch.Watcher, stream bool) {
+func (w *responseWriter) park(watcher *watch.Watcher, sampled *sampling.Watch, stream bool) {
 	w.parked = true
 	head := w.head(http.StatusOK)
 	head.b = append(head.b, "Transfer-Encoding: chunked\r\n\r\n"...)
 	_ = w.conn.net.SetReadDeadline(time.Time{}) // a watch has no time limit
-	w.conn.park(head, watcher, stream)
+	w.conn.park(head, watcher, sampled, stream)
 }
 
 // finish sends the response unless it was parked. As in net/http, a panic of the handler closes the

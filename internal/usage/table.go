@@ -9,6 +9,8 @@ import (
 const (
 	// MaxLimit is the most children that a Report can be asked for.
 	MaxLimit = 1000
+	// MaxDepth is the highest Scan.Depth.
+	MaxDepth = 100
 
 	maxEntries   = 10 * MaxLimit
 	maxNameBytes = 1024 // a longer name counts under its beginning

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
@@ -14,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -31,6 +33,7 @@ type Handler struct {
 	Reject   func(reason error) // stops the member for good
 
 	reporter atomic.Pointer[func(context.Context) []byte]
+	sampler  atomic.Pointer[sampling.Sampler]
 }
 
 // Release returns what this member says about itself in a handshake.
@@ -54,6 +57,17 @@ func (h *Handler) DescribeData() peer.Data {
 		return peer.DataSome
 	}
 	return peer.DataNone
+}
+
+// ServeSamples sets the source of Sample.
+func (h *Handler) ServeSamples(take sampling.Sampler) { h.sampler.Store(&take) }
+
+// Sample counts this member's requests for another member. It is nil before ServeSamples.
+func (h *Handler) Sample(ctx context.Context, d time.Duration) *sampling.Sample {
+	if take := h.sampler.Load(); take != nil {
+		return (*take)(ctx, d)
+	}
+	return nil
 }
 
 // ServeReports sets the source of Report.

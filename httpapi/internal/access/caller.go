@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"net"
 	"net/http"
 	"strings"
 
@@ -213,6 +214,19 @@ func forwardedFor(r *http.Request) string {
 	}
 	last := values[len(values)-1]
 	return strings.TrimSpace(last[strings.LastIndexByte(last, ',')+1:])
+}
+
+// AddressOf returns the IP address of r's sender, or "CLIENT via PROXY". Anybody can claim to be a proxy, so the address
+// of the connection is never left out.
+func AddressOf(r *http.Request) string {
+	host, _, err := net.SplitHostPort(r.RemoteAddr)
+	if err != nil { // a Unix socket
+		host = r.RemoteAddr
+	}
+	if client := forwardedFor(r); client != "" && net.ParseIP(client) != nil {
+		return client + " via " + host
+	}
+	return host
 }
 
 // MayRead reports whether a read or a watch may begin. Whether a read returns a

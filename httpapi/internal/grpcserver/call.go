@@ -47,6 +47,9 @@ func (c *Call) SetContext(ctx context.Context) { c.ctx = ctx }
 // Client returns the client's IP address.
 func (c *Call) Client() string { return strings.Trim(c.conn.host, "[]") }
 
+// Sent returns the bytes of the messages that were sent so far.
+func (c *Call) Sent() int { return int(c.sent.Load()) }
+
 // Abort ends the call with err, which is a gRPC status. It cancels the call's context, and interrupts
 // RecvMsg and SendMsg. Any goroutine may call it.
 func (c *Call) Abort(err error) {

@@ -18,18 +18,21 @@ import (
 // gRPC status.
 func (s *Services) Unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	began := s.slow.now()
-	resp, err := s.unary(ctx, req, info.FullMethod, handler)
+	var user string
+	resp, err := s.unary(ctx, req, info.FullMethod, handler, &user)
 	if err != nil {
 		resp, err = nil, s.statusOf(ctx, info.FullMethod, err)
 	}
-	s.slow.check(ctx, began, info.FullMethod, req, resp)
+	s.slow.check(ctx, began, info.FullMethod, user, req, resp)
+	s.describe(ctx, user, req)
 	if s.config.Audited {
 		auditCall(access.RecordOf(ctx), info.FullMethod, req, resp, err)
 	}
 	return resp, err
 }
 
-func (s *Services) unary(ctx context.Context, req any, method string, handler grpc.UnaryHandler) (any, error) {
+// unary sets user as soon as the caller is known.
+func (s *Services) unary(ctx context.Context, req any, method string, handler grpc.UnaryHandler, user *string) (any, error) {
 	space, noSpace := s.member.Flat()
 	if noSpace != nil {
 		if resp, served, err := s.serveProbe(ctx, req, false); served {
@@ -47,6 +50,7 @@ func (s *Services) unary(ctx context.Context, req any, method string, handler gr
 	}
 	caller, rights, err := s.config.Guard.IdentifyV3(ctx)
 	if err == nil {
+		*user = caller.Name()
 		err = s.authorize(ctx, &rights, rt, req)
 	}
 	if err != nil {
@@ -81,6 +85,7 @@ func (s *Services) reject(ctx context.Context, req any, why error) (any, error) 
 // wait serves a unary call that waits without a bound, and ends it if its permission goes.
 func (s *Services) wait(call *openCall, req any, handler grpc.UnaryHandler) (any, error) {
 	defer s.open.remove(call)
+	defer s.config.Monitor.Watch(call.source(req)).Close()
 	call.keepNeeding(req)
 	call.enforce() // for a change since the call was permitted
 	if err := call.outcome(nil); err != nil {
@@ -92,9 +97,16 @@ func (s *Services) wait(call *openCall, req any, handler grpc.UnaryHandler) (any
 
 // Stream is like Unary, for a method with a stream. It ends the handler by canceling the stream's context.
 func (s *Services) Stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	ctx := stream.Context()
+	ctx, began := stream.Context(), s.slow.now()
 	guarded := &guardedStream{ServerStream: stream, services: s, manyRequests: info.IsClientStream}
+	defer func() { guarded.sampled.Close() }()
 	err := s.stream(srv, guarded, info.FullMethod, handler)
+	if call := guarded.call; call != nil {
+		s.describe(ctx, call.caller.Name(), guarded.request())
+		if !call.route.Backup {
+			s.slow.check(ctx, began, info.FullMethod, call.caller.Name(), guarded.request(), nil)
+		}
+	}
 	if err != nil {
 		err = s.statusOf(ctx, info.FullMethod, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -42,6 +43,7 @@ type Config struct {
 	Guard     *access.Guard     // knows who is calling
 	Passwords *password.Checker // hashes new passwords
 
+	Monitor  *sampling.Monitor
 	Failures *reply.Reporter
 	Healthy  func(context.Context) error // returns nil if the member reaches a quorum
 	Audited  bool                        // a call's context may have an access.Record

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/sampling"
 )
 
 // slowLog warns of slow calls, at most ten times in ten seconds: an overloaded member has only such calls.
@@ -24,16 +25,15 @@ func newSlowLog(c *Config) slowLog {
 // now returns the start of a call, for check.
 func (l *slowLog) now() time.Duration { return time.Since(l.epoch) }
 
-// check logs a call that has taken too long, unless it is one that waits for other clients. It logs no
-// keys and no values.
-func (l *slowLog) check(ctx context.Context, began time.Duration, method string, req, resp any) {
+// check logs a call that has taken too long, unless it is one that waits for other clients. It logs no values.
+func (l *slowLog) check(ctx context.Context, began time.Duration, method, user string, req, resp any) {
 	took := l.now() - began
 	if l.limit == 0 || took <= l.limit || route.OfCall(method).Waits != route.Never {
 		return
 	}
 	l.log.Warn().Func(func(e *zerolog.Event) { // only a line that is written pays for the sizes
-		e.Str("method", method).Str("client", clientOf(ctx)).Stringer("took", took).
-			Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp))
+		e.Str("method", method).Str("client", clientOf(ctx)).Str("user", user).Str("prefix", sampling.LogPrefix(keyOf(req))).
+			Stringer("took", took).Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp))
 	}).Msg("a v3 request was slow")
 }
 

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/sampling"
 )
 
 // guardedStream checks the caller's permissions for each message, and audits the watches of a stream.
@@ -19,7 +21,8 @@ type guardedStream struct {
 	call         *openCall
 	manyRequests bool
 	audit        *access.StreamRecord // nil if the stream is not audited
-	only         atomic.Pointer[any]  // the request of an audited stream that has just one
+	only         atomic.Pointer[any]  // the request of a stream that has just one
+	sampled      *sampling.Watch      // if that request waits
 }
 
 func (g *guardedStream) Context() context.Context { return g.call.ctx }
@@ -34,6 +37,7 @@ func (g *guardedStream) SendMsg(m any) error {
 			return err
 		}
 	}
+	g.services.countSent(g.sampled, m)
 	return g.ServerStream.SendMsg(m)
 }
 
@@ -49,7 +53,9 @@ func (g *guardedStream) RecvMsg(m any) error {
 	}
 	if !g.manyRequests { // before the check, so that no change of permissions falls between the two
 		g.call.keepNeeding(m)
+		g.only.Store(new(m))
 	}
+	g.sample(m)
 	rights, err := g.call.caller.AwaitRights(g.call.ctx)
 	if err != nil {
 		return err
@@ -57,11 +63,18 @@ func (g *guardedStream) RecvMsg(m any) error {
 	return g.services.authorize(g.call.ctx, &rights, g.call.route, m)
 }
 
+// sample counts a renewal of a lease, or registers the only request of a stream that waits.
+func (g *guardedStream) sample(m any) {
+	switch monitor := g.services.config.Monitor; {
+	case g.manyRequests && monitor.Active():
+		monitor.Add(g.call.source(m), sampling.Counts{Requests: 1, Bytes: int64(messageBytes(m))})
+	case !g.manyRequests && g.call.route.Waits != route.Never:
+		g.sampled = monitor.Watch(g.call.source(m))
+	}
+}
+
 // record notes a request for the audit log.
 func (g *guardedStream) record(m any) {
-	if !g.manyRequests {
-		g.only.Store(new(m))
-	}
 	if r, ok := m.(*pb.WatchRequest); ok && r.GetCreateRequest() != nil {
 		create := r.GetCreateRequest()
 		rights, _ := g.call.caller.LocalRights()
@@ -70,7 +83,7 @@ func (g *guardedStream) record(m any) {
 	}
 }
 
-// request returns the request of an audited stream that has just one, or nil.
+// request returns the request of a stream that has just one, or nil.
 func (g *guardedStream) request() any {
 	if only := g.only.Load(); only != nil {
 		return *only

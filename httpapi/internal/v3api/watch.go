@@ -170,6 +170,7 @@ func (s *watchStream) create(r *pb.WatchCreateRequest) error {
 	if err != nil {
 		return s.fail(id, err)
 	}
+	w.sampled = s.services.config.Monitor.Watch(s.call.source(r))
 	s.progress.replan()
 	return s.send(created, w.Revision())
 }
@@ -272,6 +273,7 @@ func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int6
 			n = fitting(events, s.fragmentBytes())
 		}
 		r.Events, r.Fragment, events = events[:n], n < len(events), events[n:]
+		s.services.countSent(w.sampled, r)
 		if err := s.send(r, revision); err != nil {
 			return err
 		}
@@ -302,6 +304,7 @@ func (s *watchStream) sendLarge(w *watch, large *largerev.RevisionError, revisio
 	defer s.watches.endWait()
 	for i, r := range responses {
 		r.Rest = &pb.WatchResponse{Header: s.header, WatchId: w.id, Fragment: i < len(responses)-1}
+		w.sampled.AddBytes(r.EventBytes)
 		if err := s.stream.SendMsg(&r); err != nil {
 			return err
 		}

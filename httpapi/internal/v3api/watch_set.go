@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
 )
@@ -60,6 +61,8 @@ type watch struct {
 	need   need
 	floor  int64 // the revision before its start
 	memory int   // its part of set.memory
+
+	sampled *sampling.Watch
 
 	// due is set from a call of Wake until the next poll. The watch is then in exactly one list:
 	// woken, taken or lagging.
@@ -181,6 +184,7 @@ func (s *watchSet) returnMemory(w *watch) {
 func (s *watchSet) remove(w *watch) {
 	w.ended = true
 	w.Close()
+	w.sampled.Close()
 	s.release(w)
 	delete(s.byID, w.id)
 	s.floorStale = true

@@ -66,7 +66,7 @@ func (q *request) releaseLease(id int64) {
 
 // isRejection reports whether a write has failed so that it certainly is not applied, now or later.
 func isRejection(err error) bool {
-	switch errorOf(err).Status {
+	switch ErrorOf(err).Status {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusPreconditionFailed,
 		http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage:
 		return true

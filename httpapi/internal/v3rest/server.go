@@ -82,7 +82,7 @@ func handler(serve func(http.ResponseWriter, *http.Request) error) http.HandlerF
 		if err == nil {
 			return
 		}
-		e := errorOf(err)
+		e := ErrorOf(err)
 		if e.Status == http.StatusServiceUnavailable && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 			e.RetryAfter = max(e.RetryAfter, time.Second) // nothing was done, so a gateway may try another member
 		}
@@ -138,8 +138,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	return q.read()
 }
 
-// errorOf gives a status of their own to the errors for which HTTP has one, and etcd's JSON does not use it.
-func errorOf(err error) *reply.V3Error {
+// ErrorOf gives a status of their own to the errors for which HTTP has one, and etcd's JSON does not use it.
+func ErrorOf(err error) *reply.V3Error {
 	e := v3http.ErrorOf(err)
 	switch {
 	case errors.Is(err, rpctypes.ErrGRPCUserEmpty):

@@ -251,7 +251,7 @@ func endEvent(b *v3http.Buffer, id int64) {
 
 // endEventStream reports err so that a browser's EventSource can act on it, or returns it.
 func (t *waiter) endEventStream(err error) error {
-	switch e := errorOf(err); {
+	switch e := ErrorOf(err); {
 	case e.Status == http.StatusGone:
 		t.startEventStream()
 		reply.Body(t.w, append(e.Append([]byte("event: compacted\ndata: ")), "\n\n"...))

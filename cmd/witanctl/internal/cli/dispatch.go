@@ -65,7 +65,7 @@ func (a *App) chooseAPI(line commandLine) (source string, _ error) {
 }
 
 // ofNeitherAPI lists the commands for which the choice of an API does not change what they work on.
-var ofNeitherAPI = strings.Fields("status doctor cluster-health backup version completion member queue publish subscribe barrier register discover weight")
+var ofNeitherAPI = strings.Fields("status doctor du top cluster-health backup version completion member queue publish subscribe barrier register discover weight")
 
 // hintOfVariable returns the hint for a command that does not use the API that a variable asks for, or "".
 func (a *App) hintOfVariable(line commandLine) string {

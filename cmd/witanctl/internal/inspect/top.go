@@ -1,0 +1,114 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/sampling"
+)
+
+// orders has the values of --sort.
+var orders = map[string]func(a, b sampling.Row) int{
+	"share":    func(_, _ sampling.Row) int { return 0 }, // as the member has sorted them
+	"requests": func(a, b sampling.Row) int { return cmp.Compare(b.Requests, a.Requests) },
+	"bytes":    func(a, b sampling.Row) int { return cmp.Compare(b.Bytes, a.Bytes) },
+	"time":     func(a, b sampling.Row) int { return cmp.Compare(b.Seconds, a.Seconds) },
+	"watches":  func(a, b sampling.Row) int { return cmp.Compare(b.Watches, a.Watches) },
+}
+
+func topCommand(app *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "top",
+		Short: "Show which clients cause the requests and hold the watches",
+		Long: `Sample all members, and show requests, bytes, time and open watches by user,
+address, operation and prefix, for both APIs. The figures are the sample's totals.
+Waiting for an event, a lock or a job counts as a watch, and not as time.
+
+The row with the largest share of any column comes first. Light rows are merged
+under a shorter prefix, and then under *.
+
+On a terminal it repeats until you press Ctrl-C. With auth it needs the role root.`,
+		Example: "  witanctl top\n  witanctl top --sort watches\n  witanctl top --duration 30s -o json",
+		Args:    cobra.NoArgs,
+	}
+	duration := cmd.Flags().Duration("duration", 5*time.Second, "the length of a sample")
+	limit := cmd.Flags().Int("limit", 20, "merge rows until there are at most this `number`")
+	by := cmd.Flags().String("sort", "share", "the `column` to sort by: share, requests, bytes, time or watches")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case orders[*by] == nil:
+			return cli.Usagef("--sort must be share, requests, bytes, time or watches")
+		case *duration < sampling.MinDuration || *duration > sampling.MaxDuration:
+			return cli.Usagef("--duration must be from %s to %s", sampling.MinDuration, sampling.MaxDuration)
+		case *limit < 1 || *limit > sampling.MaxRows:
+			return cli.Usagef("--limit must be from 1 to %d", sampling.MaxRows)
+		}
+		return top(cmd.Context(), app, *duration, *limit, orders[*by])
+	}
+	return cmd
+}
+
+func top(ctx context.Context, app *cli.App, d time.Duration, limit int, order func(a, b sampling.Row) int) error {
+	c, err := connect(ctx, app, d)
+	if err != nil {
+		return err
+	}
+	repeats := cli.IsTerminal(app.Stdout) && !app.JSON()
+	if repeats {
+		app.Warnf("Sampling for %s.", d)
+	}
+	for {
+		var report sampling.Report
+		err := get(ctx, app, c, "/v2/traffic", url.Values{"duration": {d.String()}, "limit": {strconv.Itoa(limit)}}, &report)
+		if err != nil {
+			return err
+		}
+		slices.SortStableFunc(report.Rows, order)
+		app.ClearScreen()
+		if err := printTraffic(app, &report); err != nil {
+			return err
+		}
+		if !warnOfMissing(app, report.Members) {
+			return cli.Failf(cli.ExitServer, "no member has taken a sample")
+		}
+		if !repeats {
+			return nil
+		}
+	}
+}
+
+// warnOfMissing names the members that are not in a sample, and reports whether any member is.
+func warnOfMissing(app *cli.App, members []sampling.Member) (sampled bool) {
+	for _, m := range members {
+		if m.Error == "" {
+			sampled = true
+		} else {
+			app.Warnf("The clients of %s are missing: %s", cmp.Or(m.Name, m.ID), m.Error)
+		}
+	}
+	return sampled
+}
+
+func printTraffic(app *cli.App, r *sampling.Report) error {
+	if app.JSON() {
+		return app.PrintJSON(r)
+	}
+	if total := sampling.Total(r.Rows); app.Pretty() {
+		fmt.Fprintf(app.Stdout, "%s and %s in %gs. Open watches: %d.\n\n", cli.Count(int(total.Requests), "request"), size(app, total.Bytes), r.Seconds, total.Watches)
+	}
+	text := func(s string) string { return cli.Printable(cmp.Or(s, "-")) }
+	table := app.Table("REQUESTS", "BYTES", "TIME", "WATCHES", "USER", "ADDRESS", "OPERATION", "PREFIX")
+	for _, row := range r.Rows {
+		table.Row(row.Requests, size(app, row.Bytes), fmt.Sprintf("%.3fs", row.Seconds), row.Watches,
+			text(row.User), text(row.Address), text(row.Operation), text(row.Prefix))
+	}
+	return table.Flush()
+}

@@ -1,0 +1,55 @@
+package sampling
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestHeavyClientsShowAmongManySources(t *testing.T) {
+	const n = 3000
+	counts := table{sums: map[Source]Counts{}}
+	for i := range n {
+		id := strconv.Itoa(i)
+		counts.add(Source{"loader", "a", "put", "/jobs/new/" + id}, Counts{Requests: 3})
+		counts.add(Source{"loader", "a", "put", "/jobs/count"}, Counts{Requests: 2})
+		counts.add(Source{"agent", id, "watch", "/config/" + id}, Counts{Watches: 1})
+		counts.add(Source{id, id, id, id}, Counts{Requests: 1})
+	}
+	rows := append(rowsOf(counts.sums), counts.merged...)
+	want := []Row{
+		{Source{"agent", Several, "watch", "/config/"}, Counts{Watches: n}},
+		{Source{"loader", "a", "put", "/jobs/new/"}, Counts{Requests: 3 * n}},
+		{Source{"loader", "a", "put", "/jobs/count"}, Counts{Requests: 2 * n}},
+		{Source{Several, Several, Several, ""}, Counts{Requests: n}},
+	}
+	if got := Merge(rows, 20); !slices.Equal(got, want) || len(rows) > 2*maxSources {
+		t.Errorf("%d rows became %v", len(rows), got)
+	}
+	if got := Merge(rows, 1); len(got) != 1 || Total(got) != Total(want) {
+		t.Errorf("one row: %v", got)
+	}
+}
+
+func TestSamplesOverlap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m Monitor
+		for i := range int64(maxSamples) {
+			go func() {
+				if got := Total(m.Sample(t.Context(), time.Minute).Rows).Requests; got != maxSamples-i {
+					t.Errorf("sample %d has %d requests", i, got)
+				}
+			}()
+			time.Sleep(time.Second)
+			m.Add(Source{}, Counts{Requests: 1})
+		}
+		if m.Sample(t.Context(), time.Second).Error == "" {
+			t.Error("there is no limit on samples")
+		}
+		if time.Sleep(time.Minute); m.Active() {
+			t.Error("requests are still counted")
+		}
+	})
+}
