@@ -10,6 +10,7 @@ const (
 	// clockTolerance is how far two clocks may differ and still agree. Peers tell only whole seconds.
 	clockTolerance = 2 * time.Second
 	surveyEvery    = time.Minute
+	surveyTieEvery = 5 * time.Second // the missing vote may come soon
 	surveyTimeout  = time.Second
 )
 
@@ -22,10 +23,10 @@ type ClockReading struct {
 // clusterClock turns readings of the monotonic clock into the archive's times. A wall clock is described by
 // its epoch: the time that it implies for start. An epoch changes only when that clock is set.
 type clusterClock struct {
-	start    time.Time // from time.Now
-	epoch    time.Time // the archive's; zero before the first adjust
-	own      time.Time // the member's at the last survey
-	surveyed time.Time
+	start      time.Time // from time.Now
+	epoch      time.Time // the archive's; zero before the first adjust
+	own        time.Time // the member's at the last survey
+	nextSurvey time.Time
 }
 
 func (c *clusterClock) at(t time.Time) time.Time { return c.epoch.Add(t.Sub(c.start)) }
@@ -37,7 +38,7 @@ func (c *clusterClock) epochOf(r ClockReading) time.Time {
 // adjust follows the member's clock, unless the other members outvote it. It reports whether the time has jumped.
 func (c *clusterClock) adjust(ctx context.Context, m Member) (jumped bool) {
 	own := c.epochOf(ClockReading{m.WallClock(), time.Now()})
-	if own.Sub(c.own).Abs() < clockTolerance/10 && time.Since(c.surveyed) < surveyEvery {
+	if own.Sub(c.own).Abs() < clockTolerance/10 && time.Now().Before(c.nextSurvey) {
 		return false
 	}
 	if c.epoch.IsZero() {
@@ -52,17 +53,20 @@ func (c *clusterClock) adjust(ctx context.Context, m Member) (jumped bool) {
 	if ctx.Err() != nil {
 		return false
 	}
-	if len(votes)%2 == 0 {
-		votes = append(votes, c.epoch) // a tie changes nothing
+	c.own, c.nextSurvey = own, time.Now().Add(surveyEvery)
+	slices.SortFunc(votes, time.Time.Compare)
+	low, high := votes[(len(votes)-1)/2], votes[len(votes)/2]
+	if !clocksAgree(low, high) {
+		c.nextSurvey = time.Now().Add(surveyTieEvery)
 	}
+	votes = []time.Time{low, c.epoch, high} // a tie changes nothing
 	slices.SortFunc(votes, time.Time.Compare)
 	before := c.epoch
-	if median := votes[len(votes)/2]; clocksAgree(own, median) {
+	if median := votes[1]; clocksAgree(own, median) {
 		c.epoch = own
 	} else if before.Sub(median).Abs() > clockTolerance/2 {
 		c.epoch = median
 	}
-	c.own, c.surveyed = own, time.Now()
 	// A clock near the tolerance is outvoted in one survey and not in the next. That must not cost a base each time.
 	return c.epoch.Sub(before).Abs() > 2*clockTolerance
 }

@@ -147,6 +147,19 @@ func TestWrongClocks(t *testing.T) {
 	})
 }
 
+func TestThirdClockEndsTieSoon(t *testing.T) {
+	withWriterRig(t, func(t *testing.T, r *writerRig) {
+		r.skew.Store(int64(time.Hour))
+		r.peers.Store(&[]time.Duration{0})
+		r.start(time.Hour)
+		r.peers.Store(&[]time.Duration{0, 0})
+		r.write(promisedAge, 1, true)
+		if end := r.Status().End; time.Since(end).Abs() > promisedAge {
+			t.Errorf("the archive ends at %v", end)
+		}
+	})
+}
+
 func TestRetentionSurvivesCrashLoop(t *testing.T) {
 	withWriterRig(t, func(t *testing.T, r *writerRig) {
 		r.founding = "a"
