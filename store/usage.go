@@ -19,6 +19,7 @@ func (s *Store) ScanUsage(ctx context.Context, scan *usage.Scan) error {
 		return err
 	}
 	defer v.Release()
+	v.ScanOnce = true
 	dir := ParseKey(scan.Prefix)
 	if err = v.countChanges(ctx, dir, scan); err == nil {
 		err = v.countNodes(ctx, dir, scan)

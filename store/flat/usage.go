@@ -18,6 +18,7 @@ func (s *Store) ScanUsage(ctx context.Context, scan *usage.Scan) error {
 		return err
 	}
 	defer v.Release()
+	v.ScanOnce = true
 	if err := v.countChanges(scan); err != nil {
 		return s.base.FailIfDamaged(err)
 	}

@@ -14,7 +14,7 @@ func (v *View) Scan(from, to string, at, since uint64, each func(key string, p V
 		switch {
 		case found == cached:
 			more, err = v.report(entries, at, each)
-		case found == uncached && since == 0 && !v.ScanKeysOnly:
+		case found == uncached && since == 0 && !v.ScanKeysOnly && !v.ScanOnce:
 			end, more, err = v.scanAndCache(from, end, at, each)
 		default:
 			_, more, err = v.scanDisk(from, end, at, since, each)

@@ -15,6 +15,8 @@ type View struct {
 	ScanTombstones bool
 	// ScanKeysOnly lets Scan leave out values, so that it reads no value log. It then adds nothing to the range cache.
 	ScanKeysOnly bool
+	// ScanOnce makes Scan add nothing to the range cache. A pass over all keys would evict those that clients read.
+	ScanOnce bool
 
 	layers   *layers
 	db       *DB
