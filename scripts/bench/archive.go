@@ -196,7 +196,10 @@ func checkWrites(path string, writes int) error {
 // measureArchiveRestore measures witan restore, from the archive that measureReplay has left.
 func measureArchiveRestore(ctx context.Context, t *target, _ turn) (s sample, err error) {
 	m := t.Members[0]
-	if err := cmp.Or(t.beginArchive(ctx), t.Kill(), m.Wipe()); err != nil {
+	if m.Running() { // that row was not selected
+		err = cmp.Or(t.beginArchive(ctx), m.Stop())
+	}
+	if err := cmp.Or(err, m.Wipe()); err != nil {
 		return s, err
 	}
 	s.task, err = t.observeCommand(ctx, append(t.restoreArgs(m, t.archiveDir()), "--at", "latest")...)
