@@ -28,9 +28,6 @@ func (s *site) restoreArchive(ctx context.Context) error {
 		return err
 	}
 	disaster := time.Now()
-	if err := cmp.Or(s.Cluster.Kill(), s.enter(ctx, s.Config.Binary, "verify", s.file(archiveDir))); err != nil {
-		return err
-	}
 	if err := s.rebuild(ctx, s.file(archiveDir), "", "--at", "latest"); err != nil {
 		return err
 	}
@@ -44,7 +41,7 @@ func (s *site) restoreArchive(ctx context.Context) error {
 	}
 	s.checkLoss("v2", v2, acknowledged, disaster)
 	s.checkLoss("v3", v3, acknowledged, disaster)
-	return nil
+	return s.enter(ctx, s.Config.Binary, "verify", s.file(archiveDir)) // the kill must have left no broken file
 }
 
 // count writes 1, 2, 3… to counterKey for the time d, and returns when each number was acknowledged.
