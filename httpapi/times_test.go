@@ -61,7 +61,7 @@ func TestAtTime(t *testing.T) {
 
 		apitest.Expect(t, a, "GET /v2/keys/d?atTime=1d", "", 400, "before the history")
 		apitest.Expect(t, a, "POST /v3/kv/compaction", `{"revision":"7"}`, 200, "")
-		apitest.Expect(t, a, "GET /v3/keys/d/a?"+full, "", 410, "(revision 7)")
+		apitest.Expect(t, a, "GET /v3/keys/d/a?"+full, "", 410, "begins at revision 7")
 		apitest.Expect(t, a, "GET /v3/keys/e/a?atTime=1s", "", 200, "old")
 		for range 8 {
 			apitest.Expect(t, a, "POST /v2/keys/d?value=x", "", 201, "")

@@ -18,13 +18,15 @@ import (
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
-// TestV3Scripts is TestScripts for testdata/v3. The ids of the cluster and the member are masked, and so
+// TestV3Scripts is TestScripts for testdata/v3. Times and the ids of the cluster and the member are masked, and so
 // is Content-Length where they count for it.
 func TestV3Scripts(t *testing.T) {
 	t.Parallel()
 	ids := regexp.MustCompile(`"(cluster_id|member_id|raft_term)":"\d+"`)
 	length := regexp.MustCompile(`Content-Length: \d+\n`)
+	made := regexp.MustCompile(`(Revision-Time:) \S+`)
 	mask := func(answer string) string {
+		answer = made.ReplaceAllString(answer, "$1 T")
 		if ids.MatchString(answer) {
 			answer = length.ReplaceAllString(answer, "")
 		}

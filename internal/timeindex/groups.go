@@ -25,9 +25,13 @@ func FindInGroups(all, wanted []History, q Query) (uint64, error) {
 		}
 	}
 	index, limit := uint64(0), uint64(math.MaxUint64)
+	unit := "index"
+	if len(wanted) > 1 { // the first index of one group says nothing about the others
+		unit = ""
+	}
 	var shortest *RangeError
 	for _, h := range wanted {
-		last, err := h.Find(q, "index")
+		last, err := h.Find(q, unit)
 		if outside, ok := errors.AsType[*RangeError](err); ok {
 			if shortest == nil || outside.begin.After(shortest.begin) {
 				shortest = outside

@@ -48,7 +48,7 @@ type RangeError struct {
 
 func (e *RangeError) Error() string { return e.text }
 
-// Find returns the index of the last change up to q.At. unit is "index" or "revision", for a *RangeError.
+// Find returns the index of the last change up to q.At. unit is "index" or "revision", for a *RangeError, or "" if it must name none.
 // Before the first change of a whole history the result is h.First-1, if the store is known to have existed by then.
 func (h History) Find(q Query, unit string) (uint64, error) {
 	begin, index, err := h.Begin(q)
@@ -68,10 +68,13 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 		problem = "in the future"
 	}
 	if !begin.IsZero() {
-		available = fmt.Sprintf("times from %s (%s %d) to %s are available", utc(begin), unit, index, utc(q.Now))
+		available = fmt.Sprintf("times from %s to %s are available", utc(begin), utc(q.Now))
 	}
-	if h.Whole && index >= h.First {
-		available += fmt.Sprintf(", and %s %d is the state before them", unit, h.First-1)
+	if h.Whole {
+		index = h.First - 1 // it can be read, even if its time is unknown
+	}
+	if unit != "" && index != 0 {
+		available += fmt.Sprintf("; the history begins at %s %d", unit, index)
 	}
 	return 0, &RangeError{Future: future, begin: begin, text: fmt.Sprintf("%s is %s: %s", utc(q.At), problem, available)}
 }

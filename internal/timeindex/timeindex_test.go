@@ -57,11 +57,11 @@ func TestGroups(t *testing.T) {
 		{"10 20 - 60", "10 - 30 70", "6 <nil>"},
 		{"10 20 30 60", "10 70", "3 <nil>"},
 		{"10 40 +40 +40", "10 - 70", "2 <nil>"},
-		{"60", "70", "times from 1970-01-01T00:00:00.07Z (index 2)"},
+		{"60", "70", "times from 1970-01-01T00:00:00.07Z to"},
 		{"0 60", "10", "have no times"},
 	} {
 		groups := []History{parse(c.odd, 1, 2), parse(c.even, 2, 2)}
-		if got := fmt.Sprint(FindInGroups(groups, groups, at50)); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(FindInGroups(groups, groups, at50)); !strings.Contains(got, c.want) || strings.Contains(got, "index") {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

@@ -26,7 +26,7 @@ type Point[N int64 | uint64] struct {
 // Bind adds the flag --at, and the released flag of the given name, which means the same.
 func (p *Point[N]) Bind(flags *pflag.FlagSet, name string) {
 	flags.Var(p, "at", "read the state at this `time`, such as 10m or 14:02, or right after an index or revision")
-	flags.Var(p, name, "the same as --at `when`")
+	flags.Var(p, name, "the same as --at")
 }
 
 // Set reads a number as the flags for numbers do, or else a time.

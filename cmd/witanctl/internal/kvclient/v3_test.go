@@ -158,7 +158,7 @@ func (f fixture) testCompaction() {
 	must(f.other.Delete(ctx, "h"))
 	must(f.other.Compact(ctx, compacted))
 	var versions []string
-	for v, err := range f.History(ctx, "h") {
+	for v, err := range f.History(ctx, "h", true) {
 		versions = append(versions, v.Action+" "+must(v, err).Value)
 	}
 	if want := []string{"delete ", "put again", "delete ", "put oldest"}; !slices.Equal(versions, want) {
