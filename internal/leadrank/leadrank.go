@@ -42,7 +42,7 @@ func (r Rank) Above(other Rank) bool {
 // Demotion records that a leader has found its disk slow.
 type Demotion struct {
 	At         time.Time
-	Own, Peers time.Duration // of a sync
+	Own, Peers time.Duration // upper quartiles of the sync times
 }
 
 // report is what a member says about itself. A release that says nothing has the zero report.
@@ -138,7 +138,7 @@ func (t *Table) Faster(peers []uint64) ([]uint64, Demotion) {
 	if !steady {
 		return nil, Demotion{}
 	}
-	faster, d := fasterMajority(own, t.syncsLocked(peers)), Demotion{At: time.Now(), Own: own.low}
+	faster, d := fasterMajority(own, t.syncsLocked(peers)), Demotion{At: time.Now(), Own: own.high}
 	for _, id := range faster {
 		d.Peers = max(d.Peers, t.peers[id].syncs.high)
 	}
