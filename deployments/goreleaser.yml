@@ -21,7 +21,7 @@ builds:
     targets: [linux_amd64, linux_arm64, darwin_arm64]
     env: [CGO_ENABLED=0]
     flags: [-trimpath, "-pgo={{ .Env.PROFILE }}", "-tags={{ .Env.TAGS }}"]
-    ldflags: ["-s -w -X main.version={{ .Version }} -X main.commit={{ .ShortCommit }}"]
+    ldflags: ["-s -w -X main.version={{ .Version }} -X main.commit={{ .Env.COMMIT }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
   - <<: *build
     id: witanctl

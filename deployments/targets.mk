@@ -40,7 +40,7 @@ reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries
 
 .PHONY: release
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
-	PATH="$(CURDIR)/bin/tools:$$PATH" VERSION=$(VERSION:v%=%) PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+	PATH="$(CURDIR)/bin/tools:$$PATH" VERSION=$(VERSION:v%=%) COMMIT=$(COMMIT) PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
 
 .PHONY: version
 version: ## print the version
