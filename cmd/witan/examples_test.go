@@ -24,7 +24,8 @@ func TestReadme(t *testing.T) {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	p := startProcess(t, t.TempDir())
-	typeIntoShell(t, all, strings.NewReplacer("http://127.0.0.1:2379", p.url).Replace, nil)
+	real := strings.NewReplacer("http://127.0.0.1:2379", p.url, "date +%T", "date +%FT%T.%N%:z") // the test types faster than a reader
+	typeIntoShell(t, all, real.Replace, []string{pathWithWitanctl(t), "WITANCTL_ENDPOINTS=" + p.url})
 }
 
 // TestAPIPage runs the examples of the OpenAPI document, in order, against a new member.
@@ -33,7 +34,6 @@ func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
 // TestCoordinationPage does the same for the page about locks and queues.
 func TestCoordinationPage(t *testing.T) { runCurlPage(t, "../../docs/coordination.md", 2) }
 
-// TestPubSubPage does the same for the page about topics.
 func TestQueuesPage(t *testing.T) { runCurlPage(t, "../../docs/queues.md", 5) }
 
 func TestPubSubPage(t *testing.T) { runCurlPage(t, "../../docs/pubsub.md", 2) }

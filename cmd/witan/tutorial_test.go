@@ -25,13 +25,18 @@ const tutorialPage = "../../docs/tutorial.md"
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	witantest.Program(t, "curl")
+	ports := newTutorialPorts(t)
+	// The last command on the page stops the members. That the shell can wait for them proves that it does.
+	typeIntoShell(t, tutorialSteps(t), ports.replace, append(ports.environment(), pathWithWitanctl(t)))
+}
+
+// pathWithWitanctl returns a setting of PATH under which a shell finds witanctl.
+func pathWithWitanctl(t *testing.T) string {
 	dir := t.TempDir()
 	if err := os.Symlink(witantest.Binary(t, "witanctl"), filepath.Join(dir, "witanctl")); err != nil {
 		t.Fatal(err)
 	}
-	ports := newTutorialPorts(t)
-	// The last command on the page stops the members. That the shell can wait for them proves that it does.
-	typeIntoShell(t, tutorialSteps(t), ports.replace, append(ports.environment(), "PATH="+dir+":"+os.Getenv("PATH")))
+	return "PATH=" + dir + ":" + os.Getenv("PATH")
 }
 
 // typeIntoShell runs commands in one shell and an empty directory, waits for their background jobs,

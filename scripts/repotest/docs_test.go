@@ -127,11 +127,11 @@ func TestCitedFilesExist(t *testing.T) {
 	}
 }
 
-func TestReadmeLinksToEveryPage(t *testing.T) {
-	readme := read(t, "README.md")
+func TestIndexLinksToEveryPage(t *testing.T) {
+	index := read(t, "docs/README.md")
 	for _, name := range files(t, ".md") {
-		if strings.HasPrefix(name, "docs/") && !strings.Contains(readme, "]("+name+")") {
-			t.Errorf("README.md does not link to %s", name)
+		if page, ok := strings.CutPrefix(name, "docs/"); ok && page != "README.md" && !strings.Contains(index, "]("+page+")") {
+			t.Errorf("docs/README.md does not link to %s", page)
 		}
 	}
 }
