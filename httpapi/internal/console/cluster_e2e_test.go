@@ -220,3 +220,15 @@ func TestE2EClusterBackup(t *testing.T) {
 		t.Errorf("witan verify %s: %v\n%s", name, err, out)
 	}
 }
+
+func TestE2EClusterWithArchiveAndTLS(t *testing.T) {
+	t.Parallel()
+	peer := "https://" + witantest.FreeAddr(t)
+	m := witantest.Start(t, "--backup-dir", t.TempDir(), "--backup-continuous", "--peer-auto-tls",
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "m0="+peer)
+	p := openPage(t, m.URL, "#/cluster")
+	p.within(".figures").see("Archive", "s old Continuous, by m0")
+	p.shot("cluster-archive")
+	p.click("Add member")
+	p.waitFor(`[...document.querySelectorAll("dialog [type=url]")].map((e) => e.placeholder).join() === "https://10.0.0.4:2380,http://10.0.0.4:2379"`)
+}

@@ -9,7 +9,8 @@ import { repeat } from "./loop.js";
  * @typedef {{reads: number, writes: number, failed: number, latency: {seconds: number, count: number}[]}} Traffic
  * @typedef {{side: string, kind: string, subject: string, expires: string, soon: boolean}} Certificate
  * @typedef {{version: string, startTime: string, lag: number, sizeBytes: number, memoryBytes: number, diskFreeBytes: number,
- *   certificates: Certificate[], backup?: {last?: string, intervalSeconds: number}, traffic: Traffic}} Figures
+ *   certificates: Certificate[], backup?: {last?: string, intervalSeconds: number},
+ *   archive?: {ageSeconds?: number, late: boolean}, traffic: Traffic}} Figures
  * @typedef {{id: string, name: string, peerURLs: string[], clientURLs: string[], isLearner?: boolean,
  *   state: string, reason?: string, figures?: Figures}} Member
  * @typedef {{name: string, leader: string, voters: string[]}} Group

@@ -18,8 +18,12 @@ const KINDS = { certificate: "certificate", intermediate: "intermediate CA", ca:
  * @returns {HTMLElement}
  */
 export function summary(report, stale) {
+  const archived = archive(report);
   /** @type {Record<string, Figure>} */
-  const figures = { Health: stale ? ["Unknown", "No report comes"] : health(report), Size: size(report), "Last backup": backup(report), Certificates: expiry(report) };
+  const figures = {
+    Health: stale ? ["Unknown", "No report comes"] : health(report), Size: size(report),
+    ...(archived ? { Archive: stale ? ["Unknown", "No report comes"] : archived } : { "Last backup": backup(report) }), Certificates: expiry(report),
+  };
   return h("dl", { class: "figures" }, Object.entries(figures).map(([name, [value, detail, tone]]) =>
     h("div", { class: `card ${tone || ""}` }, h("dt", {}, name), h("dd", {}, h("strong", {}, value), h("small", {}, detail)))));
 }
@@ -67,6 +71,18 @@ function backup({ members, time }) {
   if (!newest.last) return ["None yet", detail, "warn"];
   const age = -secondsTo(newest.last, time);
   return [`${span(age)} ago`, detail, age > 2 * newest.intervalSeconds && "warn"];
+}
+
+/**
+ * @param {Report} report
+ * @returns {Figure | undefined} the age of the freshest archive, which is what the loss of all machines would cost
+ */
+function archive({ members }) {
+  const all = members.flatMap((m) => (m.figures?.archive ? { ageSeconds: Infinity, ...m.figures.archive, by: nameOf(m) } : []));
+  if (all.length === 0) return undefined;
+  const { ageSeconds, by } = all.reduce((a, b) => (b.ageSeconds < a.ageSeconds ? b : a)), late = all.filter((a) => a.late).map((a) => a.by);
+  const detail = late.length > 0 ? `Late on ${late.join(", ")}` : `Continuous, by ${by}`;
+  return ageSeconds < Infinity ? [`${span(ageSeconds)} old`, detail, late.length > 0 && "warn"] : ["None yet", detail, "warn"];
 }
 
 /**
