@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -92,6 +93,11 @@ func TestE2EEveryView(t *testing.T) {
 		p := newPage(t, site.URL+"/tools/kv")
 		p.visitEveryView()
 		p.click("API docs")
+		p.see("witan "+buildinfo.Version, "curl "+p.base+"/v2/keys/app/color")
+		p.waitFor(`document.body.scrollHeight < 3000`)
+		p.gone("the directory is not empty")
+		p.click("Conventions and error codes")
+		p.within("details table").see("the directory is not empty")
 		p.click("← Console")
 		p.see("greeting")
 
