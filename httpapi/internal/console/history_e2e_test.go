@@ -85,7 +85,10 @@ func TestE2EHistoryEndsAtCompaction(t *testing.T) {
 	p, panel := s.open("key")
 	p.expectStatus(http.StatusBadRequest)
 	panel.click("See its history")
-	panel.see("5 Deleted 4 Changed 4 B 3 Changed 5 B v3 stores no author or time")
+	panel.see("v3 stores no author")
+	if got := panel.text(); !regexp.MustCompile(`5 Deleted [-\d]{10} [:\d]{8} 4 Changed [-\d]{10} [:\d]{8} 4 B 3 Changed [-: \d]*5 B v3`).MatchString(got) {
+		t.Errorf("the history is %s", got)
+	}
 	p.open(s.route("never") + "&tab=history")
 	panel.see("No history")
 }

@@ -5,6 +5,7 @@ import { svg } from "./dom.js";
 const PATHS = {
   alert: "M12 4 2.5 20h19ZM12 10v4.5m0 2.7v.1",
   back: "m14 6-6 6 6 6",
+  bars: "M4 6h16M4 12h10M4 18h5",
   book: "M12 6.5C10 5 7 4.5 3.5 5v13c3.5-.5 6.5 0 8.5 1.5 2-1.5 5-2 8.5-1.5V5C17 4.5 14 5 12 6.5Zm0 0v13",
   check: "m5 12.5 4.5 4.5L19 7.5",
   chevron: "m10 6 6 6-6 6",

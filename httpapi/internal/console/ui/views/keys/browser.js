@@ -44,8 +44,9 @@ export function createBrowser(changed, emptied, signal) {
   const hidden = h("input", { type: "checkbox", onchange: () => go(placeHref({ ...place, hidden: !place.hidden })) });
   const hiddenLabel = h("label", { title: "Keys whose names begin with _" }, hidden, "Hidden keys");
   const feed = h("a", { class: "button quiet", title: "The changes below this directory" }, icon("pulse"), "Feed");
+  const past = h("a", { class: "button quiet", title: "This directory at an earlier time" }, icon("clock"), "Earlier");
   const element = h("section", { class: "card key-browser", "aria-label": "List of keys" },
-    h("div", { class: "card-header" }, crumbs), actions, search.options, problem,
+    h("div", { class: "card-header" }, crumbs, past), actions, search.options, problem,
     h("div", { class: "key-rows" }, list.element, instead),
     h("div", { class: "row key-status" }, summary, control, hiddenLabel, feed));
 
@@ -113,13 +114,14 @@ export function createBrowser(changed, emptied, signal) {
     const opener = !listable ? openReadable : place.search.q ? openSearch : openDirectory;
     source = opener(place, { redraw: () => life.aborted || draw(), changed: (changes) => life.aborted || changed(changes), inView: list.inView }, life);
     const lostFocus = [crumbs, actions, instead].some((part) => part.contains(document.activeElement));
-    fill(crumbs, breadcrumbs(place));
+    fill(crumbs, breadcrumbs(place, (above) => dirHref(place, above)));
     fill(actions, !place.search.q && directoryActions(api, dir));
     if (lostFocus) list.element.focus();
     search.show(place);
-    search.element.hidden = feed.hidden = !listable;
+    search.element.hidden = feed.hidden = past.hidden = !listable;
     hiddenLabel.hidden = !listable || api !== "v2";
     hidden.checked = place.hidden;
+    past.href = href("past", { api, dir });
     feed.href = href("feed", { api, prefix: dir, hidden: place.hidden });
     draw();
   }

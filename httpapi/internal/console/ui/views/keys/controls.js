@@ -7,7 +7,7 @@ import { APIS } from "../../core/session.js";
 import { linkGroup } from "../../core/widgets.js";
 import { clippedName } from "./names.js";
 import { ROOT, nameIn, parentOf } from "./paths.js";
-import { dirHref, hasKeys, placeHref, resolve } from "./place.js";
+import { hasKeys, placeHref, resolve } from "./place.js";
 
 /** @typedef {import("./place.js").Place} Place */
 /** @typedef {{element: HTMLElement, show: (place: Place) => void}} Control */
@@ -110,16 +110,17 @@ export function searchForm(here, signal) {
 }
 
 /**
- * @param {Place} place
+ * @param {Pick<Place, "api" | "dir">} place
+ * @param {(dir: string) => string} link
  * @returns {HTMLElement}
  */
-export function breadcrumbs(place) {
+export function breadcrumbs(place, link) {
   const { api } = place;
   const dirs = [place.dir];
   while (dirs[0] !== ROOT[api]) dirs.unshift(parentOf(api, dirs[0]));
   return h("ol", {}, dirs.map((dir, i) => {
     const name = i ? nameIn(api, dirs[i - 1], dir) : "All keys";
     return h("li", {}, i > 0 && icon("chevron"),
-      h("a", { href: dirHref(place, dir), "aria-current": dir === place.dir ? "location" : undefined }, clippedName(name)));
+      h("a", { href: link(dir), "aria-current": dir === place.dir ? "location" : undefined }, clippedName(name)));
   }));
 }

@@ -98,7 +98,7 @@ export function historyView({ api, key, link, replace }, signal) {
       !to ? empty("No history", "No change of this key is kept.") : h("nav", { class: "versions", "aria-label": "Versions" },
         versions.slice(0, listed).map((v) => row(v, v === to)),
         versions.length > listed && h("button", { class: "quiet", onclick: showOlder }, "Show older")),
-      api === "v3" && h("small", {}, "v3 stores no author or time. Revisions go back to the last compaction."),
+      api === "v3" && h("small", {}, "v3 stores no author. Revisions go back to the last compaction."),
       [params.from, params.to].some((index) => index && !find(index)) && h("small", {}, "A version that this link names is not in the history."));
     const choices = versions.filter((v) => v !== to);
     redraw(bar, to && [

@@ -98,18 +98,25 @@ function describe(changes, keys) {
   return [
     h("p", {}, h("strong", {}, `${formatCount(created, "key")} will be created and ${formatCount(overwritten)} overwritten.`),
       ` ${formatCount(keys - created - overwritten)} already ${keys - created - overwritten === 1 ? "matches" : "match"} the file. Nothing is deleted.`),
-    changes.length > 0 && h("div", { class: "import-changes" }, old.concat(fresh).slice(0, MOST_LISTED).map(row)),
+    ...changeList(old.concat(fresh)),
+  ];
+}
+
+/** @type {(changes: Change[]) => import("../../core/dom.js").Leaf[]} each row opens to its diff */
+export function changeList(changes) {
+  return [
+    changes.length > 0 && h("div", { class: "import-changes" }, changes.slice(0, MOST_LISTED).map(row)),
     changes.length > MOST_LISTED && h("small", {}, `The first ${MOST_LISTED} of ${formatCount(changes.length)} changes are listed.`),
   ];
 }
 
 /** @type {(change: Change) => HTMLElement} */
-function row({ key, dir, value, ttl, lease, old }) {
+function row({ key, dir, value, ttl, lease, old, remove }) {
   const expiry = lease ? `on the lease ${BigInt(lease).toString(16)}` : ttl ? `expires in ${formatDuration(ttl)}` : (old?.ttl || old?.lease) && "no longer expires";
   const details = h("details", {}, h("summary", {},
-    old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "New"),
+    remove ? badge("bad", "Deleted") : old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "New"),
     h("span", { class: "mono" }, printable(key)),
-    h("small", { class: "clip" }, expiry || summaryOf(key, dir ? undefined : value))));
-  details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(key, old?.value, value)), { once: true });
+    h("small", { class: "clip" }, (!remove && expiry) || summaryOf(key, dir ? undefined : value))));
+  details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(key, old?.value, remove ? undefined : value)), { once: true });
   return details;
 }

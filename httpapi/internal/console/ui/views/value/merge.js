@@ -1,5 +1,5 @@
 // Merges a dump into the keys, by the rules of "witanctl load". It writes only what differs, deletes
-// nothing, and each write requires its key to be as it was when it was compared.
+// nothing, and each write requires its key to be as it was when it was compared. A rollback uses apply too, and does delete.
 
 import { ApiError, fetchJSON, hasStatus, keyPath } from "../../core/api.js";
 import { printable, toBase64 } from "../../core/bytes.js";
@@ -7,13 +7,13 @@ import { may } from "../../core/session.js";
 import { messageOf } from "../../core/widgets.js";
 import { commonEnds } from "./diff.js";
 import { below, hasBelow } from "./dumpfile.js";
-import { Conflict, cleanKey, commit, key64, putCalls, read, sameValue, unchanged, v3Call } from "./store.js";
+import { Conflict, cleanKey, commit, deleteCalls, key64, putCalls, read, sameValue, unchanged, v3Call } from "./store.js";
 import { readSubtree } from "./subtree.js";
 
 /** @typedef {import("./store.js").Api} Api */
 /** @typedef {import("./store.js").Call} Call */
 /** @typedef {import("./dumpfile.js").DumpNode} DumpNode */
-/** @typedef {DumpNode & {old?: import("./store.js").Entry}} Change */
+/** @typedef {DumpNode & {old?: import("./store.js").Entry, remove?: boolean}} Change */
 
 // Of one request. They are below the server's defaults, and a request that a server rejects is halved.
 const MOST_CHANGES = { v2: 500, v3: 128 };
@@ -94,7 +94,7 @@ export async function apply(api, changes, wrote) {
     } catch (error) {
       if (error instanceof Conflict) throw new Error("Someone else has changed a key since it was compared, or a lease has ended.");
       if (hasStatus(error, 403) && leased.some(({ lease }) => lease)) {
-        throw new Error(`${messageOf(error)}. A lease of the file may hold other keys, which you must be allowed to write too.`);
+        throw new Error(`${messageOf(error)}. A lease may hold other keys, which you must be allowed to write too.`);
       }
       if (batch.length === 1) throw new Error(`${printable(batch[0].key)}: ${messageOf(error)}`);
       if (!hasStatus(error, 400, 413, 429)) throw error;
@@ -114,15 +114,18 @@ async function grant({ lease, ttl }) {
 }
 
 /** @type {(api: Api, change: Change) => Call[]} a plain write takes a larger value than a batch does */
-function callsFor(api, { key, dir, value, old, ttl, lease }) {
+function callsFor(api, { key, dir, value, old, ttl, lease, remove }) {
+  if (remove && old) return dir ? [{ method: "DELETE", path: keyPath(api, key), query: { dir } }] : deleteCalls(api, key, old);
   return dir ? [{ method: "PUT", path: keyPath(api, key), query: { dir, ttl, prevExist: String(Boolean(old)) } }] : putCalls(api, key, value, old, { ttl, lease });
 }
 
 /** @type {(changes: Change[]) => Call} */
 function batchOf(changes) {
-  const ops = changes.map(({ key, dir, value, old, ttl }) => (dir
-    ? { op: old ? "update" : "create", key, dir, ttl }
-    : { op: old ? "compareAndSwap" : "create", key, value: toBase64(value), ttl, prevIndex: old?.index }));
+  const ops = changes.map(({ key, dir, value, old, ttl, remove }) => {
+    if (dir) return { op: remove ? "delete" : old ? "update" : "create", key, dir, ttl };
+    if (remove) return { op: "compareAndDelete", key, prevIndex: old?.index };
+    return { op: old ? "compareAndSwap" : "create", key, value: toBase64(value), ttl, prevIndex: old?.index };
+  });
   return { method: "POST", path: "v2/batch", query: { encoding: "base64" }, json: { ops } };
 }
 
@@ -130,6 +133,8 @@ function batchOf(changes) {
 function transactionOf(changes) {
   return v3Call("kv/txn", {
     compare: changes.map(({ key, old }) => unchanged(key, old?.index)),
-    success: changes.map(({ key, value, lease }) => ({ request_put: { key: key64(key), value: toBase64(value), lease } })),
+    success: changes.map(({ key, value, lease, remove }) => (remove
+      ? { request_delete_range: { key: key64(key) } }
+      : { request_put: { key: key64(key), value: toBase64(value), lease } })),
   });
 }

@@ -6,7 +6,7 @@ import { entryOf } from "./store.js";
 
 /** @typedef {import("./store.js").Entry & {key: string}} Item */
 /** @typedef {{items: Item[], position: number, more: boolean}} Page position is the index or revision */
-/** @typedef {(dir: string, signal?: AbortSignal) => AsyncGenerator<Page>} Reader */
+/** @typedef {(dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} Reader */
 
 /** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
 export const flatten = (node) => [node, ...(node.nodes ?? []).flatMap(flatten)];
@@ -14,8 +14,8 @@ export const flatten = (node) => [node, ...(node.nodes ?? []).flatMap(flatten)];
 /** @type {(kv: Record<string, any>) => Uint8Array} for a key in a page of v3 */
 export const valueOfV3 = (kv) => (kv.valueBase64 ? fromBase64(kv.valueBase64) : toBytes(kv.value ?? ""));
 
-/** @type {(api: import("./store.js").Api, dir: string, signal?: AbortSignal) => AsyncGenerator<Page>} */
-export const readSubtree = (api, dir, signal) => (api === "v2" ? readTree : readFlat)(dir, signal);
+/** @type {(api: import("./store.js").Api, dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} now, or at a past position */
+export const readSubtree = (api, dir, signal, at) => (api === "v2" ? readTree : readFlat)(dir, signal, at);
 
 /** @type {(items: Item[]) => void} for keys of v2, whose names come in JSON */
 export function checkNames(items) {
@@ -24,11 +24,11 @@ export function checkNames(items) {
 }
 
 /** @type {Reader} with hidden keys and directories, also dir itself unless it is the root */
-async function* readTree(dir, signal) {
+async function* readTree(dir, signal, at) {
   const query = { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20 };
   const dirs = new Set(); // a page repeats the directories in which it begins
   /** @type {{after?: string, atIndex?: number}} */
-  let next = {};
+  let next = { atIndex: at };
   for (let more = true; more;) {
     const response = await send({ path: keyPath("v2", dir), query: { ...query, ...next } }, signal);
     const nodes = flatten((await response.json()).node).filter((node) => node.key && node.key !== "/" && !dirs.has(node.key));
@@ -40,9 +40,9 @@ async function* readTree(dir, signal) {
 }
 
 /** @type {Reader} a key whose lease has just ended has no ttl */
-async function* readFlat(prefix, signal) {
+async function* readFlat(prefix, signal, at) {
   /** @type {{after?: string, revision?: number}} */
-  let next = {};
+  let next = { revision: at };
   for (let more = true; more;) {
     const page = await fetchJSON({ path: keyPath("v3", prefix), query: { prefix: true, leases: true, ...next } }, signal);
     /** @type {Item[]} */
@@ -50,7 +50,8 @@ async function* readFlat(prefix, signal) {
       key: kv.key ?? toKey(fromBase64(kv.keyBase64)), value: valueOfV3(kv), index: kv.modRevision, created: kv.createRevision,
       lease: kv.lease, ttl: kv.ttl === undefined ? undefined : Math.max(kv.ttl, 1),
     }));
-    [next, more] = [{ after: items.at(-1)?.key, revision: page.revision }, Boolean(page.next)];
-    yield { items, position: page.revision, more };
+    const position = next.revision ?? page.revision;
+    [next, more] = [{ after: items.at(-1)?.key, revision: position }, Boolean(page.next)];
+    yield { items, position, more };
   }
 }

@@ -1,6 +1,6 @@
 // Reads the versions of a key, newest first, and only as many as are asked for.
 
-import { ApiError, send } from "../../core/api.js";
+import { ApiError, hasStatus, keyPath, send } from "../../core/api.js";
 import { percentEncode } from "../../core/bytes.js";
 import { entryOf, key64, read, v3Call } from "./store.js";
 
@@ -40,12 +40,19 @@ export async function* v3Versions(key, signal) {
       const entry = await read("v3", key, { signal, revision: revision < Infinity ? revision : undefined });
       const index = entry?.index ?? (deleted ??= await deletions(key, 1, signal)).filter((at) => at <= revision).pop();
       if (!index) return;
-      yield { index, action: !entry ? "Deleted" : entry.version === 1 ? "Created" : "Changed", value: entry?.value };
+      yield { index, action: !entry ? "Deleted" : entry.version === 1 ? "Created" : "Changed", value: entry?.value, time: await timeOf(key, index, signal) };
       revision = index - 1;
     }
   } catch (error) {
     if (!(error instanceof ApiError && error.message.includes("compacted"))) throw error;
   }
+}
+
+/** @type {(key: string, revision: number, signal: AbortSignal) => Promise<string | undefined>} unknown before the last compaction, and to an older member */
+async function timeOf(key, revision, signal) {
+  const { headers } = await send({ method: "HEAD", path: keyPath("v3", key), query: { revision } }, signal)
+    .catch((error) => (hasStatus(error, 400, 404, 410) ? error : Promise.reject(error))); // the 404 of a deletion has its time
+  return headers.get("X-Witan-Revision-Time") ?? undefined;
 }
 
 /**

@@ -1,0 +1,77 @@
+// Works out the writes that bring a directory back, by the rules of "witanctl rollback".
+
+import { fetchJSON, hasStatus, keyPath } from "../../core/api.js";
+import { formatBytes } from "../../core/format.js";
+import { may } from "../../core/session.js";
+import { dirOf } from "../keys/paths.js";
+import { LARGEST_DUMP } from "../value/dumpfile.js";
+import { sameValue } from "../value/store.js";
+import { checkNames, readSubtree } from "../value/subtree.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
+/** @typedef {import("../value/subtree.js").Item} Item */
+/** @typedef {{items: Map<string, Item>, expiring: Set<string>}} State a directory precedes its content; expiring also covers the ancestors */
+
+const ITEM_BYTES = 200; // about what a key takes in memory besides its name and value
+
+/** @type {(api: Api, key: string) => string[]} the key, and in v2 the directories above it */
+const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [key, ...withAncestors(api, dirOf(api, key))]);
+
+/** @type {(api: Api, dir: string, at: number | undefined, signal: AbortSignal) => Promise<State>} at an index or a revision, or now */
+export async function readState(api, dir, at, signal) {
+  /** @type {State} */
+  const state = { items: new Map(), expiring: new Set() };
+  let size = 0;
+  try {
+    for (const key of withAncestors(api, dir).slice(1).reverse().filter((above) => may(api, "read", above))) {
+      const { node } = await fetchJSON({ path: keyPath(api, key), query: { atIndex: at, quorum: true, keysOnly: true, limit: 1 } }, signal);
+      if (node.expiration) state.expiring.add(key);
+    }
+    for await (const { items } of readSubtree(api, dir, signal, at)) {
+      if (api === "v2") checkNames(items);
+      for (const item of items) {
+        state.items.set(item.key, item);
+        if (item.ttl || item.lease) state.expiring.add(item.key);
+        size += ITEM_BYTES + item.key.length + item.value.length;
+      }
+      if (size > LARGEST_DUMP) throw new Error(`The console compares ${formatBytes(LARGEST_DUMP)} at most. Use witanctl rollback.`);
+    }
+  } catch (error) {
+    if (!hasStatus(error, 404) || error.body.errorCode !== 100) throw error; // 100: v2 has no such directory
+  }
+  return state;
+}
+
+/** @type {(a?: Item, b?: Item) => boolean} */
+const sameKind = (a, b) => !!a && !!b && !a.dir === !b.dir;
+
+/** @type {(a?: Item, b?: Item) => boolean} the seconds that are left do not count */
+const same = (a, b) => sameKind(a, b) && sameValue(a?.value, b?.value) && (a?.lease ?? !a?.ttl) === (b?.lease ?? !b?.ttl);
+
+/**
+ * @param {Api} api
+ * @param {State} then
+ * @param {State} now
+ * @param {boolean} withExpiring also change the keys that expire, or did so then
+ * @returns {{changes: import("../value/merge.js").Change[], left: number}} the writes in order, and how many keys differ but stay
+ */
+export function plan(api, then, now, withExpiring) {
+  /** @type {(key: string) => boolean} */
+  const stays = (key) => !withExpiring && withAncestors(api, key).some((k) => then.expiring.has(k) || now.expiring.has(k));
+  const occupied = new Set([...now.items.keys()].filter(stays).flatMap((key) => withAncestors(api, key)));
+  const removals = [], writes = [];
+  let left = 0;
+  for (const key of new Set([...now.items.keys(), ...then.items.keys()])) {
+    const wanted = then.items.get(key), old = now.items.get(key), inPlace = sameKind(wanted, old);
+    if (same(wanted, old)) continue;
+    if (stays(key) || (occupied.has(key) && !inPlace)) {
+      if ([wanted, old].some((item) => item && !item.dir)) left++;
+      continue;
+    }
+    if (old && !inPlace) removals.push({ key, dir: !!old.dir, value: old.value, old, remove: true });
+    // A key whose lease has ended expires again at once.
+    if (wanted) writes.push({ ...wanted, dir: !!wanted.dir, old: inPlace ? old : undefined, ...(wanted.lease && !wanted.ttl && { lease: undefined, ttl: 1 }) });
+  }
+  // A directory goes after its content and only if it is empty, so a key that is new in it stops the rollback.
+  return { changes: [...removals.reverse(), ...writes], left };
+}

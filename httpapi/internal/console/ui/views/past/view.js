@@ -1,0 +1,90 @@
+// A directory as it was at a typed time. It need not exist any more.
+
+import { hasStatus } from "../../core/api.js";
+import { fill, h } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { go, href } from "../../core/router.js";
+import { mayBelow, readable } from "../../core/session.js";
+import { empty, errorNotice, field, notice, pageHeader } from "../../core/widgets.js";
+import { breadcrumbs } from "../keys/controls.js";
+import { readPage } from "../keys/pages.js";
+import { clean, nameIn } from "../keys/paths.js";
+import { noAccess } from "../users/account.js";
+import { below } from "../value/dumpfile.js";
+import { keyInput, typedKey } from "../value/fields.js";
+import { concealed } from "../value/secrets.js";
+import { summaryOf, viewer } from "../value/viewer.js";
+import { findMoment, formatMoment, queryAt } from "./moment.js";
+import { rollBack } from "./rollback.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
+
+const ROWS = 100; // read at a time
+
+/** @type {typeof errorNotice} v2's fixed messages speak of forms and events; its cause says what is available */
+const failure = (error, retry) => errorNotice((hasStatus(error, 400) && error.body.cause) || error, retry);
+
+/** @type {import("../../core/router.js").Mount} */
+export function mount(root, params, signal) {
+  const api = params.api === "v3" ? "v3" : "v2", dir = clean(api, below(params.dir ?? "")), { at } = params;
+  const path = keyInput(dir), time = h("input", { value: at, required: true, placeholder: "10m", autocomplete: "off", autocapitalize: "off" });
+  const form = h("form", { class: "row past-form" }, field("Directory", path), field("Time", time), h("button", {}, "Show"),
+    h("small", {}, `Such as 10m, 2d, 14:02 or 2026-12-29 14:02, in the zone ${Intl.DateTimeFormat().resolvedOptions().timeZone}. `,
+      `A bare number is ${api === "v2" ? "an index" : "a revision"}.`));
+  const result = h("div");
+  path.required = false; // the root of v3 has no name
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    const address = href("past", { api, dir: typedKey(api, path), at: time.value.trim() });
+    if (address === location.hash) load(); // "10m" is a later moment now
+    else go(address);
+  };
+  fill(root, pageHeader(`Earlier keys of ${api}`, h("a", { class: "button", href: href("keys", { api, dir }) }, icon("back"), "Back to the present")), form, result);
+  if (!at) time.focus();
+  load();
+
+  /** @returns {Promise<unknown>} */
+  async function load() {
+    if (!mayBelow(api, "read", dir)) return fill(result, readable(api).length ? empty("You may not read all keys of this directory") : noAccess(api, "keys"));
+    if (!at) return fill(result, empty("Enter a time", "You will see the directory as it was then, even if it has been deleted since, and can bring it back."));
+    fill(result, h("p", { class: "empty" }, "Loading…"));
+    return fill(result, await findMoment(api, dir, at, signal).then((moment) => listing(api, dir, moment, signal), failure));
+  }
+}
+
+/** @type {(api: Api, dir: string, moment: import("./moment.js").Moment, signal: AbortSignal) => HTMLElement} */
+function listing(api, dir, moment, signal) {
+  /** @type {(other: string) => string} names the moment itself, since an age would drift */
+  const link = (other) => href("past", { api, dir: other, at: moment.time ?? moment.position });
+  const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div");
+  const bringBack = h("button", { class: "primary", hidden: true, onclick: () => rollBack(api, dir, moment) }, "Bring back…");
+  readMore();
+  return h("section", { class: "card" },
+    h("div", { class: "card-header" }, h("nav", { class: "crumbs", "aria-label": "Directory" }, breadcrumbs({ api, dir }, link)), bringBack),
+    h("div", { class: "card-body stack" }, notice("info", `As it was at ${formatMoment(api, moment)}`), rows, end));
+
+  /** @param {string} [after] the last key that is listed */
+  async function readMore(after) {
+    if (end.contains(document.activeElement)) rows.focus({ preventScroll: true });
+    fill(end, h("p", { class: "muted" }, "Loading…"));
+    try {
+      const only = api === "v2" && { encoding: "base64", hidden: true, maxBytes: 4 << 20 };
+      const { entries, next, missing } = await readPage(api, dir, { ...queryAt(api, moment), after, limit: ROWS, keysOnly: false, ...only }, signal);
+      rows.append(...entries.map(row));
+      bringBack.hidden = !rows.firstChild || !mayBelow(api, "write", dir);
+      fill(end, next ? h("button", { onclick: () => readMore(next) }, "Show more")
+        : !rows.firstChild && empty(missing ? "There was no such directory then" : "There were no keys here then"));
+    } catch (error) {
+      fill(end, failure(error, () => readMore(after)));
+    }
+  }
+
+  /** @type {(entry: import("../keys/pages.js").Entry) => HTMLElement} */
+  function row({ key, value }) {
+    const name = h("span", { class: "mono" }, nameIn(api, dir, key) || h("i", {}, "(the prefix itself)"));
+    if (!value) return h("a", { href: link(key) }, icon("folder"), name);
+    const details = h("details", {}, h("summary", {}, icon("file"), name, h("small", { class: "clip" }, summaryOf(key, value))));
+    details.addEventListener("toggle", () => details.append(concealed(key, [value], () => viewer(value, "Value"))), { once: true });
+    return details;
+  }
+}
