@@ -7,6 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
@@ -35,6 +36,8 @@ type Options struct {
 	// MemoryBytes is the approximate memory available to this store. Below 512 MiB its memtables
 	// and caches shrink in proportion. 0 means no limit.
 	MemoryBytes int64
+	// Scratch is for use inside this module.
+	Scratch storefiles.Scratch
 
 	// Room, if not nil, is called before writes to the disk and may free space. It must be safe for
 	// concurrent use.
@@ -75,7 +78,7 @@ func (o *Options) base() replicated.Options {
 	return replicated.Options{
 		Dir: o.Dir, Group: o.Group, Groups: o.Groups, FirstIndex: o.FirstIndex,
 		MustExist: o.MustExist, Rebuild: o.Rebuild,
-		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes,
+		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes, Scratch: o.Scratch,
 		Logger: o.Logger, Room: o.Room, Headroom: o.Headroom,
 	}
 }

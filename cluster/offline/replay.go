@@ -63,7 +63,7 @@ func (s *replayState) open(c *Config, described archive.Store) (replayStore, err
 	o := store.Options{
 		Dir:   filepath.Join(s.dir, strconv.Itoa(len(s.stores))),
 		Group: described.Group, Groups: described.Groups, History: described.History, FirstIndex: described.FirstIndex,
-		MemoryBytes: c.MemoryLimit / 2 / int64(max(described.Groups, 1)), Logger: c.Logger,
+		MemoryBytes: c.MemoryLimit / 2 / int64(max(described.Groups, 1)), Scratch: true, Logger: c.Logger,
 	}
 	if described.V3 {
 		m, err := v3group.Open(o)

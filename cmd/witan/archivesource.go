@@ -19,8 +19,11 @@ import (
 	"github.com/witan-kv/witan/internal/moment"
 )
 
-// replayMemory sizes the caches and the heap of a replay. The pages of mapped files come on top.
-const replayMemory = 160 << 20
+// The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.
+const (
+	replayMemory = 64 << 20 // sizes the stores
+	replayHeap   = 160 << 20
+)
 
 // archiveSource has the flags that the commands on an archive share.
 type archiveSource struct {
@@ -52,7 +55,7 @@ func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writ
 	if err := r.Open(ctx); err != nil {
 		return err
 	}
-	defer memlimit.Find(0).LimitHeapFrom(replayMemory * 3 / 4)()
+	defer memlimit.Find(0).LimitHeapFrom(replayHeap)()
 	return use(&r)
 }
 
@@ -65,6 +68,9 @@ func (a *archiveSource) replay(ctx context.Context, at time.Time, scratch string
 	if err == nil {
 		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %x_%s\n",
 			moment.Format(got.At, time.Local), got.Entries, got.Member, got.ClusterID, got.Founding)
+	}
+	if err == nil && at.Equal(archive.Latest) && time.Until(got.At) > time.Minute {
+		printWarnings(stderr, []string{"that moment is in the future; if the member's clock was wrong, another member may have later changes, and witan verify prints all spans"})
 	}
 	return got, err
 }

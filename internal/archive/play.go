@@ -14,7 +14,7 @@ import (
 )
 
 // readAhead is the number of pieces that are fetched while one is applied. It hides the latency of a bucket.
-const readAhead = 3
+const readAhead = 2
 
 var (
 	errMissing = errors.New("the file is missing")

@@ -9,6 +9,10 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
+// Scratch says that a store is filled, read once and removed. Its mapped files are then kept out of the
+// resident memory, which would otherwise grow with the data.
+type Scratch bool
+
 // Current is in the directory of a store. The other files are in each of its Databases.
 const (
 	Databases     = "db-*"

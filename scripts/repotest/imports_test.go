@@ -19,7 +19,7 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror archive", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable archive", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
@@ -106,7 +106,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"watch/flatwatch", "largerev keyrange wakeup watch/internal/hub store/flat v3kv", "it needs only events and the history"},
 	{"watch/internal/hub", "wakeup", "it knows neither events nor keys"},
 
-	{"store", "usage store/... envelope apierror", "it returns what happened and calls nothing above it"},
+	{"store", "usage store/... envelope apierror storefiles", "it returns what happened and calls nothing above it"},
 	{"store/flat", "usage largerev keyrange store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope storefiles", "it does not know what keys, values and commands mean"},
 	{"store/internal/treekey", "mvcc wire", "it is only a format"},

@@ -66,7 +66,7 @@ func baseOptions(o store.Options) replicated.Options {
 	return replicated.Options{
 		Dir: o.Dir, Groups: 1, FirstIndex: max(o.FirstIndex, 1), ValueThreshold: valueThreshold,
 		MustExist: o.MustExist, Rebuild: o.Rebuild, QuickOpen: true,
-		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes,
+		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes, Scratch: o.Scratch,
 		Logger: o.Logger, Room: o.Room, Headroom: o.Headroom,
 	}
 }

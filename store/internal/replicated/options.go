@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/internal/storefiles"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
@@ -26,6 +27,7 @@ type Options struct {
 
 	FlushInterval           time.Duration
 	CacheBytes, MemoryBytes int64
+	Scratch                 storefiles.Scratch
 	Logger                  zerolog.Logger
 
 	Room     func()

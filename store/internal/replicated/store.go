@@ -96,6 +96,9 @@ func (s *Store[H]) Open() (err error) {
 	}
 	s.Engine.Start()
 	s.Go(s.runMonitor)
+	if s.opt.Scratch {
+		s.Go(s.releasePages)
+	}
 	s.Go(s.runCompactor)
 	return nil
 }
