@@ -184,6 +184,7 @@ var v3PathRows = []struct {
 	{classV3Keys, "/v3/keys", "DELETE /v3/keys/app/a"},
 	{classV3Root, "/v3/auth/user/list", "POST /v3beta/auth/user/list"},
 	{classV3Root, "/v3/auth/user/list", "POST /v3alpha/auth/user/list"},
+	{classV3Keys, "/v3/usage", "GET /v3/usage?prefix=app/"},
 	{classV3Self, "/v3/auth/whoami", "GET /v3/auth/whoami"},
 	{classPublic, "/v3/*", "POST /v3/unknown"},
 }

@@ -118,6 +118,8 @@ var accessRows = map[string]accessRow{
 	"/v2/batch":     {rankWriter, rankWriter, "", `{"ops":[{"op":"set","key":"/app/a","value":"1"}]}`},
 	"/v2/events":    {rankReader, rankRoot, "/v2/events?prefix=/app", ""},
 	"/v2/search":    {rankReader, rankRoot, "/v2/search?prefix=/app&q=a", ""},
+	"/v2/usage":     {rankReader, rankRoot, "/v2/usage?prefix=/app", ""},
+	"/v2/traffic":   {rankRoot, rankRoot, "/v2/traffic?duration=100ms", ""},
 	"/v2/history/*": {rankReader, rankRoot, "/v2/history/app/a", ""},
 
 	"/v2/services":   {read: rankReader, write: rankRoot},

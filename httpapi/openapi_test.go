@@ -79,6 +79,9 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 			t.Errorf("the document has %s, which is not served", path)
 		}
 		target := strings.NewReplacer("{key}", "a", "{id}", "1").Replace(path)
+		if path == route.Traffic {
+			target += "?duration=0" // rejected at once
+		}
 		for _, method := range []string{"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"} {
 			if path == route.V3Keys && method == "PUT" || route.Named(path).Call != "" && (method == "GET" || method == "HEAD") {
 				continue // the handler rejects these, with a better reason than 405 or as etcd does

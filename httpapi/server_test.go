@@ -327,6 +327,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/openapi.json":  "TestDocumentIsServed",
 		"/v2/members/*":  "cluster.txt, by a member's id",
 		"/v2/cluster":    "TestClusterReport",
+		"/v2/usage":      "TestUsage",
+		"/v2/traffic":    "TestTrafficOfAnotherMember",
 		"/v2/services":   "TestServices",
 		"/v2/services/*": "TestServices",
 

@@ -40,7 +40,8 @@ func TestUsage(t *testing.T) {
 			{"root:pw", "/v2/usage?prefix=/app/_h", "{1 12 1} /app/_h{1 12 1}"},
 			{"root:pw", "/v2/usage?prefix=/ap", "{0 0 0}"},
 			{"app:pw", "/v2/usage", "{2 45 3} /app/{2 45 3} /app/d/e/k*2"},
-			{"app:pw", "/v2/usage?prefix=/sec", "{0 0 0}"},
+			{"app:pw", "/v2/usage?prefix=/sec", "401"},
+			{"app:v3", "/v3/usage?prefix=sec", "403"},
 			{"idle:pw", "/v2/usage", "401"},
 			{"root:pw", "/v2/usage?depth=0", "400"},
 			{"root:v3", "/v3/usage?sort=changes", `{3 31 7} app/{2 25 3} sec/{0 0 3} \xff{1 6 1} sec/k*3 app/d/e/k*2`},
@@ -189,4 +190,14 @@ func TestTrafficAndSlowLogNameUsers(t *testing.T) {
 			}
 		}
 	})
+}
+
+// With these methods, the tests that walk all routes find those of usage too.
+
+func (*member) ScanUsage(context.Context, *usage.Scan) error { return nil }
+
+func (*member) ServeSamples(sampling.Sampler) {}
+
+func (*member) FetchSample(context.Context, uint64, time.Duration) (*sampling.Sample, error) {
+	return new(sampling.Sample), nil
 }

@@ -45,7 +45,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
 	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
-	{"httpapi/internal/usageapi", "usage sampling access clientconn grpcserver queryvalue reply route v3http v3rest httpserver cluster store apierror keyrange", "it only counts keys and requests"},
+	{"httpapi/internal/usageapi", "usage sampling access clientconn grpcserver queryvalue reply route v3http v3rest httpserver cluster store apierror keyrange v3auth", "it only counts keys and requests"},
 	{"httpapi/internal/access", "reply route token audit httpserver password auth v3auth store watch loglimit loneauth unified apierror", "all APIs share it"},
 	{"httpapi/internal/unified", "auth v3auth keyrange store", "it only translates grants; of store it uses Key"},
 	{"httpapi/internal/reply", "route apierror", "members and gateways share it"},

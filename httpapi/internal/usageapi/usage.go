@@ -3,6 +3,7 @@ package usageapi
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/status"
@@ -13,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/usage"
+	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -32,7 +34,8 @@ func (s *Server) v2Usage(r *http.Request) (any, error) {
 	scan := &usage.Scan{Prefix: dir.String()}
 	reads := grant.Reads(dir)
 	if !reads.Node || !reads.Below {
-		if len(grant.Permissions().Read) == 0 {
+		inside := func(pattern string) bool { return dir.Contains(store.ParseKey(pattern)) }
+		if !reads.Node && !slices.ContainsFunc(grant.Permissions().Read, inside) {
 			return nil, access.Lacks(ctx, "read", dir)
 		}
 		scan.MayRead = func(key string) bool { return grant.Reads(store.ParseKey(key)).Node }
@@ -54,11 +57,13 @@ func (s *Server) v3Usage(r *http.Request) (any, error) {
 	key, end := keyrange.PrefixRequest([]byte(scan.Prefix))
 	access.RecordOf(ctx).SetRange(key, end)
 	_, rights, err := s.config.Guard.IdentifyV3(ctx)
+	readable, _ := rights.Grant.Ranges()
+	overlaps := func(p v3auth.Range) bool { return keyrange.Of(p.Key, p.RangeEnd).Overlaps(keyrange.Of(key, end)) }
 	switch {
 	case err != nil || rights.NoKeys != nil:
 		return nil, cmp.Or(err, rights.NoKeys)
 	case rights.AllKeys || rights.Grant.Reads(key, end):
-	case !rights.Grant.ReadsAny():
+	case !slices.ContainsFunc(readable, overlaps):
 		return nil, rights.Denied()
 	default:
 		scan.MayRead = func(key string) bool { return rights.Grant.Reads([]byte(key), nil) }
