@@ -51,11 +51,12 @@ func (s *Set) watchQuorum(ctx context.Context) {
 	}
 }
 
-// probeVoters decides once per election timeout whether the member is cut off, until ctx ends.
+// probeVoters decides again and again whether the member is cut off, until ctx ends. The first verdict is due five
+// election timeouts after a partition. By default, losing the leader takes up to 2.2 of them, and a probe takes 2.
 func (s *Set) probeVoters(ctx context.Context) {
 	for {
 		select {
-		case <-time.After(s.Meta.ElectionTimeout):
+		case <-time.After(s.Meta.ElectionTimeout * 2 / 3):
 		case <-ctx.Done():
 			return
 		}
