@@ -22,7 +22,7 @@ import (
 // The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.
 const (
 	replayMemory = 64 << 20 // sizes the stores
-	replayHeap   = 160 << 20
+	replayHeap   = 144 << 20
 )
 
 // archiveSource has the flags that the commands on an archive share.
