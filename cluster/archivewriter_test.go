@@ -15,19 +15,19 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/archive/archivetest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
-func runArchiveWriter(t *testing.T, n *cluster.Node) (_ *archivetest.Target, stop func()) {
-	target := new(archivetest.Target)
+func runArchiveWriter(t *testing.T, n *cluster.Node, target archive.Target) (stop func()) {
 	w := archive.NewWriter(archive.WriterConfig{Member: n.ArchiveMember(), Target: target, Interval: time.Hour, Keep: 1, Log: zerolog.Nop()})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { w.Run(ctx) })
 	time.Sleep(time.Second)
-	return target, func() { cancel(); wg.Wait() }
+	return func() { cancel(); wg.Wait() }
 }
 
 // archivedFiles returns the number of stores in each base, and all records.
@@ -59,7 +59,8 @@ func TestLearnerWithWrongClockArchives(t *testing.T) {
 		c.Stop(learner)
 		c.Config(learner).WallClock = func() time.Time { return time.Now().Add(-time.Hour) }
 		c.Restart(learner)
-		target, stop := runArchiveWriter(t, c.Nodes[learner])
+		target := new(archivetest.Target)
+		stop := runArchiveWriter(t, c.Nodes[learner], target)
 		defer stop()
 
 		start := time.Now()
@@ -99,7 +100,8 @@ func TestGainAndSnapshotBeginNewChains(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, SnapshotCount: 10})
 		c.Config(2).MaxClusterVersion = 1
 		c.Restart(0, 1, 2)
-		target, stop := runArchiveWriter(t, c.Nodes[0])
+		target := new(archivetest.Target)
+		stop := runArchiveWriter(t, c.Nodes[0], target)
 		defer stop()
 		c.Stop(2)
 		c.Config(2).MaxClusterVersion = 0
@@ -117,6 +119,29 @@ func TestGainAndSnapshotBeginNewChains(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		if stores, _ := archivedFiles(t, target); !slices.Equal(stores, []int{1, 2, 2}) {
 			t.Errorf("the bases have %v stores", stores)
+		}
+	})
+}
+
+// Two members cannot outvote a wrong clock, so the end of the archive must not go by times.
+func TestLatestPassesOverMisdatedChain(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c, target := clustertest.Start(t, clustertest.Options{Members: 2}), new(archivetest.Target)
+		c.Stop(0)
+		c.Config(0).WallClock = func() time.Time { return time.Now().Add(time.Hour) }
+		c.Restart(0)
+		for _, n := range c.Nodes {
+			stop := runArchiveWriter(t, n, target)
+			mustPut(t, n, "/k", "v")
+			stop()
+		}
+		r := archive.Reader{Target: target, Load: (&offline.Config{DataDir: t.TempDir(), Logger: zerolog.Nop()}).LoadBase}
+		if err := r.Open(t.Context()); err != nil || time.Until(r.Spans()[1].To) < time.Minute {
+			t.Fatalf("no chain is misdated: %v, %v", r.Spans(), err)
+		}
+		if got, err := r.Replay(t.Context(), archive.Latest, io.Discard); err != nil || got.Member != c.Config(1).Name {
+			t.Errorf("got %+v, %v", got, err)
 		}
 	})
 }

@@ -69,9 +69,6 @@ func (a *archiveSource) replay(ctx context.Context, at time.Time, scratch string
 		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %x_%s\n",
 			moment.Format(got.At, time.Local), got.Entries, got.Member, got.ClusterID, got.Founding)
 	}
-	if err == nil && at.Equal(archive.Latest) && time.Until(got.At) > time.Minute {
-		printWarnings(stderr, []string{"that moment is in the future; if the member's clock was wrong, another member may have later changes, and witan verify prints all spans"})
-	}
 	return got, err
 }
 

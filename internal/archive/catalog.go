@@ -32,6 +32,7 @@ type chainFiles struct {
 	Chain
 	bases, pieces []Name         // by Seq
 	extent        Span           // of all files, usable or not
+	progress      uint64         // the highest of those files
 	bad           map[Name]error // the files that a replay has found unusable
 }
 
@@ -63,7 +64,7 @@ func (c *chainFiles) add(n Name) {
 	if len(*list) > 0 && (*list)[len(*list)-1].Seq == n.Seq {
 		return // age -d has left a decrypted copy, which sorts first
 	}
-	*list = append(*list, n)
+	*list, c.progress = append(*list, n), max(c.progress, n.Progress)
 	if n.From.Before(c.extent.From) {
 		c.extent.From = n.From
 	}
@@ -206,8 +207,8 @@ type chainTip struct {
 	current time.Time
 }
 
-// tips returns the tip of each member, the furthest first. The end of a chain would not do for the
-// order: a member that is cut off goes on saving pieces.
+// tips returns the tip of each member, the furthest first. Times only break ties: a member's clock may be
+// wrong, and a member that is cut off goes on saving pieces.
 func (f founding) tips() (tips []chainTip) {
 	for _, c := range f {
 		// Clones of a member can have chains of one number.
@@ -218,7 +219,9 @@ func (f founding) tips() (tips []chainTip) {
 			tip.current = c.lastCurrent()
 		}
 	}
-	slices.SortStableFunc(tips, func(a, b chainTip) int { return b.current.Compare(a.current) })
+	slices.SortStableFunc(tips, func(a, b chainTip) int {
+		return cmp.Or(cmp.Compare(b.progress, a.progress), b.current.Compare(a.current))
+	})
 	return tips
 }
 

@@ -15,17 +15,17 @@ import (
 func TestParseName(t *testing.T) {
 	const chain, at = "archive/a-b_%2Fc-1f_2e/000003-00000000000000ff/", "20260102T150405.678Z"
 	for path, want := range map[string]bool{
-		"0000001234-" + at + ".base":                                true,
-		"0000001234-" + at + ".base.age":                            true,
-		"0000001/0000001234-" + at + "-" + at + ".piece":            true,
-		"0000001/0000001234-" + at + "-" + at + "-behind.piece.age": true,
-		"0000002/0000001234-" + at + "-" + at + ".piece":            false,
-		"0000001234-" + at + ".base.tmp":                            false,
-		"0000001234-20261302T150405.678Z.base":                      false,
-		"":                                                          false,
+		"0000001234-" + at + "-7.base":                                true,
+		"0000001234-" + at + "-7.base.age":                            true,
+		"0000001/0000001234-" + at + "-" + at + "-7.piece":            true,
+		"0000001/0000001234-" + at + "-" + at + "-7-behind.piece.age": true,
+		"0000002/0000001234-" + at + "-" + at + "-7.piece":            false,
+		"0000001234-" + at + "-7.base.tmp":                            false,
+		"0000001234-20261302T150405.678Z-7.base":                      false,
+		"":                                                            false,
 	} {
 		n, ok := ParseName(chain + path)
-		if ok != want || ok && (n.Chain != Chain{"a-b_/c", 0x1f, "2e", 3, 0xff} || n.Seq != 1234) {
+		if ok != want || ok && (n.Chain != Chain{"a-b_/c", 0x1f, "2e", 3, 0xff} || n.Seq != 1234 || n.Progress != 7) {
 			t.Errorf("%s: %#v, %v", path, n, ok)
 		}
 	}

@@ -23,8 +23,9 @@ type Member interface {
 
 // Feed connects a member's stores to a Tap.
 type Feed interface {
-	// Sync tells the Tap of changes in the meta group that it has not heard of yet.
-	Sync()
+	// Sync tells the Tap of changes in the meta group that it has not heard of yet. It returns the member's progress:
+	// a number that every record raises, and that is equal on members with equal data.
+	Sync() (progress uint64)
 	// Pin returns a snapshot of each store. The caller must close them.
 	Pin() (BaseHeader, []Snapshot, error)
 	Close()

@@ -49,6 +49,8 @@ type Name struct {
 	// The records of a piece are after From and not after To, and From is the To of the piece before.
 	// In a base both are the earliest moment that can be restored from it, which is the To of piece Seq.
 	From, To time.Time
+	// Progress is the result of Feed.Sync at To. It orders the files of different members, whatever their clocks say.
+	Progress uint64
 	// Behind marks a piece whose records may have been committed long before their times. They are
 	// replayed like any others, but the piece does not show the cluster's state at any moment.
 	Behind    bool
@@ -61,11 +63,11 @@ func (n Name) String() string {
 	var path string
 	switch {
 	case n.Base:
-		path = fmt.Sprintf("%s%010d-%s.base", n.Folder(), n.Seq, to)
+		path = fmt.Sprintf("%s%010d-%s-%d.base", n.Folder(), n.Seq, to, n.Progress)
 	case n.Behind:
-		path = fmt.Sprintf("%s%010d-%s-%s-behind.piece", n.pieceFolder(n.Seq), n.Seq, from, to)
+		path = fmt.Sprintf("%s%010d-%s-%s-%d-behind.piece", n.pieceFolder(n.Seq), n.Seq, from, to, n.Progress)
 	default:
-		path = fmt.Sprintf("%s%010d-%s-%s.piece", n.pieceFolder(n.Seq), n.Seq, from, to)
+		path = fmt.Sprintf("%s%010d-%s-%s-%d.piece", n.pieceFolder(n.Seq), n.Seq, from, to, n.Progress)
 	}
 	if n.Encrypted {
 		path += agefile.Suffix
@@ -75,7 +77,7 @@ func (n Name) String() string {
 
 var (
 	chainPattern = regexp.MustCompile(`^` + Root + `([^/]*)-([0-9a-f]+)_([0-9a-f]*)/(\d+)-([0-9a-f]+)/`)
-	filePattern  = regexp.MustCompile(`^(?:\d+/)?(\d+)-([\dT.]+Z)(?:\.base|-([\dT.]+Z)(-behind)?\.piece)(\.age)?$`)
+	filePattern  = regexp.MustCompile(`^(?:\d+/)?(\d+)-([\dT.]+Z)(?:-([\dT.]+Z))?-(\d+)(?:\.base|(-behind)?\.piece)(\.age)?$`)
 )
 
 // parseChain returns the chain with whose folder path begins.
@@ -103,7 +105,8 @@ func ParseName(path string) (n Name, ok bool) {
 		return n, false
 	}
 	// A field that does not parse fails the comparison at the end.
-	n.Base, n.Behind, n.Encrypted = m[3] == "", m[4] != "", m[5] != ""
+	n.Base, n.Behind, n.Encrypted = m[3] == "", m[5] != "", m[6] != ""
+	n.Progress, _ = strconv.ParseUint(m[4], 10, 64)
 	n.Seq, _ = strconv.ParseUint(m[1], 10, 64)
 	n.From, _ = time.Parse(nameTime, m[2])
 	if n.To = n.From; !n.Base {

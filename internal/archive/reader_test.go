@@ -51,6 +51,7 @@ func loadCounter(_ context.Context, base Name, r io.Reader) (State, error) {
 //
 //	.  a piece     B  a piece and a base     b  a piece and a cut base     ?  a base without its piece
 //	~  behind      x  a cut piece            n  of a newer format          _  a missing piece
+//	>  no piece, and the member's clock is 4 seconds further ahead
 func drawChain(t *testing.T, target Target, drawing string) {
 	t.Helper()
 	head, pieces, _ := strings.Cut(drawing, "|")
@@ -67,17 +68,20 @@ func drawChain(t *testing.T, target Target, drawing string) {
 		}
 	}
 	for i, kind := range pieces {
-		if kind == ' ' {
+		if kind == ' ' || kind == '>' {
 			continue
 		}
 		n.Seq++
 		n.From, n.To, n.Behind = time.Unix(int64(4*i), 0), time.Unix(int64(4*i+4), 0), kind == '~'
+		if !n.Behind {
+			n.Progress = uint64(i - strings.Count(pieces, ">"))
+		}
 		var records []Record
 		for s := n.From.Unix() + 1; s <= n.To.Unix(); s++ {
 			records = append(records, Record{Time: time.Unix(s, 0), RaftIndex: uint64(s)})
 		}
 		var piece, base strings.Builder
-		baseName := Name{Chain: n.Chain, Base: true, Seq: n.Seq, From: n.To, To: n.To}
+		baseName := Name{Chain: n.Chain, Base: true, Seq: n.Seq, From: n.To, To: n.To, Progress: n.Progress}
 		if err := errors.Join(WritePiece(&piece, n, records), WriteBase(&base, baseName, BaseHeader{}, nil)); err != nil {
 			t.Fatal(err)
 		}
@@ -152,6 +156,9 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B.~~.", "at 12", "FAILED …@8 and @16"},
 		{"a f 1|B.~~.,b f 1|B...", "at 12", "b:4-12"},
 		{"a f 1|B.~~~~,b f 1|B..", "at latest", "b:4-12"},
+		{"a f 1|>>>>>>>>B.,b f 1|B...", "at latest", "b:4-16"},
+		{"a f 1|>>>>>>B...,b f 1|B..........", "at 36", "[a clock was wrong: …a-c_f…b-c_f…] a:28-36"},
+		{"a f 1|B..........,b f 1|>>>>>>B...", "at 20", "[a clock was wrong: …] a:4-20"},
 		{"a f 1|B.~~", "at latest", "[…was behind…] a:4-16"},
 		{"a f 1|B.~~~", "at 16", "[…was behind…] a:4-16"},
 

@@ -40,6 +40,9 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 			return s.Apply(record, "", nil)
 		}, func(s State) error {
 			r.warnOfPlan(&plan)
+			if !at.Equal(Latest) {
+				r.warnOfClocks(f, &plan)
+			}
 			result.Index, result.Revision = s.Position()
 			return s.WriteBackup(ctx, w, plan.at)
 		})
@@ -59,8 +62,10 @@ type replayPlan struct {
 
 // plan chooses a run for a moment. If there is none, it returns only the faults.
 func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
-	if at.Equal(Latest) {
-		return r.planLatest(f)
+	// The moment that Latest has reported must give the same backup, because other members are restored with it.
+	latest, hasLatest := r.planLatest(f)
+	if at.Equal(Latest) || hasLatest && at.Equal(latest.at) {
+		return latest, hasLatest
 	}
 	choices := f.choices()
 	chosen := slices.IndexFunc(choices, func(c runSpan) bool { return c.has(at) })
@@ -73,10 +78,10 @@ func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
 			passed = append(passed, run)
 		}
 	}
-	// A moment that Latest has reported must work for the other members, even if it is the end of a piece that is behind.
-	if p, ok := r.planLatest(f); ok && at.After(p.run.chain.lastCurrent()) && slices.ContainsFunc(p.run.pieces, func(n Name) bool { return n.To.Equal(at) }) {
-		p.at = at
-		return p, true
+	// That holds too if the member was behind at that moment, and has saved more pieces since.
+	if hasLatest && at.After(latest.run.chain.lastCurrent()) && slices.ContainsFunc(latest.run.pieces, func(n Name) bool { return n.To.Equal(at) }) {
+		latest.at = at
+		return latest, true
 	}
 	return replayPlan{faults: r.faults(passed)}, false
 }
@@ -84,8 +89,8 @@ func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
 func (r *Reader) planLatest(f founding) (p replayPlan, ok bool) {
 	tips := f.tips()
 	for _, tip := range tips {
-		if tips[0].current.Sub(tip.current) > tipSlack {
-			break
+		if tips[0].current.Sub(tip.current).Abs() > tipSlack {
+			continue
 		}
 		runs := tip.runs()
 		if p.faults = append(p.faults, r.faults(runs)...); len(runs) == 0 {
@@ -114,5 +119,23 @@ func (r *Reader) warnOfPlan(p *replayPlan) {
 	}
 	if p.behind {
 		r.warnf("member %q was behind or without a quorum at the end of its archive; if the cluster went on without it, those writes are missing", p.run.base.Member)
+	}
+}
+
+// warnOfClocks names a chain that puts the planned state at another time. With fewer than three members up, a
+// writer cannot tell whose clock is wrong, and neither can a reader.
+func (r *Reader) warnOfClocks(f founding, p *replayPlan) {
+	const slack = MaxLag + 2*clockTolerance
+	i := slices.IndexFunc(p.run.pieces, func(n Name) bool { return !n.To.Before(p.at) })
+	least, most := p.run.pieces[max(i-1, 0)].Progress, p.run.pieces[i].Progress
+	contradicts := func(n Name) bool {
+		return n.Progress > most && p.at.Sub(n.To) > slack || n.Progress < least && n.To.Sub(p.at) > slack && !n.Behind
+	}
+	for _, c := range f {
+		if !p.behind && slices.ContainsFunc(c.pieces, contradicts) {
+			r.warnf("a clock was wrong: %s and %s put these changes at different times. The first was used; to use the second, move the first out of the archive",
+				p.run.chain.Folder(), c.Folder())
+			return
+		}
 	}
 }

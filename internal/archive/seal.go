@@ -37,7 +37,7 @@ func (c *openChain) isCurrent(check quorumCheck) bool {
 // A piece that is not Behind begins and ends at moments at which the member was current.
 func (w *Writer) collect(check quorumCheck) error {
 	c := w.chain
-	c.feed.Sync()
+	progress := c.feed.Sync()
 	b, until, broken := c.tap.take()
 	check.ok = check.ok && broken == nil
 	if !c.isCurrent(check) && !c.next.Behind {
@@ -55,6 +55,9 @@ func (w *Writer) collect(check quorumCheck) error {
 	c.pending.bytes += b.bytes
 	c.pending.urgent = c.pending.urgent || b.urgent
 	c.next.To = laterOf(w.clock.at(until), earliest).Add(time.Millisecond - 1).Truncate(time.Millisecond)
+	if broken == nil { // a broken Tap lacks the last records
+		c.next.Progress = progress
+	}
 	if check.ok {
 		c.confirmed = laterOf(c.confirmed, check.began)
 	}

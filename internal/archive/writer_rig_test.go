@@ -85,7 +85,7 @@ func (r *writerRig) apply(entry []byte, urgent bool) (current bool) {
 
 func (r *writerRig) Chain() Chain         { return Chain{Member: "m", Founding: r.founding} }
 func (r *writerRig) WallClock() time.Time { return time.Now().Add(time.Duration(r.skew.Load())) }
-func (r *writerRig) Sync()                {}
+func (r *writerRig) Sync() uint64         { return 0 }
 func (r *writerRig) Close()               { r.Follow(nil) }
 
 func (r *writerRig) CatchUp(ctx context.Context) error {

@@ -130,11 +130,17 @@ func (f *archiveFeed) syncUsers() *archive.Users {
 	return f.users
 }
 
-func (f *archiveFeed) Sync() {
+func (f *archiveFeed) Sync() uint64 {
+	progress := f.set.Members.State.Auth().Version()
+	for _, g := range f.groups {
+		_, raftIndex := g.Store.Position()
+		progress += raftIndex
+	}
 	f.syncUsers()
 	if groups, _ := f.set.Running(); len(groups) > len(f.groups) {
 		f.tap.Break(errGained)
 	}
+	return progress
 }
 
 func (f *archiveFeed) Pin() (h archive.BaseHeader, snapshots []archive.Snapshot, _ error) {
