@@ -137,6 +137,7 @@ func TestBackupWithoutAQuorum(t *testing.T) {
 		root, _ := m.logIn("root", "pw")
 		app, _ := m.logIn("app", "pw")
 		apitest.Expect(t, m.address, "GET /v2/backup?stale=perhaps", "", 400, "stale")
+		apitest.Expect(t, m.address, "GET /v2/backup?atTime=10m", "", 400, "witan replay")
 
 		// An election over a slow link is no loss of the quorum.
 		c.Host(i).SetLink(c.Host(third), simtest.Link{Delay: 150 * time.Millisecond})

@@ -77,7 +77,7 @@ func TestServices(t *testing.T) {
 			`"__meta_witan_meta_git_ref_name":"v1","__meta_witan_service":"web","__meta_witan_tags":",x,y,","__meta_witan_weight":"0"}},{"targets":["b"],`,
 
 		"/_hidden": "not the name of a service", "/web/a/b": "have no slash", "/../keys/services": "have no slash",
-		"?tag=": `"errorCode":209`, "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
+		"?tag=": `"errorCode":209`, "?atTime=10m": "only the present", "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
 		"?maxStale=soon": `\"maxStale\": use a duration`,
 		"?" + strings.Repeat("tag=a&", service.MaxTags+1): "at most 32",
 	} {

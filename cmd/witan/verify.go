@@ -98,7 +98,7 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer, identity
 func verifyArchive(ctx context.Context, path string, identityFiles []string, stdout, stderr io.Writer) error {
 	source := archiveSource{from: path, identityFiles: identityFiles}
 	return source.read(ctx, scratchDir(), stderr, func(r *archive.Reader) error {
-		fmt.Fprintf(stdout, "%s: a continuous backup\n", r.Target.Path(archive.Root))
+		fmt.Fprintf(stdout, "%s: a continuous backup\n", r.Target.Path(""))
 		return r.Verify(ctx, stdout)
 	})
 }

@@ -159,6 +159,20 @@ func (f founding) extent() Span {
 	return Span{all[0].From, all[len(all)-1].To}
 }
 
+// undone returns the earlier chain of c's member if that has changes which c lacks, or else nil. The cluster was then
+// set back, as to a snapshot of its disks, and has used the same indexes again.
+func (f founding) undone(c *chainFiles) *chainFiles {
+	for _, earlier := range f {
+		if earlier.Member == c.Member && earlier.Number < c.Number && len(earlier.bases) > 0 {
+			if len(c.bases) > 0 && c.bases[0].Progress < earlier.progress {
+				return earlier
+			}
+			break
+		}
+	}
+	return nil
+}
+
 // runs returns all runs, in the order in which a replay prefers them.
 func (f founding) runs() (runs []replayRun) {
 	for _, c := range f {

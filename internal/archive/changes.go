@@ -32,6 +32,8 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 	if all := f.extent(); within.From.After(all.To) || within.To.Before(all.From) {
 		return fmt.Errorf("the archive has nothing of that time, only %s", r.formatSpan(all))
 	}
+	r.warnOfLateTimes(f, within)
+	var previous *chainFiles
 	var lost []replayRun
 	seen := map[int]uint64{} // the last raft index of each group, because chains overlap
 	apply := func(s State, record *Record) error {
@@ -50,6 +52,11 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 	end := slices.MinFunc([]time.Time{within.To, f.extent().To}, time.Time.Compare)
 	for at := within.From; !at.After(end); {
 		run, last := f.leg(at, end)
+		if run != nil && run.chain != previous {
+			if previous = run.chain; f.undone(run.chain) != nil {
+				clear(seen)
+			}
+		}
 		if run == nil {
 			if !at.IsZero() {
 				r.warnf("the archive cannot list the changes from %s", r.formatSpan(Span{at.Round(time.Millisecond), last.Round(time.Millisecond)}))
@@ -71,6 +78,21 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 		}
 	}
 	return errors.Join(faults...)
+}
+
+// warnOfLateTimes names the gaps whose changes only a member that was behind has saved.
+func (r *Reader) warnOfLateTimes(f founding, within Span) {
+	spans, runs := f.spans(), f.runs()
+	for i, s := range spans {
+		gap := Span{s.To, f.extent().To}
+		if i+1 < len(spans) {
+			gap.To = spans[i+1].From
+		}
+		saved := slices.ContainsFunc(runs, func(run replayRun) bool { return run.reaches(gap.From.Add(time.Nanosecond)) })
+		if saved && gap.From.Before(within.To) && gap.To.After(within.From) {
+			r.warnf("the member was behind from %s, so the changes of that time are listed late; for the state before them, use --at %s", r.formatSpan(gap), r.format(gap.From))
+		}
+	}
 }
 
 // leg returns the run from which to list the changes at a moment, or nil in a gap, and the last moment up to end

@@ -63,6 +63,13 @@ func (r *Reader) Open(ctx context.Context) error {
 	if len(r.foundings) == 0 {
 		return fmt.Errorf("the archive has no founding %q; it has:%s", r.Founding, r.listFoundings(all))
 	}
+	for _, f := range r.foundings {
+		for _, c := range f {
+			if earlier := f.undone(c); earlier != nil {
+				r.warnf("member %q was set back to older data: the moments from %s on lack changes that %s has", c.Member, r.format(c.bases[0].To), r.format(earlier.extent.To))
+			}
+		}
+	}
 	return nil
 }
 

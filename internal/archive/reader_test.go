@@ -135,7 +135,7 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..B..", "at 3", "FAILED @3 …the first moment that can is @4"},
 		{"a f 1|B..B..", "at 25", "FAILED @25 is after the end…@4 to @24…latest"},
 		{"a f 1|B.,a f 2|   B.", "at 10", "FAILED …gap…@8 and @16"},
-		{"a f 1|B.....,a f 2| B.", "at latest", "a:8-12"}, // the clock was set back
+		{"a f 1|B.....,a f 2| B.", "at latest", "[…set back…from @8 on lack changes that @24 has] a:8-12"},
 
 		{"a f 1|B.x..", "at 8", "a:4-8"},
 		{"a f 1|B.x..", "at 9", "FAILED …0003-…cut off; the last moment before it is @8 …"},
@@ -177,7 +177,7 @@ func TestReaderChoosesFiles(t *testing.T) {
 
 		{"a f 1|B.B.", "changes 7 13", "a7 a8 a9 a10 a11 a12 a13"},
 		{"a f 1|B.~.,b f 1|B...", "changes 8 13", "a8 b9 b10 b11 a12 a13"},
-		{"a f 1|B.~.", "changes 8 13", "a8 a9 a10 a11 a12 a13"},
+		{"a f 1|B.~.", "changes 8 13", "[…behind from @8 to @12…--at @8] a8 a9 a10 a11 a12 a13"},
 		{"a f 1|B.,a f 2|  B..,b f 1|B....", "changes 8 17", "a8 b9 b10 b11 b12 b13 b14 b15 b16 a17"},
 		{"a f 1|B.,a f 2|  B..,b f 1|B....", "at 16", "b:4-16"},
 		{"a f 1|B.,a f 2|  B..,b f 1|B....", "at 17", "a:12-17"},

@@ -13,10 +13,10 @@ const (
 	requestTimeout = 15 * time.Second
 	slowestRate    = 64 << 10
 	retryPause     = time.Second
-	checkBaseEvery = idleSealEvery / 2
+	checkEvery     = idleSealEvery / 2
 )
 
-var errBaseGone = errors.New("the newest base has disappeared from the target")
+var errFileGone = errors.New("the newest base, or a piece after it, has disappeared from the target")
 
 // savePieces saves the queue in order, until ctx ends, or lastSealed is closed and the queue is empty.
 func (w *Writer) savePieces(ctx context.Context, lastSealed <-chan struct{}) {
@@ -31,9 +31,9 @@ func (w *Writer) savePieces(ctx context.Context, lastSealed <-chan struct{}) {
 			if !w.savePiece(ctx, p) {
 				return
 			}
-			if time.Since(checked) >= checkBaseEvery {
+			if time.Since(checked) >= checkEvery {
 				checked = time.Now()
-				w.saving.Go(func() { w.checkBase(ctx, p.chain) })
+				w.saving.Go(func() { w.checkFiles(ctx, p.chain, p.name.Seq) })
 			}
 		}
 	}
@@ -83,23 +83,31 @@ func (w *Writer) save(ctx context.Context, n Name, write func(io.Writer) error) 
 	return w.cfg.Target.Save(ctx, n.String(), func(file io.Writer) error { return w.cfg.Recipients.Encrypt(file, write) })
 }
 
-// checkBase ends a chain whose base was removed, as by a bucket's lifecycle rule. Its pieces are useless then.
-func (w *Writer) checkBase(ctx context.Context, c *openChain) {
+// checkFiles ends a chain whose base was removed, as by a bucket's lifecycle rule, or a piece from there up to last.
+// Further pieces would be useless. Each call lists the next folder of pieces, so that its cost is bounded.
+func (w *Writer) checkFiles(ctx context.Context, c *openChain, last uint64) {
 	w.mu.Lock()
-	base := c.base
+	base, from := c.base, max(c.checked+1, c.base.Seq)
+	to := min(last, (from/piecesPerFolder+1)*piecesPerFolder-1)
+	if c.checked = to; to == last {
+		c.checked = 0
+	}
 	w.mu.Unlock()
-	if base.Seq == 0 {
+	if base.Seq == 0 || from > to {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	if names, err := w.cfg.Target.List(ctx, base.String()); err != nil || slices.Contains(names, base.String()) {
+	bases, errBases := w.cfg.Target.List(ctx, base.String())
+	pieces, _, err := listFolder(ctx, w.cfg.Target, base.pieceFolder(from))
+	pieces = slices.DeleteFunc(pieces, func(n Name) bool { return n.Seq < from || n.Seq > to })
+	if err != nil || errBases != nil || slices.Contains(bases, base.String()) && uint64(len(pieces)) > to-from {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.newestBase == base { // or else retention may have removed it
-		c.tap.Break(errBaseGone)
+		c.tap.Break(errFileGone)
 		c.base, w.safe, w.end = Name{}, w.clock.start, time.Time{}
 	}
 }

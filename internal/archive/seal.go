@@ -16,6 +16,7 @@ type openChain struct {
 	// Guarded by Writer.mu.
 	base      Name // the newest that is saved; its Seq is 0 if there is none
 	pinnedAt  time.Time
+	checked   uint64    // the last piece that checkFiles has looked for in its present pass
 	safe, end time.Time // of the saved pieces; they count once there is a base
 }
 

@@ -13,7 +13,7 @@ type Status struct {
 	Age time.Duration
 	// End is the latest moment that can be restored from what this process has saved, or zero.
 	End time.Time
-	// Failures counts failed requests to the target, and the gaps that a slow target or a lost base has caused.
+	// Failures counts failed requests to the target, and the gaps that a slow target or a lost file has caused.
 	Failures uint64
 	// Error says why the last attempt to save a piece or a base has failed, or is "". It may name the target.
 	Error string
@@ -62,7 +62,7 @@ func (w *Writer) countFailure() {
 
 func (w *Writer) noteGap(cause error) {
 	w.cfg.Log.Warn().AnErr("reason", cause).Msg("the archive has a gap, and continues with a new base")
-	if errors.Is(cause, errOverflow) || errors.Is(cause, errBaseGone) {
+	if errors.Is(cause, errOverflow) || errors.Is(cause, errFileGone) {
 		w.countFailure()
 	}
 }

@@ -110,6 +110,24 @@ func TestWipedTargetGetsNewBase(t *testing.T) {
 	})
 }
 
+func TestLostPieceGetsNewBase(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it saves a thousand pieces")
+	}
+	withWriterRig(t, func(t *testing.T, r *writerRig) {
+		r.start(100 * time.Hour)
+		r.write((piecesPerFolder+50)*5*time.Second, 1, true)
+		if s := r.Status(); s.Failures != 0 {
+			t.Fatalf("an intact chain of two folders: %+v", s)
+		}
+		r.must(r.target.Remove(t.Context(), r.files(false)[piecesPerFolder+1].String()))
+		time.Sleep(4 * idleSealEvery)
+		if bases := r.files(true); len(bases) != 2 || r.Status().Failures != 1 {
+			t.Errorf("%v, %+v", bases, r.Status())
+		}
+	})
+}
+
 func TestWrongClocks(t *testing.T) {
 	const h = time.Hour
 	for _, tt := range []struct {

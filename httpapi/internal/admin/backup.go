@@ -46,6 +46,10 @@ func AwaitQuorum(guard *access.Guard, next http.Handler) http.Handler {
 			reply.Reject(w, r, apierror.New(apierror.Invalid, `invalid value for "stale": write true or false`))
 			return
 		}
+		if _, given := httpserver.Parameter(r.URL.RawQuery, "atTime"); given {
+			reply.Reject(w, r, apierror.New(apierror.Invalid, `"atTime" does not work here; witan replay makes a backup of a past moment`))
+			return
+		}
 		switch ctx, err := guard.BackupContext(r.Context()); {
 		case err != nil:
 			guard.Fail(w, r, err)

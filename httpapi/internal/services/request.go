@@ -95,6 +95,8 @@ func (req *request) set(name, value string) (err error) {
 	case "waitIndex":
 		req.waitIndex, err = strconv.ParseUint(value, 10, 64)
 		code, advice = apierror.V2IndexNaN, "use the index of the last answer plus 1"
+	case "atTime":
+		valid, advice = false, "this route has only the present; read the keys below /services"
 	case "view":
 		req.view = value
 	case "partial":

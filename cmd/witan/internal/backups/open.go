@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,6 +51,10 @@ func ArchiveTarget(from string) (archive.Target, error) {
 	info, err := os.Stat(from)
 	if err == nil && !info.IsDir() {
 		err = fmt.Errorf("%s is a file; an archive is the --backup-dir or --backup-to of a member with --backup-continuous", from)
+	}
+	// Users also name the folder of the archive itself.
+	if _, inside := os.Stat(filepath.Join(from, archive.Root)); inside != nil && filepath.Base(from)+"/" == archive.Root {
+		from = filepath.Dir(filepath.Clean(from))
 	}
 	return Dir{Root: from}, err
 }
