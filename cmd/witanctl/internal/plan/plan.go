@@ -66,12 +66,12 @@ func (d *differ) add(old treefile.Node) error {
 }
 
 // expireAlike reports whether two nodes have the same lease. Without leases, a node with a TTL is always
-// written, unless both trees have the very same version of it.
+// written, unless both trees have the very same version of it. A directory keeps its index when it gets or loses a TTL.
 func expireAlike(a, b treefile.Node) bool {
 	if a.Lease != 0 || b.Lease != 0 {
 		return a.Lease == b.Lease
 	}
-	return a.TTL+b.TTL == 0 || a.Index == b.Index
+	return a.TTL+b.TTL == 0 || a.TTL > 0 && b.TTL > 0 && a.Index == b.Index
 }
 
 func (d *differ) plan() *Plan {

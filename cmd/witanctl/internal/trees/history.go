@@ -119,6 +119,7 @@ func rollbackCommand(app *cli.App) *cobra.Command {
 		Long: `Revert a key, or a directory with everything below it, to its state at a time or
 right after an index. Keys that were added since are removed. The changes are
 shown and made as by load. They are new writes, so they can be rolled back too.
+In v3 too, /app means that key and the keys below /app/, and not /apple.
 
 ` + whenHelp + `
 
@@ -146,7 +147,11 @@ reverts them too. A key whose lease has ended then expires again at once.`,
 				if at.Time != nil {
 					index = strconv.FormatUint(at.Number, 10)
 				}
-				return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", wanted.Root, app.IndexName(), index, app.Program(), cli.ShellQuote(wanted.Root))
+				where := wanted.Root
+				if below := treefile.Below(where); app.V3() && below != where { // the user may have meant any prefix
+					where += " or below " + below
+				}
+				return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", where, app.IndexName(), index, app.Program(), cli.ShellQuote(wanted.Root))
 			}
 			return r.run(ctx, s, wanted)
 		}),
