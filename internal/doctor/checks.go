@@ -19,7 +19,7 @@ import (
 const (
 	maxLag          = 5000 // log entries; members are not asked at exactly the same time
 	maxSkew         = 5 * time.Second
-	maxFsyncSeconds = 0.1 // on average since the start
+	maxFsyncSeconds = 0.1 // recently, or on average since the start
 	maxFilesInUse   = 0.8 // of the limit
 )
 
@@ -153,8 +153,9 @@ func (f *Findings) checkResources(m *Member) {
 		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes."+seeSizes)
 	}
 	const fsync = "witan_raft_log_fsync_duration_seconds"
-	if mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1); mean > maxFsyncSeconds {
-		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own."+seeLoad)
+	mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1) // since the start, so it hides a disk that has just become slow
+	if took := max(mean, m.metrics["witan_recent_sync_seconds"]); took > maxFsyncSeconds {
+		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), took*1000), "Give it a faster disk, or one of its own."+seeLoad)
 	}
 	if open, limit := m.metrics["process_open_fds"], m.metrics["process_max_fds"]; open > maxFilesInUse*limit {
 		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit (LimitNOFILE, ulimit -n)."+seeLoad)

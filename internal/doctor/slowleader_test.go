@@ -14,3 +14,12 @@ func TestSlowLeaderIsShown(t *testing.T) {
 		t.Errorf("found %v", f)
 	}
 }
+
+func TestDiskThatHasJustBecomeSlow(t *testing.T) {
+	m := &Member{Identity: Identity{Name: "a"}, metrics: map[string]float64{
+		"witan_recent_sync_seconds": 0.2, "witan_raft_log_fsync_duration_seconds_sum": 1000, "witan_raft_log_fsync_duration_seconds_count": 1e6,
+	}}
+	if f := diagnose([]*Member{m}, access{}, nil); !slices.ContainsFunc(f, func(f Finding) bool { return f.What == "a needs 200 ms to sync a write" }) {
+		t.Errorf("found %v", f)
+	}
+}

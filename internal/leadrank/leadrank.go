@@ -122,13 +122,18 @@ func (t *Table) Of(member uint64, peers []uint64) Rank {
 	return Rank{Slow: t.peers[member].demoted || fasterMajority(its, all) != nil, Priority: t.peers[member].priority}
 }
 
-// MayBeSlow reports whether this member's syncs take long enough to be worth a comparison.
-func (t *Table) MayBeSlow() bool {
+// RecentSync returns the time that most of this member's recent syncs took at least, or 0 if there were too few.
+func (t *Table) RecentSync() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	own, steady := t.window.times(t.second())
-	return steady && own.low > slowMargin
+	if own, steady := t.window.times(t.second()); steady {
+		return own.low
+	}
+	return 0
 }
+
+// MayBeSlow reports whether this member's syncs take long enough to be worth a comparison.
+func (t *Table) MayBeSlow() bool { return t.RecentSync() > slowMargin }
 
 // Faster returns the peers whose disks show that this member's disk is slow, with the evidence, or nil.
 func (t *Table) Faster(peers []uint64) ([]uint64, Demotion) {

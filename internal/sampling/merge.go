@@ -16,17 +16,26 @@ const (
 	maxLevels = 5
 )
 
+// rest is the Source of the row that takes all other light rows.
+var rest = Source{User: Several, Address: Several, Operation: Several}
+
 // Merge returns at most limit rows with the same total, the heaviest first. limit must be positive.
 func Merge(rows []Row, limit int) []Row {
 	total := Total(rows)
 	merged := rowsOf(sumBy(rows, func(s Source) Source { return s }))
-	for threshold := 0.5 / float64(limit); len(merged) > limit; threshold *= 2 {
+	for threshold := 0.5 / float64(limit); len(merged) > limit && threshold <= 0.5; threshold *= 2 {
 		merged = heavyRows(slices.Clone(rows), total, threshold)
 	}
-	slices.SortFunc(merged, func(a, b Row) int {
+	heavier := func(a, b Row) int {
 		return cmp.Or(cmp.Compare(b.share(total), a.share(total)), strings.Compare(a.Prefix, b.Prefix),
 			strings.Compare(a.Operation, b.Operation), strings.Compare(a.User, b.User), strings.Compare(a.Address, b.Address))
-	})
+	}
+	if slices.SortFunc(merged, heavier); len(merged) > limit { // each column can have heavy rows of its own
+		for i := limit - 1; i < len(merged); i++ {
+			merged[i].Source = rest
+		}
+		return Merge(merged, limit)
+	}
 	return merged
 }
 
@@ -57,7 +66,7 @@ func heavyRows(light []Row, total Counts, threshold float64) []Row {
 			})
 		}
 	}
-	if rest := (Source{User: Several, Address: Several, Operation: Several}); len(light) > 0 {
+	if len(light) > 0 {
 		heavy[rest] = heavy[rest].plus(Total(light))
 	}
 	return rowsOf(heavy)

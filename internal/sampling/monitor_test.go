@@ -53,3 +53,14 @@ func TestSamplesOverlap(t *testing.T) {
 		}
 	})
 }
+
+func TestSmallLimitKeepsTheHeaviestRow(t *testing.T) {
+	rows := []Row{
+		{Source{"a", "a", "get", "/a"}, Counts{Bytes: 9, Requests: 1}},
+		{Source{"b", "b", "put", "/b"}, Counts{Requests: 4, Watches: 1}},
+		{Source{"c", "c", "watch", "/c"}, Counts{Watches: 4, Bytes: 1}},
+	}
+	if got := Merge(rows, 2); len(got) != 2 || !slices.Contains(got, rows[0]) || Total(got) != Total(rows) {
+		t.Errorf("got %v", got)
+	}
+}

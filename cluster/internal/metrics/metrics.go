@@ -178,6 +178,7 @@ func (m *Source) collectLeaders(s samples) {
 	}
 	s.flag("witan_has_leader", "Whether this member knows a leader of every group.", all)
 	s.gauge("witan_leader_priority", "This member's --leader-priority.", float64(m.Ranks.Priority()))
+	s.gauge("witan_recent_sync_seconds", "Lower quartile of the syncs of the last 20 seconds, or 0 if there were too few.", m.Ranks.RecentSync().Seconds())
 	var age, own, peers time.Duration
 	if d, holds := m.Ranks.Demotion(); holds {
 		age, own, peers = time.Since(d.At), d.Own, d.Peers

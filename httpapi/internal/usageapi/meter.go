@@ -88,7 +88,7 @@ func (m *Meter) count(q *sampling.Request, began time.Time, timed bool) {
 func (m *Meter) logIfSlow(r *http.Request, operation string, began time.Duration) {
 	if took := time.Since(m.epoch) - began; took > m.slow && !awaitsIndex(r) {
 		m.log.Warn().Func(func(e *zerolog.Event) {
-			e.Str("method", operation).Str("client", r.RemoteAddr).Str("user", access.UserOf(r.Context())).
+			e.Str("method", operation).Str("client", r.RemoteAddr).Str("address", access.AddressOf(r)).Str("user", access.UserOf(r.Context())).
 				Str("prefix", sampling.LogPrefix(keyOf(r))).Stringer("took", took)
 		}).Msg("a v2 request was slow")
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/sampling"
 )
@@ -32,7 +33,8 @@ func (l *slowLog) check(ctx context.Context, began time.Duration, method, user s
 		return
 	}
 	l.log.Warn().Func(func(e *zerolog.Event) { // only a line that is written pays for the sizes
-		e.Str("method", method).Str("client", clientOf(ctx)).Str("user", user).Str("prefix", sampling.LogPrefix(keyOf(req))).
+		e.Str("method", method).Str("client", clientOf(ctx)).Str("address", access.AddressOf(access.RequestOf(ctx))).
+			Str("user", user).Str("prefix", sampling.LogPrefix(keyOf(req))).
 			Stringer("took", took).Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp))
 	}).Msg("a v3 request was slow")
 }

@@ -34,7 +34,7 @@ type Config struct {
 
 	ClusterKey string `flag:"cluster-key" path:"true" help:"the key file that witan init has written; the member signs its own certificates with it"`
 	Address    string `flag:"address" help:"IP address or host name of this machine; gives the member's name and its https URLs, on ports 2379 and 2380"`
-	Join       List   `flag:"join" help:"addresses of members through which to join the cluster: HOST[:PORT],HOST[:PORT]"`
+	Join       List   `flag:"join" help:"addresses of members through which to join the cluster: HOST[:PORT],HOST[:PORT]; a member needs their peer ports, and a gateway their client ports"`
 	TLSSAN     List   `flag:"tls-san" help:"more addresses and names for the member's certificate, such as a load balancer's: HOST,HOST"`
 
 	_ section `title:"Member" env:"WITAN ETCD"`

@@ -35,7 +35,7 @@ v3 the first bytes of the keys. Only keys that you may read count, hidden keys t
 		Args:    cobra.MaximumNArgs(1),
 	}
 	depth := cmd.Flags().Int("depth", 1, "sum at this many `levels` below PREFIX")
-	limit := cmd.Flags().Int("limit", 20, "list this `number` of children, and sum the rest")
+	limit := cmd.Flags().Int("limit", 20, "list this `number` of children, and up to three busy children")
 	by := cmd.Flags().String("sort", "bytes", "the `column` to sort by: bytes, keys or changes")
 	separator := cmd.Flags().String("separator", "/", "the `text` that ends a level")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
