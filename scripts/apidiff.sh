@@ -2,6 +2,7 @@
 # Fails if the OpenAPI document or an exported Go name has changed so that a program written against
 # a release breaks. It compares with the commits given, or with those marked "api" in
 # scripts/releases.txt, and fails if there is nothing to compare.
+# It also fails if a package of the server exports a name that the last release lacks.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -14,6 +15,7 @@ tools=$PWD/bin/tools
 bases=("$@")
 [ $# -gt 0 ] || read -ra bases <<<"$(awk '!/^#/ && / api( |$)/ { printf "%s ", $1 }' scripts/releases.txt)"
 [ ${#bases[@]} -gt 0 ] || fail "scripts/releases.txt marks no release with api"
+last=$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' scripts/releases.txt)
 
 # Internal packages whose types appear in released signatures, and where those types are now. A program cannot
 # name such a type, so its path may change. It can use the type's fields and methods, so those must stay.
@@ -42,6 +44,14 @@ moved_members() {
   done
 }
 
+# Every exported name must be kept for good, so the server's packages get only those in scripts/exports.txt.
+check_exports() {
+  "$tools/apidiff" -m "$dir/old.api" "$dir/new.api" 2>/dev/null |
+    sed -nE "s,^- (\./|package $module/)((httpapi|cluster|watch|store|cmd)[./].*): added$,\2,p" | sort >"$dir/added"
+  sed -E 's/ *#.*//; /^$/d' scripts/exports.txt | sort | diff - "$dir/added" >"$dir/exports" ||
+    fail "move the names marked > under internal/, and delete those marked < from scripts/exports.txt:"$'\n'"$(grep '^[<>]' "$dir/exports")"
+}
+
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 "$tools/apidiff" -m -w "$dir/new.api" "$module"
@@ -56,5 +66,6 @@ for base in "${bases[@]}"; do
   "$tools/apidiff" -m -incompatible "$dir/old.api" "$dir/new.api" 2>"$dir/notes" | without_moves >"$dir/breaks" || fail "$(cat "$dir/notes")"
   moved_members "$old" >>"$dir/breaks"
   [ ! -s "$dir/breaks" ] || fail "Go programs written against $base would break:"$'\n'"$(cat "$dir/breaks")"
+  [ "$base" != "$last" ] || check_exports
   echo "apidiff: compatible with $base"
 done
