@@ -120,7 +120,7 @@ type markingReader struct{ r io.Reader }
 
 func (m markingReader) Read(p []byte) (int, error) {
 	n, err := m.r.Read(p)
-	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped EOF is a failure
+	if err != nil && err != io.EOF { // a wrapped EOF is a failure
 		err = unreadableError{err}
 	}
 	return n, err

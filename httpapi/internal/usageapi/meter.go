@@ -59,7 +59,8 @@ func (m *Meter) Requests(rt *route.Route, method string, next http.Handler) http
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		waits := rt.Waits != route.Never && httpserver.IsWatch(r)
 		if logged && !waits {
-			defer m.logIfSlow(r, operation, time.Since(m.epoch))
+			began := time.Since(m.epoch)
+			defer m.logIfSlow(r, operation, began)
 		}
 		switch {
 		case waits && !rt.V3:
