@@ -117,6 +117,9 @@ func TestGatewayAnswersLikeMember(t *testing.T) {
 			"POST /v2/members HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\n{}",
 		}
 		for _, path := range routes(t) {
+			if path == "/v2/traffic" {
+				path += "?duration=100ms" // after a second, a half-close counts as a disconnect
+			}
 			heads = append(heads, "HEAD "+path+" HTTP/1.1\r\nHost: x\r\n\r\n", "PATCH "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
 		}
 		frontends := memberAndGateway(t, 0)

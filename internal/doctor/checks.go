@@ -129,7 +129,11 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 	case StateUnreachable:
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:
-		f.add(Problem, m.label()+" is not ready: "+m.Reason, "Read its log, and check that it reaches the peer URLs of the others.")
+		advice := "Read its log, and check that it reaches the peer URLs of the others."
+		if m.metrics["witan_recent_sync_seconds"] > maxFsyncSeconds {
+			advice = "Its disk is slow, so it confirms reads too late. Check what else uses that disk."
+		}
+		f.add(Problem, m.label()+" is not ready: "+m.Reason, advice)
 	case StateReachable:
 		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from outside: witanctl doctor")
 	}

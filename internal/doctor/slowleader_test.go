@@ -1,7 +1,9 @@
 package doctor
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -21,5 +23,9 @@ func TestDiskThatHasJustBecomeSlow(t *testing.T) {
 	}}
 	if f := diagnose([]*Member{m}, access{}, nil); !slices.ContainsFunc(f, func(f Finding) bool { return f.What == "a needs 200 ms to sync a write" }) {
 		t.Errorf("found %v", f)
+	}
+	m.State = StateUnready
+	if f := fmt.Sprint(diagnose([]*Member{m}, access{}, nil)); !strings.Contains(f, "Its disk is slow") {
+		t.Errorf("found %s", f)
 	}
 }

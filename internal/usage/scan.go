@@ -53,9 +53,12 @@ func (s *Scan) add(key string, c Counts) {
 	s.children.add(key[:len(s.Prefix)+len(Cut(key[len(s.Prefix):], s.Separator, s.Depth))], c)
 }
 
-// Report lists the limit largest children by a measure, and after them those with the most changes.
+// Report lists the limit largest children by a measure, and after them those with the most changes. It ends the Scan.
 func (s *Scan) Report(by Measure, limit int) Report {
 	r := Report{Total: s.total, Rest: s.total, Children: []Child{}, MostChanged: []ChangedKey{}, Approximate: s.children.shrunk}
+	if !s.V3 {
+		s.children.joinDirectories()
+	}
 	listed := s.children.largest(by, limit)
 	for _, e := range s.children.largest(byChanges, extraChildren) {
 		if e.Changes > max(e.Keys, 1) && !slices.Contains(listed, e) { // a key that was only created is not busy

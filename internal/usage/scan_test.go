@@ -51,3 +51,12 @@ func TestCulpritsSurfaceAmongManyChildren(t *testing.T) {
 		t.Errorf("a table has %d entries", size)
 	}
 }
+
+func TestDeletedDirectoryHasOneRow(t *testing.T) {
+	s := Scan{Prefix: "/", Separator: "/", Depth: 1}
+	s.Change("/a/k")
+	s.Change("/a")
+	if got := fmt.Sprint(s.Report(byChanges, 9).Children); got != "[{{/a/ []} true {0 0 2}}]" {
+		t.Errorf("got %s", got)
+	}
+}

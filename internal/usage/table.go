@@ -74,6 +74,18 @@ func (t *table) shrink() {
 	t.entries, t.shrunk = kept, true
 }
 
+// joinDirectories moves the changes of "/a" to "/a/", unless "/a" is a key now. v2's history does not say which events
+// are those of a directory. Nothing may be added afterwards.
+func (t *table) joinDirectories() {
+	for i, e := range t.entries {
+		if dir, ok := t.index[e.name+"/"]; ok && e.Keys == 0 {
+			t.entries[dir].add(e.Counts)
+			t.entries[i].Counts = Counts{}
+		}
+	}
+	t.entries, t.index = slices.DeleteFunc(t.entries, func(e entry) bool { return e.Counts == Counts{} }), nil
+}
+
 // largest returns at most n entries in descending order.
 func (t *table) largest(by Measure, n int) []entry {
 	sorted := slices.SortedFunc(slices.Values(t.entries), func(a, b entry) int {

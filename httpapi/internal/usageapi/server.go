@@ -73,8 +73,9 @@ func (s *Server) Handlers() route.Handlers {
 func (s *Server) handler(serve func(*http.Request) (any, error), reject func(http.ResponseWriter, *http.Request, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
 		defer context.AfterFunc(s.config.Closing, cancel)()
-		defer clientconn.OnDisconnect(r, cancel)()
+		defer clientconn.CancelOnDisconnect(r)()
 		result, err := serve(r.WithContext(ctx))
 		if ctx.Err() != nil { // a client that has left does not read this
 			err = apierror.New(apierror.Unavailable, "the server is shutting down; send the request to another member").Retry(time.Second)
