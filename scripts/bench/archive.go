@@ -24,7 +24,7 @@ func archiveWorkloads() (list []workload) {
 	puts := func(name, label string, m measurement) {
 		list = append(list, workload{name: name, label: label, series: "puts", prepare: archiveAndFill, measure: gapless(m),
 			parameters: parameters{members: 1, connections: usualConnections, callers: usualConnections, keys: 10_000, valueSize: 300},
-			baseline:   &baseline{server: baselineName, label: "no archive", most: mostArchiving, prepare: fillBothAPIs}})
+			baseline:   &baseline{server: baselineName, label: "no archive", most: mostArchiving, prepare: restartAndFill}})
 	}
 	for _, api := range []string{"v2", "v3"} {
 		puts(fmt.Sprint(api, "-", everydayRate), fmt.Sprintf("%s: %d puts of {size} a second", api, everydayRate), steadily(everydayPuts(api)))
@@ -79,6 +79,11 @@ func (t *target) beginArchive(ctx context.Context) error {
 // archiveAndFill stores the keys after the restart, so that the caches are as warm as those of the baseline.
 func archiveAndFill(ctx context.Context, t *target, p parameters) error {
 	return cmp.Or(t.beginArchive(ctx), fillBothAPIs(ctx, t, p))
+}
+
+// restartAndFill prepares the baseline in the same steps, so that only the archive differs.
+func restartAndFill(ctx context.Context, t *target, p parameters) error {
+	return cmp.Or(t.Members[0].Stop(), t.start(ctx), fillBothAPIs(ctx, t, p))
 }
 
 // steadily lets the warm-up last as long as a round. The piece that is saved during the round is then full, and
