@@ -109,8 +109,8 @@ func (c *changesCommand) run(ctx context.Context, stdout, stderr io.Writer) erro
 	defer cancel(nil)
 	err = c.source.read(ctx, scratchDir(), stderr, func(r *archive.Reader) error {
 		defer func() { // a change of the last seconds may not be saved yet
-			if spans := r.Spans(); len(spans) > 0 && within.To.After(spans[len(spans)-1].To) && ctx.Err() == nil {
-				fmt.Fprintf(stderr, "the archive ends at %s\n", moment.Format(spans[len(spans)-1].To, time.Local))
+			if within.To.After(r.End()) && ctx.Err() == nil {
+				fmt.Fprintf(stderr, "the archive ends at %s\n", moment.Format(r.End(), time.Local))
 			}
 		}()
 		return r.Changes(ctx, within, c.prefix, func(change archive.Change) {

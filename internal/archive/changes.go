@@ -88,9 +88,10 @@ func (r *Reader) warnOfLateTimes(f founding, within Span) {
 		if i+1 < len(spans) {
 			gap.To = spans[i+1].From
 		}
-		saved := slices.ContainsFunc(runs, func(run replayRun) bool { return run.reaches(gap.From.Add(time.Nanosecond)) })
-		if saved && gap.From.Before(within.To) && gap.To.After(within.From) {
-			r.warnf("the member was behind from %s, so the changes of that time are listed late; for the state before them, use --at %s", r.formatSpan(gap), r.format(gap.From))
+		saved := slices.IndexFunc(runs, func(run replayRun) bool { return run.reaches(gap.From.Add(time.Nanosecond)) })
+		if saved >= 0 && gap.From.Before(within.To) && gap.To.After(within.From) {
+			r.warnf("member %q was behind from %s, so the changes of that time are listed late; for the state before them, use --at %s",
+				runs[saved].base.Member, r.formatSpan(gap), r.format(gap.From))
 		}
 	}
 }

@@ -81,6 +81,9 @@ func (r *Reader) Spans() (spans []Span) {
 	return spans
 }
 
+// End returns the time of the newest file.
+func (r *Reader) End() time.Time { return slices.Concat(r.foundings...).extent().To }
+
 // chooseFounding returns the only founding with files in a span. Latest does not choose: the newest founding
 // may be an empty cluster that started by accident after the disaster.
 func (r *Reader) chooseFounding(s Span) (founding, error) {

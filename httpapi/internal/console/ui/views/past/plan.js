@@ -65,7 +65,7 @@ export function plan(api, then, now, withExpiring) {
     const wanted = then.items.get(key), old = now.items.get(key), inPlace = sameKind(wanted, old);
     if (same(wanted, old)) continue;
     if (stays(key) || (occupied.has(key) && !inPlace)) {
-      if ([wanted, old].some((item) => item && !item.dir)) left++;
+      if ([wanted, old].some((item) => item && (!item.dir || item.ttl))) left++;
       continue;
     }
     if (old && !inPlace) removals.push({ key, dir: !!old.dir, value: old.value, old, remove: true });
