@@ -1158,6 +1158,9 @@ type NotRoot struct {
 // Read defines model for Read.
 type Read = Event
 
+// ReadError defines model for ReadError.
+type ReadError = Error
+
 // Unavailable defines model for Unavailable.
 type Unavailable = Error
 
@@ -11808,24 +11811,28 @@ type GetRootResponse304Headers struct {
 type GetRootResponse400Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetRootResponse401Headers the declared response headers of an HTTP 401 response for GetRoot
 type GetRootResponse401Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetRootResponse403Headers the declared response headers of an HTTP 403 response for GetRoot
 type GetRootResponse403Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetRootResponse404Headers the declared response headers of an HTTP 404 response for GetRoot
 type GetRootResponse404Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetRootResponse500Headers the declared response headers of an HTTP 500 response for GetRoot
@@ -11859,13 +11866,13 @@ type GetRootResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Read
 	// JSON400 the response for an HTTP 400 `application/json` response
-	JSON400 *Error
+	JSON400 *ReadError
 	// JSON401 the response for an HTTP 401 `application/json` response
-	JSON401 *Error
+	JSON401 *ReadError
 	// JSON403 the response for an HTTP 403 `application/json` response
-	JSON403 *Error
+	JSON403 *ReadError
 	// JSON404 the response for an HTTP 404 `application/json` response
-	JSON404 *Error
+	JSON404 *ReadError
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Error
 	// JSON503 the response for an HTTP 503 `application/json` response
@@ -11904,22 +11911,22 @@ func (r GetRootResponse) GetJSON200() *Read {
 }
 
 // GetJSON400 returns the response for an HTTP 400 `application/json` response
-func (r GetRootResponse) GetJSON400() *Error {
+func (r GetRootResponse) GetJSON400() *ReadError {
 	return r.JSON400
 }
 
 // GetJSON401 returns the response for an HTTP 401 `application/json` response
-func (r GetRootResponse) GetJSON401() *Error {
+func (r GetRootResponse) GetJSON401() *ReadError {
 	return r.JSON401
 }
 
 // GetJSON403 returns the response for an HTTP 403 `application/json` response
-func (r GetRootResponse) GetJSON403() *Error {
+func (r GetRootResponse) GetJSON403() *ReadError {
 	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
-func (r GetRootResponse) GetJSON404() *Error {
+func (r GetRootResponse) GetJSON404() *ReadError {
 	return r.JSON404
 }
 
@@ -12574,24 +12581,28 @@ type GetKeyResponse304Headers struct {
 type GetKeyResponse400Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetKeyResponse401Headers the declared response headers of an HTTP 401 response for GetKey
 type GetKeyResponse401Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetKeyResponse403Headers the declared response headers of an HTTP 403 response for GetKey
 type GetKeyResponse403Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetKeyResponse404Headers the declared response headers of an HTTP 404 response for GetKey
 type GetKeyResponse404Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // GetKeyResponse500Headers the declared response headers of an HTTP 500 response for GetKey
@@ -12625,13 +12636,13 @@ type GetKeyResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Read
 	// JSON400 the response for an HTTP 400 `application/json` response
-	JSON400 *Error
+	JSON400 *ReadError
 	// JSON401 the response for an HTTP 401 `application/json` response
-	JSON401 *Error
+	JSON401 *ReadError
 	// JSON403 the response for an HTTP 403 `application/json` response
-	JSON403 *Error
+	JSON403 *ReadError
 	// JSON404 the response for an HTTP 404 `application/json` response
-	JSON404 *Error
+	JSON404 *ReadError
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Error
 	// JSON503 the response for an HTTP 503 `application/json` response
@@ -12670,22 +12681,22 @@ func (r GetKeyResponse) GetJSON200() *Read {
 }
 
 // GetJSON400 returns the response for an HTTP 400 `application/json` response
-func (r GetKeyResponse) GetJSON400() *Error {
+func (r GetKeyResponse) GetJSON400() *ReadError {
 	return r.JSON400
 }
 
 // GetJSON401 returns the response for an HTTP 401 `application/json` response
-func (r GetKeyResponse) GetJSON401() *Error {
+func (r GetKeyResponse) GetJSON401() *ReadError {
 	return r.JSON401
 }
 
 // GetJSON403 returns the response for an HTTP 403 `application/json` response
-func (r GetKeyResponse) GetJSON403() *Error {
+func (r GetKeyResponse) GetJSON403() *ReadError {
 	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
-func (r GetKeyResponse) GetJSON404() *Error {
+func (r GetKeyResponse) GetJSON404() *ReadError {
 	return r.JSON404
 }
 
@@ -14012,18 +14023,21 @@ type SearchResponse200Headers struct {
 type SearchResponse400Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // SearchResponse401Headers the declared response headers of an HTTP 401 response for Search
 type SearchResponse401Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // SearchResponse404Headers the declared response headers of an HTTP 404 response for Search
 type SearchResponse404Headers struct {
 	XEtcdClusterID *string
 	XEtcdIndex     *int64
+	XWitanTime     *string
 }
 
 // SearchResponse500Headers the declared response headers of an HTTP 500 response for Search
@@ -14057,11 +14071,11 @@ type SearchResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *SearchPage
 	// JSON400 the response for an HTTP 400 `application/json` response
-	JSON400 *Error
+	JSON400 *ReadError
 	// JSON401 the response for an HTTP 401 `application/json` response
-	JSON401 *Error
+	JSON401 *ReadError
 	// JSON404 the response for an HTTP 404 `application/json` response
-	JSON404 *Error
+	JSON404 *ReadError
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Error
 	// JSON503 the response for an HTTP 503 `application/json` response
@@ -14094,17 +14108,17 @@ func (r SearchResponse) GetJSON200() *SearchPage {
 }
 
 // GetJSON400 returns the response for an HTTP 400 `application/json` response
-func (r SearchResponse) GetJSON400() *Error {
+func (r SearchResponse) GetJSON400() *ReadError {
 	return r.JSON400
 }
 
 // GetJSON401 returns the response for an HTTP 401 `application/json` response
-func (r SearchResponse) GetJSON401() *Error {
+func (r SearchResponse) GetJSON401() *ReadError {
 	return r.JSON401
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
-func (r SearchResponse) GetJSON404() *Error {
+func (r SearchResponse) GetJSON404() *ReadError {
 	return r.JSON404
 }
 
@@ -18733,28 +18747,28 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 		break // No content-type
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON400 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -18959,6 +18973,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers400 = &headers
 	case rsp.StatusCode == 401:
 		var headers GetRootResponse401Headers
@@ -18975,6 +18996,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers401 = &headers
 	case rsp.StatusCode == 403:
@@ -18993,6 +19021,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers403 = &headers
 	case rsp.StatusCode == 404:
 		var headers GetRootResponse404Headers
@@ -19009,6 +19044,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers404 = &headers
 	case rsp.StatusCode == 500:
@@ -19943,28 +19985,28 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 		break // No content-type
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON400 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20169,6 +20211,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers400 = &headers
 	case rsp.StatusCode == 401:
 		var headers GetKeyResponse401Headers
@@ -20185,6 +20234,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers401 = &headers
 	case rsp.StatusCode == 403:
@@ -20203,6 +20259,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers403 = &headers
 	case rsp.StatusCode == 404:
 		var headers GetKeyResponse404Headers
@@ -20219,6 +20282,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers404 = &headers
 	case rsp.StatusCode == 500:
@@ -22078,21 +22148,21 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON400 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Error
+		var dest ReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -22197,6 +22267,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers400 = &headers
 	case rsp.StatusCode == 401:
 		var headers SearchResponse401Headers
@@ -22214,6 +22291,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 			}
 			headers.XEtcdIndex = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers401 = &headers
 	case rsp.StatusCode == 404:
 		var headers SearchResponse404Headers
@@ -22230,6 +22314,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 				return nil, err
 			}
 			headers.XEtcdIndex = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers404 = &headers
 	case rsp.StatusCode == 500:

@@ -306,6 +306,9 @@ type FlatPut = FlatKey
 // FlatRead defines model for FlatRead.
 type FlatRead = FlatResult
 
+// FlatReadError defines model for FlatReadError.
+type FlatReadError = V3Error
+
 // FlatUnauthorized defines model for FlatUnauthorized.
 type FlatUnauthorized = V3Error
 
@@ -2091,7 +2094,9 @@ type DeleteFlatKeysResponse412Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2230,14 +2235,18 @@ type GetFlatKeysResponse304Headers struct {
 
 // GetFlatKeysResponse404Headers the declared response headers of an HTTP 404 response for GetFlatKeys
 type GetFlatKeysResponse404Headers struct {
-	RetryAfter     *int
-	XWitanRevision *int64
+	RetryAfter         *int
+	XWitanRevision     *int64
+	XWitanRevisionTime *string
+	XWitanTime         *string
 }
 
 // GetFlatKeysResponse410Headers the declared response headers of an HTTP 410 response for GetFlatKeys
 type GetFlatKeysResponse410Headers struct {
-	RetryAfter     *int
-	XWitanRevision *int64
+	RetryAfter         *int
+	XWitanRevision     *int64
+	XWitanRevisionTime *string
+	XWitanTime         *string
 }
 
 // GetFlatKeysResponse412Headers the declared response headers of an HTTP 412 response for GetFlatKeys
@@ -2247,7 +2256,9 @@ type GetFlatKeysResponse412Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2267,9 +2278,9 @@ type GetFlatKeysResponse struct {
 	// JSON403 the response for an HTTP 403 `application/json` response
 	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
-	JSON404 *V3Error
+	JSON404 *FlatReadError
 	// JSON410 the response for an HTTP 410 `application/json` response
-	JSON410 *V3Error
+	JSON410 *FlatReadError
 	// JSON412 the response for an HTTP 412 `application/json` response
 	JSON412 *FlatConflict
 	// JSONDefault the response for an HTTP default `application/json` response
@@ -2306,12 +2317,12 @@ func (r GetFlatKeysResponse) GetJSON403() *FlatForbidden {
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
-func (r GetFlatKeysResponse) GetJSON404() *V3Error {
+func (r GetFlatKeysResponse) GetJSON404() *FlatReadError {
 	return r.JSON404
 }
 
 // GetJSON410 returns the response for an HTTP 410 `application/json` response
-func (r GetFlatKeysResponse) GetJSON410() *V3Error {
+func (r GetFlatKeysResponse) GetJSON410() *FlatReadError {
 	return r.JSON410
 }
 
@@ -2372,7 +2383,9 @@ type DeleteFlatKeyResponse412Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2511,14 +2524,18 @@ type GetFlatKeyResponse304Headers struct {
 
 // GetFlatKeyResponse404Headers the declared response headers of an HTTP 404 response for GetFlatKey
 type GetFlatKeyResponse404Headers struct {
-	RetryAfter     *int
-	XWitanRevision *int64
+	RetryAfter         *int
+	XWitanRevision     *int64
+	XWitanRevisionTime *string
+	XWitanTime         *string
 }
 
 // GetFlatKeyResponse410Headers the declared response headers of an HTTP 410 response for GetFlatKey
 type GetFlatKeyResponse410Headers struct {
-	RetryAfter     *int
-	XWitanRevision *int64
+	RetryAfter         *int
+	XWitanRevision     *int64
+	XWitanRevisionTime *string
+	XWitanTime         *string
 }
 
 // GetFlatKeyResponse412Headers the declared response headers of an HTTP 412 response for GetFlatKey
@@ -2528,7 +2545,9 @@ type GetFlatKeyResponse412Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -2548,9 +2567,9 @@ type GetFlatKeyResponse struct {
 	// JSON403 the response for an HTTP 403 `application/json` response
 	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
-	JSON404 *V3Error
+	JSON404 *FlatReadError
 	// JSON410 the response for an HTTP 410 `application/json` response
-	JSON410 *V3Error
+	JSON410 *FlatReadError
 	// JSON412 the response for an HTTP 412 `application/json` response
 	JSON412 *FlatConflict
 	// JSONDefault the response for an HTTP default `application/json` response
@@ -2587,12 +2606,12 @@ func (r GetFlatKeyResponse) GetJSON403() *FlatForbidden {
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
-func (r GetFlatKeyResponse) GetJSON404() *V3Error {
+func (r GetFlatKeyResponse) GetJSON404() *FlatReadError {
 	return r.JSON404
 }
 
 // GetJSON410 returns the response for an HTTP 410 `application/json` response
-func (r GetFlatKeyResponse) GetJSON410() *V3Error {
+func (r GetFlatKeyResponse) GetJSON410() *FlatReadError {
 	return r.JSON410
 }
 
@@ -2698,7 +2717,9 @@ type PutFlatKeyResponse412Headers struct {
 	XWitanLease          *string
 	XWitanModRevision    *int64
 	XWitanRevision       *int64
+	XWitanRevisionTime   *string
 	XWitanTTL            *int64
+	XWitanTime           *string
 	XWitanVersion        *int64
 }
 
@@ -3021,12 +3042,26 @@ func ParseDeleteFlatKeysResponse(rsp *http.Response) (*DeleteFlatKeysResponse, e
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3100,14 +3135,14 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest V3Error
+		var dest FlatReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest V3Error
+		var dest FlatReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -3375,6 +3410,20 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers404 = &headers
 	case rsp.StatusCode == 410:
 		var headers GetFlatKeysResponse410Headers
@@ -3391,6 +3440,20 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 				return nil, err
 			}
 			headers.XWitanRevision = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers410 = &headers
 	case rsp.StatusCode == 412:
@@ -3430,12 +3493,26 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3590,12 +3667,26 @@ func ParseDeleteFlatKeyResponse(rsp *http.Response) (*DeleteFlatKeyResponse, err
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -3669,14 +3760,14 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest V3Error
+		var dest FlatReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest V3Error
+		var dest FlatReadError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -3944,6 +4035,20 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
+		}
 		response.Headers404 = &headers
 	case rsp.StatusCode == 410:
 		var headers GetFlatKeyResponse410Headers
@@ -3960,6 +4065,20 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 				return nil, err
 			}
 			headers.XWitanRevision = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		response.Headers410 = &headers
 	case rsp.StatusCode == 412:
@@ -3999,12 +4118,26 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
@@ -4252,12 +4385,26 @@ func ParsePutFlatKeyResponse(rsp *http.Response) (*PutFlatKeyResponse, error) {
 			}
 			headers.XWitanRevision = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Revision-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Revision-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanRevisionTime = &value
+		}
 		if values := rsp.Header.Values("X-Witan-TTL"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-TTL", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.XWitanTTL = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanTime = &value
 		}
 		if values := rsp.Header.Values("X-Witan-Version"); len(values) > 0 {
 			var value int64
