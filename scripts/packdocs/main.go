@@ -15,6 +15,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/openapi"
 )
 
 const repository = "https://github.com/witan-kv/witan"
@@ -65,6 +67,8 @@ func pack(source fs.FS, place layout, commit, dir string) (err error) {
 			text, err := fs.ReadFile(source, name)
 			if err == nil && path.Ext(name) == ".md" {
 				text, err = relink(source, place, commit, name, text)
+			} else if name == "openapi/openapi.yaml" {
+				text = []byte(openapi.YAML()) // with the version
 			}
 			if err != nil {
 				return err
