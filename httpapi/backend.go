@@ -75,7 +75,7 @@ type Users interface {
 // Membership lists and changes the members of the cluster. Changes fail with cluster's errors.
 type Membership interface {
 	// Members returns the desired membership, by ascending id. A member is listed from the moment
-	// its addition is committed until its removal is committed.
+	// its addition is committed until its removal has reached every group.
 	Members() []cluster.Member
 	// Leader returns the member that leads the cluster, if one is known.
 	Leader() (cluster.Member, bool)

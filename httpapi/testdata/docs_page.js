@@ -41,6 +41,7 @@ async function execute(operation, fields) {
 }
 
 async function run() {
+  (await until(() => document.getElementById("operations-tag-keys"))).click(); // sections begin closed
   const answers = [
     await execute("setKey", {}),
     await execute("createInOrder", {}),
