@@ -95,6 +95,7 @@ func TestLearnerWithWrongClockArchives(t *testing.T) {
 }
 
 func TestGainAndSnapshotBeginNewChains(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, SnapshotCount: 10})

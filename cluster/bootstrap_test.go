@@ -148,6 +148,7 @@ func TestAutoBootstrapsOnlyWithAllInitialMembers(t *testing.T) {
 
 // Two members that have lost their disks wait for the third, and join it after its recovery.
 func TestAutoWaitsForTheSurvivor(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareAuto(t, 4)
@@ -170,6 +171,7 @@ func TestAutoWaitsForTheSurvivor(t *testing.T) {
 // With state new, two emptied members found the cluster again. The survivor keeps apart from them,
 // and so does a recovery.
 func TestSecondBootstrapIsKeptApart(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for name, recorded := range map[string]bool{"this build": true, "an identity of an earlier release": false} {
 		t.Run(name, func(t *testing.T) {

@@ -84,6 +84,7 @@ func (c laggard) expectSnapshots(want int) {
 }
 
 func TestOneSnapshotIsEnoughAmidWrites(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for name, groups := range map[string]int{"voter": 1, "learner": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -107,6 +108,7 @@ func TestOneSnapshotIsEnoughAmidWrites(t *testing.T) {
 }
 
 func TestSlowFollowerNeedsNoSnapshot(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := startLaggard(t, 1, false)
@@ -143,6 +145,7 @@ func TestFetchedStoreNeedsNoSnapshot(t *testing.T) {
 
 // Any voter may be the leader by the time the snapshot is installed.
 func TestFollowerKeepsItsLogForAReceiver(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := startLaggard(t, 1, false)
@@ -185,6 +188,7 @@ func TestLogIsKeptDuringAnElection(t *testing.T) {
 }
 
 func TestBrokenTransferKeepsNoLog(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := startLaggard(t, 1, false)

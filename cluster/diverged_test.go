@@ -88,6 +88,7 @@ func expectRunning(t *testing.T, nodes ...*cluster.Node) {
 }
 
 func TestReturningMemberKeepsWhatTheMajorityLost(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := setBackMajority(t, func(c *clustertest.Cluster) { mustPut(t, c.Nodes[0], "/k", "lost") })
@@ -119,6 +120,7 @@ func TestReturningMemberKeepsWhatTheMajorityLost(t *testing.T) {
 
 // The majority writes nothing, so it never gets to the position of the member.
 func TestReturningMemberIsAheadOfTheMajority(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		group string
@@ -189,6 +191,7 @@ func TestStoreThatDiffersGetsNoEntries(t *testing.T) {
 }
 
 func TestLeaderThatDiffersStopsUnderWrites(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
@@ -237,6 +240,7 @@ func TestTwoMembersThatDifferOnlyAlert(t *testing.T) {
 }
 
 func TestOldDirectoryStaysRejected(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	// With one start since the copy, a leader misses entries, or else the table has that boot count. With
 	// more, the handshake fails.

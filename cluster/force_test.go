@@ -140,6 +140,7 @@ func TestForceNewClusterTwice(t *testing.T) {
 
 // The next start finishes an interrupted recovery, with or without the flag.
 func TestForceNewClusterInterrupted(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})

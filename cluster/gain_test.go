@@ -78,6 +78,7 @@ func TestClusterGainsAGroupWhenItsVersionRises(t *testing.T) {
 }
 
 func TestMemberThatWasDownGainsTheGroup(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})

@@ -26,6 +26,7 @@ func isolate(c *clustertest.Cluster, member int) {
 
 // Raft tries only one transfer in an election timeout, so the first choice must be right.
 func TestHandOverSkipsAMemberThatCannotLead(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for _, row := range []struct{ fault, leader string }{
 		{"stopped", "stops"}, {"cut off", "stops"}, {"stalled disk", "stops"}, {"stalled disk", "is removed"},

@@ -125,6 +125,7 @@ func TestMoveLeader(t *testing.T) {
 
 // A leader takes no writes while it waits for the target of a transfer to catch up.
 func TestNoLeadershipForLaggingMember(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})

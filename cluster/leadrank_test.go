@@ -109,9 +109,7 @@ func TestSlowLeaderStepsAside(t *testing.T) {
 }
 
 func TestSlowMembersKeepTheLead(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates minutes")
-	}
+	simtest.Long(t)
 	runRanked(t, 1, [3]leadrank.Priority{}, func(_ *testing.T, c *rankedCluster) {
 		c.write(30*time.Second, func(int) bool { return true })
 		c.expectMoves("", 0)
@@ -122,6 +120,7 @@ func TestSlowMembersKeepTheLead(t *testing.T) {
 }
 
 func TestLeaderPriority(t *testing.T) {
+	simtest.Long(t)
 	runRanked(t, 2, [3]leadrank.Priority{1, 0, -1}, func(t *testing.T, c *rankedCluster) {
 		c.awaitLeader(0)
 		time.Sleep(5 * time.Second)
@@ -146,9 +145,7 @@ func TestLeaderPriority(t *testing.T) {
 }
 
 func TestLaggingMemberGetsNoLead(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates half a minute")
-	}
+	simtest.Long(t)
 	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {
 		letLeadAll(t, c.Nodes[0])
 		poll.Until(t, "m0 leads the meta group", c.Nodes[0].LeadMeta)

@@ -111,6 +111,7 @@ func TestStalledStoreBoundsAFollowersMemory(t *testing.T) {
 
 // The first value stays below the 8 MiB at which the follower takes no more entries. Both exceed raft's 16 MiB.
 func TestStalledStoreStopsNoWrites(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})

@@ -244,6 +244,7 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 
 // Raft would pause all writes for eight election timeouts when a follower holds too many entries.
 func TestSlowFollowerStopsNoWrites(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})

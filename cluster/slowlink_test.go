@@ -88,6 +88,7 @@ func TestStalledLeaderIsNotAnnounced(t *testing.T) {
 
 // Raft sends the next append of 512 KiB only with a new entry, or when a heartbeat has had its response.
 func TestMemberOfAnIdleClusterCatchesUpAtOnce(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for groups, link := range map[int]simtest.Link{1: {}, 4: {BytesPerSecond: 32 << 20, Delay: 5 * time.Millisecond}} {
 		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
@@ -119,6 +120,7 @@ func TestMemberOfAnIdleClusterCatchesUpAtOnce(t *testing.T) {
 // Of two survivors that stand within a round trip, each would vote for itself, and both would wait for a new timeout.
 // Each group draws its own timeouts, so many groups make that likely.
 func TestSurvivorsDoNotSplitTheirVotes(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for _, delay := range []time.Duration{time.Millisecond, 75 * time.Millisecond} { // four round trips, for connecting and asking, are less than a timeout
 		t.Run(delay.String(), func(t *testing.T) {
@@ -148,6 +150,7 @@ func TestSurvivorsDoNotSplitTheirVotes(t *testing.T) {
 
 // Each write makes raft send the next append to a member that lags, however many are waiting for its link.
 func TestCatchingUpOnASlowLinkAmidWrites(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for name, stopped := range map[string][]int{"beside a quorum": nil, "for the quorum": {1}} {
 		t.Run(name, func(t *testing.T) {

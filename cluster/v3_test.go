@@ -97,6 +97,7 @@ func TestV3SaysWhatItWaitsFor(t *testing.T) {
 }
 
 func TestLostV3StoreIsRebuilt(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})

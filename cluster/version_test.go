@@ -29,6 +29,7 @@ func TestVersionsOf(t *testing.T) {
 // A cluster keeps the version that it claimed at its bootstrap, whatever becomes of its members and data.
 // One that is bootstrapped at cluster version 1 stands for one of an earlier release.
 func TestClaimedVersionIsKept(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for want, held := range map[string]int{etcdversion.V2: 1, etcdversion.V3: 0} {
 		t.Run(want, func(t *testing.T) {

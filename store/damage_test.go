@@ -51,6 +51,9 @@ func bitRots() []bitRot {
 // ErrDamaged or the unchanged content.
 func TestBitRot(t *testing.T) {
 	for _, killed := range []bool{true, false} {
+		if testing.Short() && !killed {
+			break
+		}
 		o, whole, hash := populated(t, killed)
 		files, err := os.ReadDir(filepath.Join(o.Dir, "db-1"))
 		if err != nil {

@@ -53,6 +53,15 @@ func Run(t *testing.T, test func(t *testing.T)) {
 	})
 }
 
+// Long skips a test under -short. It is for a rare case that takes about a second of CPU time or more, so that
+// make test stays within five minutes on a new machine. make race runs the test.
+func Long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("it is a long simulation, and -short is set")
+	}
+}
+
 // Of returns the World of a test, or nil if it runs in real time.
 func Of(tb testing.TB) *World {
 	found, _ := worlds.Load(tb)
