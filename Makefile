@@ -175,16 +175,17 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: generated check-source check-processes race-short race ## run all checks that a change must pass, beside make test
+check: generated check-source check-processes check-torture race-short race ## run all checks that a change must pass, beside make test
 
 # These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
 check-source: fmt shellcheck console lint lint-modules spec compile-race
 
 # The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
-.PHONY: check-processes
-check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
-check-processes: e2e test-large conformance v3test torture
+.PHONY: check-processes check-torture
+check-processes check-torture: export BUILD_FLAGS := $(QUICK_GCFLAGS)
+check-processes: e2e test-large conformance v3test
+check-torture: torture
 
 .PHONY: long
 long: actionlint kubernetes deploytest firefox deadclients drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
