@@ -38,14 +38,8 @@ func (h *Handler) Log(shard, index uint64) (last, term uint64, ok bool) {
 	if !h.Life.Reached(lifecycle.StartingReplicas) {
 		return 0, 0, false
 	}
-	log, err := h.Groups.Host.GetLogReader(shard)
-	if err != nil {
-		return 0, 0, false
-	}
-	if _, last = log.GetRange(); index <= last {
-		term, _ = log.Term(index) // 0 if it is gone
-	}
-	return last, term, true
+	last, term, err := h.Groups.Host.Term(shard, index)
+	return last, term, err == nil
 }
 
 // Votes implements peer.Replicas.

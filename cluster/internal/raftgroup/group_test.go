@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -158,6 +160,39 @@ func TestLogIsCutDespiteRestarts(t *testing.T) {
 		run(boot + 1)
 		must(t, st.Flush())
 	}
+}
+
+// The compaction and the peer port read the log until after it is closed. An unguarded read is a data race,
+// or meets a closed Pebble, which panics.
+func TestLogIsReadDuringClose(t *testing.T) {
+	m := newMember(t, 1, "")
+	stop := m.start(t, t.TempDir())
+	m.do(t, put(0))
+	_, last := m.store.Position()
+	var closed atomic.Bool
+	var wg sync.WaitGroup
+	for name, succeeds := range map[string]func() bool{
+		"FirstIndex": func() bool { _, err := m.Host.FirstIndex(m.Shard); return err == nil },
+		"Tail":       func() bool { _, _, err := m.Host.Tail(m.Shard, last, 0, 0); return err == nil },
+		"Term":       func() bool { _, term, _ := m.Host.Term(m.Shard, last); return term > 0 },
+		"SkipEmpty":  func() bool { return m.Host.SkipEmpty(m.Shard, 0, last) > 0 },
+	} {
+		if !succeeds() {
+			t.Errorf("%s fails on an open log", name)
+		}
+		wg.Go(func() {
+			for !closed.Load() {
+				succeeds()
+				runtime.Gosched()
+			}
+			if succeeds() {
+				t.Errorf("%s reads a closed log", name)
+			}
+		})
+	}
+	stop()
+	closed.Store(true)
+	wg.Wait()
 }
 
 func TestRestoredGroupDropsLogStart(t *testing.T) {

@@ -27,10 +27,6 @@ func (g *Group) DropLogStart(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, replica.ErrTimeout)
 	defer cancel()
-	log, err := g.Host.GetLogReader(g.Shard)
-	if err != nil {
-		return err
-	}
 	ticker := time.NewTicker(compactionPoll)
 	defer ticker.Stop()
 	// Dragonboat assumes that a replica which has applied no command is empty, and does not install
@@ -41,8 +37,8 @@ func (g *Group) DropLogStart(ctx context.Context) error {
 		}
 	}
 	for {
-		if first, _ := log.GetRange(); first > 1 {
-			return nil
+		if first, err := g.Host.FirstIndex(g.Shard); err != nil || first > 1 {
+			return err
 		}
 		// ErrRejected means that the snapshot exists already. The log is compacted a little later.
 		_, err := g.Host.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true})

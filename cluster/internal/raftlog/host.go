@@ -14,12 +14,11 @@ import (
 // Host is a dragonboat.NodeHost on a member's raft log. It may be closed while it is in use.
 //
 // Dragonboat checks for "closed" at the start of a request and uses its engine at the end, and its
-// Close sets the engine to nil. A request that overlaps Close can therefore crash the process. The
-// request methods that witan uses are wrapped here, and return dragonboat.ErrClosed once Close has
-// begun.
+// Close sets the engine and the log to nil. A call that overlaps Close can therefore crash the process.
+// So the NodeHost is not embedded: each method that witan uses is wrapped, and returns
+// dragonboat.ErrClosed once Close has begun.
 type Host struct {
-	*dragonboat.NodeHost
-
+	raft    *dragonboat.NodeHost
 	cfg     Config
 	dir     string // the raft directory, as an absolute path
 	log     *highWaterLog
@@ -43,7 +42,7 @@ func (h *Host) Close() (err error) {
 			err = fmt.Errorf("cluster: close the raft log: %v", p)
 		}
 	}()
-	h.NodeHost.Close()
+	h.raft.Close()
 	return nil
 }
 
@@ -77,38 +76,63 @@ func (h *Host) wait(ctx context.Context, f func(context.Context) error) error {
 
 // GetNodeHostInfo returns nil when the host is closed, as Dragonboat's does.
 func (h *Host) GetNodeHostInfo(o dragonboat.NodeHostInfoOption) (info *dragonboat.NodeHostInfo) {
-	_ = h.call(func() error { info = h.NodeHost.GetNodeHostInfo(o); return nil })
+	_ = h.call(func() error { info = h.raft.GetNodeHostInfo(o); return nil })
 	return info
+}
+
+// readRunning calls read with the log of a running replica. read must not keep the log.
+func (h *Host) readRunning(shard uint64, read func(dragonboat.ReadonlyLogReader) error) error {
+	return h.call(func() error {
+		log, err := h.raft.GetLogReader(shard)
+		if err != nil {
+			return err
+		}
+		return read(log)
+	})
+}
+
+// GetNoOPSession returns the session for a group's proposals. It uses nothing that Close changes.
+func (h *Host) GetNoOPSession(shard uint64) *client.Session { return h.raft.GetNoOPSession(shard) }
+
+// GetLeaderID returns the leader of a group. ok is false if the replica knows none.
+func (h *Host) GetLeaderID(shard uint64) (leader, term uint64, ok bool, err error) {
+	err = h.call(func() error { leader, term, ok, err = h.raft.GetLeaderID(shard); return err })
+	return leader, term, ok, err
+}
+
+// StopShard stops the replica of one group, and leaves the others running.
+func (h *Host) StopShard(shard uint64) error {
+	return h.call(func() error { return h.raft.StopShard(shard) })
 }
 
 // Propose submits an entry and does not wait for the result.
 func (h *Host) Propose(s *client.Session, entry []byte, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
-	err = h.call(func() error { rs, err = h.NodeHost.Propose(s, entry, timeout); return err })
+	err = h.call(func() error { rs, err = h.raft.Propose(s, entry, timeout); return err })
 	return rs, err
 }
 
 // ReadIndex starts a linearizable read and does not wait for the result.
 func (h *Host) ReadIndex(shard uint64, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
-	err = h.call(func() error { rs, err = h.NodeHost.ReadIndex(shard, timeout); return err })
+	err = h.call(func() error { rs, err = h.raft.ReadIndex(shard, timeout); return err })
 	return rs, err
 }
 
 // RequestLeaderTransfer asks the leader of a group to hand over to target. It does not wait.
 func (h *Host) RequestLeaderTransfer(shard, target uint64) error {
-	return h.call(func() error { return h.NodeHost.RequestLeaderTransfer(shard, target) })
+	return h.call(func() error { return h.raft.RequestLeaderTransfer(shard, target) })
 }
 
 // SyncPropose submits an entry and waits until it is applied locally. Like all Sync methods, it
 // needs a context with a deadline.
 func (h *Host) SyncPropose(ctx context.Context, s *client.Session, entry []byte) (r statemachine.Result, err error) {
-	err = h.wait(ctx, func(ctx context.Context) error { r, err = h.NodeHost.SyncPropose(ctx, s, entry); return err })
+	err = h.wait(ctx, func(ctx context.Context) error { r, err = h.raft.SyncPropose(ctx, s, entry); return err })
 	return r, err
 }
 
 // SyncRequestSnapshot takes a snapshot of the local replica and returns its raft index.
 func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonboat.SnapshotOption) (index uint64, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error {
-		index, err = h.NodeHost.SyncRequestSnapshot(ctx, shard, o)
+		index, err = h.raft.SyncRequestSnapshot(ctx, shard, o)
 		return err
 	})
 	return index, err
@@ -116,27 +140,27 @@ func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonbo
 
 // SyncGetShardMembership reads the raft configuration of a group linearizably.
 func (h *Host) SyncGetShardMembership(ctx context.Context, shard uint64) (m *dragonboat.Membership, err error) {
-	err = h.wait(ctx, func(ctx context.Context) error { m, err = h.NodeHost.SyncGetShardMembership(ctx, shard); return err })
+	err = h.wait(ctx, func(ctx context.Context) error { m, err = h.raft.SyncGetShardMembership(ctx, shard); return err })
 	return m, err
 }
 
 // SyncRequestAddNonVoting adds a learner, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestAddNonVoting(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
-		return h.NodeHost.SyncRequestAddNonVoting(ctx, shard, member, target, change)
+		return h.raft.SyncRequestAddNonVoting(ctx, shard, member, target, change)
 	})
 }
 
 // SyncRequestAddReplica adds or promotes a voter, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestAddReplica(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
-		return h.NodeHost.SyncRequestAddReplica(ctx, shard, member, target, change)
+		return h.raft.SyncRequestAddReplica(ctx, shard, member, target, change)
 	})
 }
 
 // SyncRequestDeleteReplica removes a replica, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestDeleteReplica(ctx context.Context, shard, member, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
-		return h.NodeHost.SyncRequestDeleteReplica(ctx, shard, member, change)
+		return h.raft.SyncRequestDeleteReplica(ctx, shard, member, change)
 	})
 }

@@ -43,8 +43,8 @@ func Open(c Config) (*Host, error) {
 	h := &Host{cfg: c, dir: dir}
 	openLogs.Store(dir, &h.cfg)
 	openHosts.Add(1)
-	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
-	if err == nil && h.NodeHost == nil { // after a panic inside (docs/internals/libraries.md §0.11)
+	h.raft, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
+	if err == nil && h.raft == nil { // after a panic inside (docs/internals/libraries.md §0.11)
 		err = errors.New("it failed without saying why; the log above may tell")
 	}
 	if err != nil {

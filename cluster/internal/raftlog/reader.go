@@ -45,7 +45,7 @@ func (h *Host) ReadLog(r datadir.Replica) (*Log, error) {
 func (h *Host) readLog(shard uint64) (_ *Log, err error) {
 	defer recoverDamage(&err)
 	self := h.cfg.Identity.MemberID
-	if !h.HasNodeInfo(shard, self) {
+	if !h.raft.HasNodeInfo(shard, self) {
 		return &Log{}, nil
 	}
 	snapshot, err := h.log.GetSnapshot(shard, self)

@@ -16,30 +16,36 @@ const (
 )
 
 // FirstIndex returns the index of the oldest entry that a running replica can still send.
-func (h *Host) FirstIndex(shard uint64) (uint64, error) {
-	log, err := h.GetLogReader(shard)
-	if err != nil {
-		return 0, err
-	}
-	first, _ := log.GetRange()
-	return first, nil
+func (h *Host) FirstIndex(shard uint64) (first uint64, err error) {
+	err = h.readRunning(shard, func(log dragonboat.ReadonlyLogReader) error { first, _ = log.GetRange(); return nil })
+	return first, err
+}
+
+// Term returns the last index of a running replica's log, and the term of the entry at index, or 0 if the log lacks it.
+func (h *Host) Term(shard, index uint64) (last, term uint64, err error) {
+	err = h.readRunning(shard, func(log dragonboat.ReadonlyLogReader) error {
+		if _, last = log.GetRange(); index <= last {
+			term, _ = log.Term(index)
+		}
+		return nil
+	})
+	return last, term, err
 }
 
 // SkipEmpty returns how far a running replica has got whose state machine has applied the entry applied.
 // The committed entries behind that one count until the next command: those of elections and of changes of
 // members never reach a state machine.
 func (h *Host) SkipEmpty(shard, applied, commit uint64) uint64 {
-	log, err := h.GetLogReader(shard)
-	if err != nil {
-		return applied
-	}
-	first, _ := log.GetRange()
-	for applied = max(applied, first-1); applied < commit; applied++ {
-		next, err := log.Entries(applied+1, applied+2, math.MaxUint64)
-		if err != nil || len(next) == 0 || !next[0].IsEmpty() && !next[0].IsConfigChange() {
-			break
+	_ = h.readRunning(shard, func(log dragonboat.ReadonlyLogReader) error {
+		first, _ := log.GetRange()
+		for applied = max(applied, first-1); applied < commit; applied++ {
+			next, err := log.Entries(applied+1, applied+2, math.MaxUint64)
+			if err != nil || len(next) == 0 || !next[0].IsEmpty() && !next[0].IsConfigChange() {
+				break
+			}
 		}
-	}
+		return nil
+	})
 	return applied
 }
 
@@ -47,10 +53,14 @@ func (h *Host) SkipEmpty(shard, applied, commit uint64) uint64 {
 // entry last, and all entries after entry after. It returns the index of the entry before that end,
 // and the end's size. If the log is too short for that, the end is the whole log.
 func (h *Host) Tail(shard, last, after uint64, bytes int64) (before uint64, size int64, err error) {
-	log, err := h.GetLogReader(shard)
-	if err != nil {
-		return 0, 0, err
-	}
+	err = h.readRunning(shard, func(log dragonboat.ReadonlyLogReader) error {
+		before, size, err = findTail(log, last, after, bytes)
+		return err
+	})
+	return before, size, err
+}
+
+func findTail(log dragonboat.ReadonlyLogReader, last, after uint64, bytes int64) (before uint64, size int64, _ error) {
 	first, _ := log.GetRange()
 	for before = last; before >= first; {
 		from := before - min(tailChunk-1, before-first)

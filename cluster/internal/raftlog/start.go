@@ -17,7 +17,7 @@ func (h *Host) StartMetaGroup(machine sm.CreateStateMachineFunc) error {
 	if err != nil {
 		return err
 	}
-	if err := h.StartReplica(members, join, machine, h.cfg.replicaConfig(r)); err != nil {
+	if err := h.raft.StartReplica(members, join, machine, h.cfg.replicaConfig(r)); err != nil {
 		return fmt.Errorf("cluster: start the meta group: %w", err)
 	}
 	return nil
@@ -48,7 +48,7 @@ func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.
 		if last := min(h.cfg.Applied(r.Shard), log.Commit); log.Exists && last >= log.First {
 			h.replay.replays.Store(r.Shard, replay{last, skipped})
 		}
-		if err := h.StartOnDiskReplica(members, join, machine, cfg); err != nil {
+		if err := h.raft.StartOnDiskReplica(members, join, machine, cfg); err != nil {
 			return fmt.Errorf("cluster: start group %s: %w", r.Name(), err)
 		}
 		return nil
@@ -73,7 +73,7 @@ func (h *Host) initialMembers(r datadir.Replica) (members map[uint64]dragonboat.
 
 // hasLog reports whether a replica has a log. A missing log is an error if it has run before.
 func (h *Host) hasLog(r datadir.Replica) (bool, error) {
-	exists := h.HasNodeInfo(r.Shard, h.cfg.Identity.MemberID)
+	exists := h.raft.HasNodeInfo(r.Shard, h.cfg.Identity.MemberID)
 	if !exists && r.Started {
 		if err := h.log.checkEmptied(r.Shard); err != nil {
 			return false, h.damaged("the raft log of group "+r.Name(), err)
