@@ -33,6 +33,7 @@ type chainFiles struct {
 	bases, pieces []Name         // by Seq
 	extent        Span           // of all files, usable or not
 	progress      uint64         // the highest of those files
+	history       int            // from 1 if the founding was set back, or else 0
 	bad           map[Name]error // the files that a replay has found unusable
 }
 
@@ -123,54 +124,6 @@ func (run replayRun) spans() (spans []Span) {
 		}
 	}
 	return spans
-}
-
-// founding has the chains of one history of one cluster, in the order of readCatalog.
-type founding []*chainFiles
-
-// splitFoundings groups chains by their founding, the oldest first.
-func splitFoundings(chains []*chainFiles) []founding {
-	byID := map[string]founding{}
-	for _, c := range chains {
-		id := founding{c}.id()
-		byID[id] = append(byID[id], c)
-	}
-	return slices.SortedFunc(maps.Values(byID), func(a, b founding) int {
-		return cmp.Or(a.extent().From.Compare(b.extent().From), cmp.Compare(a.id(), b.id()))
-	})
-}
-
-// id names the founding as its folders do.
-func (f founding) id() string { return fmt.Sprintf("%x_%s", f[0].ClusterID, f[0].Founding) }
-
-func (f founding) members() (names []string) {
-	for _, c := range f {
-		names = append(names, c.Member)
-	}
-	return slices.Compact(names)
-}
-
-func (f founding) extent() Span {
-	var all []Span
-	for _, c := range f {
-		all = append(all, c.extent)
-	}
-	all = mergeSpans(all)
-	return Span{all[0].From, all[len(all)-1].To}
-}
-
-// undone returns the earlier chain of c's member if that has changes which c lacks, or else nil. The cluster was then
-// set back, as to a snapshot of its disks, and has used the same indexes again.
-func (f founding) undone(c *chainFiles) *chainFiles {
-	for _, earlier := range f {
-		if earlier.Member == c.Member && earlier.Number < c.Number && len(earlier.bases) > 0 {
-			if len(c.bases) > 0 && c.bases[0].Progress < earlier.progress {
-				return earlier
-			}
-			break
-		}
-	}
-	return nil
 }
 
 // runs returns all runs, in the order in which a replay prefers them.

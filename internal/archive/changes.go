@@ -33,7 +33,6 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 		return fmt.Errorf("the archive has nothing of that time, only %s", r.formatSpan(all))
 	}
 	r.warnOfLateTimes(f, within)
-	var previous *chainFiles
 	var lost []replayRun
 	seen := map[int]uint64{} // the last raft index of each group, because chains overlap
 	apply := func(s State, record *Record) error {
@@ -52,11 +51,6 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 	end := slices.MinFunc([]time.Time{within.To, f.extent().To}, time.Time.Compare)
 	for at := within.From; !at.After(end); {
 		run, last := f.leg(at, end)
-		if run != nil && run.chain != previous {
-			if previous = run.chain; f.undone(run.chain) != nil {
-				clear(seen)
-			}
-		}
 		if run == nil {
 			if !at.IsZero() {
 				r.warnf("the archive cannot list the changes from %s", r.formatSpan(Span{at.Round(time.Millisecond), last.Round(time.Millisecond)}))

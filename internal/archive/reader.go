@@ -58,17 +58,10 @@ func (r *Reader) Open(ctx context.Context) error {
 	}
 	all := splitFoundings(chains)
 	r.foundings = slices.DeleteFunc(slices.Clone(all), func(f founding) bool {
-		return !strings.HasPrefix(f.id(), r.Founding) && !strings.HasPrefix(f[0].Founding, r.Founding)
+		return !strings.HasPrefix(f.id(), r.Founding) && !strings.Contains(f.id(), "_"+r.Founding)
 	})
 	if len(r.foundings) == 0 {
 		return fmt.Errorf("the archive has no founding %q; it has:%s", r.Founding, r.listFoundings(all))
-	}
-	for _, f := range r.foundings {
-		for _, c := range f {
-			if earlier := f.undone(c); earlier != nil {
-				r.warnf("member %q was set back to older data: the moments from %s on lack changes that %s has", c.Member, r.format(c.bases[0].To), r.format(earlier.extent.To))
-			}
-		}
 	}
 	return nil
 }
@@ -95,7 +88,7 @@ func (r *Reader) chooseFounding(s Span) (founding, error) {
 	})
 	if len(found) != 1 {
 		return nil, fmt.Errorf("the archive holds several histories, and the time does not single one out. "+
-			"Each restore, recovery or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
+			"Each restore, recovery, start from older disks or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
 	}
 	r.warnf("the archive holds several histories, and only %s has that time:%s", found[0].id(), r.listFoundings(r.foundings))
 	return found[0], nil

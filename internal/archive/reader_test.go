@@ -135,7 +135,6 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..B..", "at 3", "FAILED @3 …the first moment that can is @4"},
 		{"a f 1|B..B..", "at 25", "FAILED @25 is after the end…@4 to @24…latest"},
 		{"a f 1|B.,a f 2|   B.", "at 10", "FAILED …gap…@8 and @16"},
-		{"a f 1|B.....,a f 2| B.", "at latest", "[…set back…from @8 on lack changes that @24 has] a:8-12"},
 
 		{"a f 1|B.x..", "at 8", "a:4-8"},
 		{"a f 1|B.x..", "at 9", "FAILED …0003-…cut off; the last moment before it is @8 …"},
@@ -168,6 +167,17 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several histories…"},
 		{"a f 1|Bx.,b e 1|B..", "at 8 f", "FAILED …damaged…"},
 		{"a f 1|B..", "at 8 d", `FAILED the archive has no founding "d"…`},
+
+		// The cluster was set back to a snapshot of its disks, and has used the same indexes again.
+		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest", "FAILED …--founding c_f.01 @0 to @24…--founding c_f.02 @28 to @36…"},
+		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest f.01", "a:4-24"},
+		{"a f 1|B.....,a f 2|>>>>>>>B.", "at 20", `[…only c_f.01…saved by ["a"]] a:4-20`},
+		{"a f 1|B.....,a f 2|>>>>>>>B.", "changes 33 34", "[…only c_f.02…] a33 a34"},
+		{"a f 1|B.....,a f 2| B.", "at latest c_f.02", "a:8-12"},
+		{"a f 1|B..,a f 2|>>>>>>>B.,b f 1|B.....", "at latest c_f.01", "b:4-24"},
+		{"a f 1|B..,a f 2|>>>>>>>B.,b f 1|B.....", "at latest c_f.02", "a:32-36"},
+		{"a f 1|B..,a f 2|>>>>>>>B.,b f 1|B..,b f 2|>>>>B.......", "at latest c_f.02", "b:20-48"},
+		{"a f 1|B..,a f 2|>>>>B..,a f 3|>>>>>>>>B.", "at latest c_f.03", "a:36-40"},
 
 		{"a f 1|B..B.~.", "verify", "…pieces: 7 can be restored: @4 to @20 can be restored: @24 to @28"},
 		{"a f 1|B.x.B.", "verify", "…@4 to @8 can be restored: @20 to @24 FAILED …0003-…before it is @8"},
