@@ -65,13 +65,20 @@ func (d *differ) add(old treefile.Node) error {
 	return nil
 }
 
+// ttlSlack is the seconds by which a TTL may run down between the reads of two trees.
+const ttlSlack = 10
+
 // expireAlike reports whether two nodes have the same lease. Without leases, a node with a TTL is always
-// written, unless both trees have the very same version of it. A directory keeps its index when it gets or loses a TTL.
+// written, unless both trees have the very same version of it. A directory keeps its index when its TTL changes, so the
+// wanted directory a is also written if b would expire sooner.
 func expireAlike(a, b treefile.Node) bool {
 	if a.Lease != 0 || b.Lease != 0 {
 		return a.Lease == b.Lease
 	}
-	return a.TTL+b.TTL == 0 || a.TTL > 0 && b.TTL > 0 && a.Index == b.Index
+	if a.TTL == 0 || b.TTL == 0 {
+		return a.TTL == b.TTL
+	}
+	return a.Index == b.Index && (!a.Dir || a.TTL <= b.TTL+ttlSlack)
 }
 
 func (d *differ) plan() *Plan {
