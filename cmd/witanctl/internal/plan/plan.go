@@ -69,8 +69,7 @@ func (d *differ) add(old treefile.Node) error {
 const ttlSlack = 10
 
 // expireAlike reports whether two nodes have the same lease. Without leases, a node with a TTL is always
-// written, unless both trees have the very same version of it. A directory keeps its index when its TTL changes, so the
-// wanted directory a is also written if b would expire sooner.
+// written, unless both trees have the very same version of it. A directory keeps its index when its TTL changes.
 func expireAlike(a, b treefile.Node) bool {
 	if a.Lease != 0 || b.Lease != 0 {
 		return a.Lease == b.Lease
@@ -78,7 +77,7 @@ func expireAlike(a, b treefile.Node) bool {
 	if a.TTL == 0 || b.TTL == 0 {
 		return a.TTL == b.TTL
 	}
-	return a.Index == b.Index && (!a.Dir || a.TTL <= b.TTL+ttlSlack)
+	return a.Index == b.Index && (!a.Dir || max(a.TTL-b.TTL, b.TTL-a.TTL) <= ttlSlack)
 }
 
 func (d *differ) plan() *Plan {
