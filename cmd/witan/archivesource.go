@@ -66,8 +66,8 @@ func (a *archiveSource) replay(ctx context.Context, at time.Time, scratch string
 		return err
 	})
 	if err == nil {
-		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %x_%s\n",
-			moment.Format(got.At, time.Local), got.Entries, got.Member, got.ClusterID, got.Founding)
+		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %s\n",
+			moment.Format(got.At, time.Local), got.Entries, got.Member, got.History)
 	}
 	return got, err
 }

@@ -60,6 +60,19 @@ func (f founding) wasSetBack(c *chainFiles) bool {
 	return previous >= 0 && len(c.bases) > 0 && c.bases[0].Progress < f[previous].progress
 }
 
+// outOfOrder returns two chains of which the later has less progress, or nil. Between different members, the names of
+// the files cannot tell a set-back from a wrong clock, so such chains stay in one history.
+func (f founding) outOfOrder() (earlier, later *chainFiles) {
+	for _, later := range f {
+		for _, earlier := range f {
+			if len(later.bases) > 0 && later.bases[0].Progress < earlier.progress && later.extent.From.Sub(earlier.extent.To) > clockTolerance {
+				return earlier, later
+			}
+		}
+	}
+	return nil, nil
+}
+
 // endsBefore trusts clocks only between different members.
 func (c *chainFiles) endsBefore(other *chainFiles) bool {
 	if c.Member == other.Member {

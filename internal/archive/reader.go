@@ -63,6 +63,12 @@ func (r *Reader) Open(ctx context.Context) error {
 	if len(r.foundings) == 0 {
 		return fmt.Errorf("the archive has no founding %q; it has:%s", r.Founding, r.listFoundings(all))
 	}
+	for _, f := range r.foundings {
+		if earlier, later := f.outOfOrder(); later != nil {
+			r.warnf("%s begins after %s ends, but lacks some of its changes. Either a clock was wrong, or the cluster was set back to older disks. "+
+				"After a set-back these are two histories: move the folders of the unwanted history out of the archive", later.Folder(), earlier.Folder())
+		}
+	}
 	return nil
 }
 

@@ -16,6 +16,7 @@ const tipSlack = 5 * time.Second
 // Replayed is the result of Reader.Replay.
 type Replayed struct {
 	Chain
+	History  string    // as Reader.Founding selects it
 	At       time.Time // never Latest
 	Entries  int       // the records that were read after the base
 	Index    uint64    // of v2
@@ -34,7 +35,7 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 		if !ok {
 			return Replayed{}, errors.Join(append(plan.faults, r.unavailable(f, at))...)
 		}
-		result := Replayed{Chain: plan.run.base.Chain, At: plan.at}
+		result := Replayed{Chain: plan.run.base.Chain, History: f.id(), At: plan.at}
 		err := r.play(ctx, plan.run, plan.at, func(s State, record *Record) error {
 			result.Entries++
 			return s.Apply(record, "", nil)
@@ -133,7 +134,7 @@ func (r *Reader) warnOfClocks(f founding, p *replayPlan) {
 	}
 	for _, c := range f {
 		if !p.behind && slices.ContainsFunc(c.pieces, contradicts) {
-			r.warnf("a clock was wrong: %s and %s put these changes at different times. The first was used; to use the second, move the first out of the archive",
+			r.warnf("a clock was wrong, or the cluster was set back: %s and %s put these changes at different times. The first was used; to use the second, move the first out of the archive",
 				p.run.chain.Folder(), c.Folder())
 			return
 		}
