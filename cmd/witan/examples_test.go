@@ -24,7 +24,7 @@ func TestReadme(t *testing.T) {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	p := startProcess(t, t.TempDir())
-	real := strings.NewReplacer("http://127.0.0.1:2379", p.url, "date +%T", "date +%FT%T.%N%:z") // the test types faster than a reader
+	real := strings.NewReplacer("http://127.0.0.1:2379", p.url, "date +%T", "date +%FT%T%:z") // the test may run at midnight
 	typeIntoShell(t, all, real.Replace, []string{pathWithWitanctl(t), "WITANCTL_ENDPOINTS=" + p.url})
 }
 

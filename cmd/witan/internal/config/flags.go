@@ -64,7 +64,7 @@ type Config struct {
 	StrictReconfig    bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
 	ForceNewCluster   bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
 	MaxLearners       int  `flag:"max-learners" alias:"experimental-max-learners" default:"-1" validate:"min=-1" help:"refuse to add a learner when there are so many, -1 for no limit"`
-	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
+	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release; 0 means no limit"`
 
 	V3   V3
 	GRPC GRPC
