@@ -77,3 +77,27 @@ func TestEveryDamageIsDetected(t *testing.T) {
 		}
 	}
 }
+
+// The input is one frame, and gets right checksums: random bytes would never pass them.
+func FuzzPiece(f *testing.F) {
+	f.Add(byte(frameEntry), make([]byte, entryHead+1))
+	f.Add(byte(frameUsers), []byte(`12345678{"v2":"djI=","unified":true}`))
+	f.Fuzz(func(t *testing.T, kind byte, payload []byte) {
+		var file bytes.Buffer
+		w := newFrameWriter(&file, Name{})
+		if err := errors.Join(w.frame(kind, nil, payload), w.finish()); err != nil {
+			t.Fatal(err)
+		}
+		records, err := ReadPiece(bytes.NewReader(file.Bytes()), Name{})
+		if err != nil {
+			return
+		}
+		var again bytes.Buffer
+		if err := WritePiece(&again, Name{}, records); err != nil || len(records) != 1 {
+			t.Fatalf("%d records, %v", len(records), err)
+		}
+		if kind == frameEntry && !bytes.Equal(again.Bytes(), file.Bytes()) { // JSON has several spellings
+			t.Errorf("read %q, and wrote %q", &file, &again)
+		}
+	})
+}
