@@ -22,8 +22,12 @@ func (l *Limiter) LeaveCall(rt *route.Route, remote string) {
 	l.release(remote, holdings(rt.Streams, rt.Waits != route.Never))
 }
 
-// OpenWatch counts a watch of an unknown client; see StreamOf for others. Unless it rejects the watch, CloseWatch must follow.
+// OpenWatch counts a watch of an unknown client. Unless it rejects the watch, CloseWatch must follow.
+//
+// Deprecated: Use [Limiter.StreamOf], which counts the watch for its client.
 func (l *Limiter) OpenWatch() *apierror.Error { return l.admit("", tally{watches: 1}) }
 
 // CloseWatch ends what OpenWatch has begun.
+//
+// Deprecated: Use [Limiter.StreamOf].
 func (l *Limiter) CloseWatch() { l.release("", tally{watches: 1}) }

@@ -13,8 +13,9 @@ import (
 const RetryAfter = "5"
 
 // WriteError responds with an error in the format of /v2/keys (docs/internals/v2-contract.md §3.1).
-// It remains for programs that were written against a release, and is this package's only use of
-// package store.
+// It is this package's only use of package store.
+//
+// Deprecated: The server does not use it. It remains for programs that were written against a release.
 func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 	(&reply.V2Error{Status: status, Code: apierror.V2Code(e.Code), Cause: e.Cause, Index: e.Index}).Write(w)
 }

@@ -22,4 +22,6 @@ func OnDisconnect(r *http.Request, cancel func()) (stop func()) {
 }
 
 // IsTrial reports false: no request is served twice.
+//
+// Deprecated: Remove the call.
 func IsTrial(http.ResponseWriter) bool { return false }
