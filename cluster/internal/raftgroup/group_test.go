@@ -177,9 +177,7 @@ func TestLogIsReadDuringClose(t *testing.T) {
 		"Term":       func() bool { _, term, _ := m.Host.Term(m.Shard, last); return term > 0 },
 		"SkipEmpty":  func() bool { return m.Host.SkipEmpty(m.Shard, 0, last) > 0 },
 	} {
-		if !succeeds() {
-			t.Errorf("%s fails on an open log", name)
-		}
+		poll.Until(t, name+" reads the open log", succeeds) // Dragonboat may apply an entry before its reader has it
 		wg.Go(func() {
 			for !closed.Load() {
 				succeeds()
