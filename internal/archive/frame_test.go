@@ -101,3 +101,22 @@ func FuzzPiece(f *testing.F) {
 		}
 	})
 }
+
+// The input is a header and one snapshot, and gets right checksums.
+func FuzzBase(f *testing.F) {
+	f.Add([]byte(`{"program":"0.5.0","stores":[{"groups":1}],"users":{}}`), []byte("snapshot"))
+	f.Add([]byte(`{"stores":[{},{"v3":true}]}`), []byte("the second snapshot is missing"))
+	f.Fuzz(func(t *testing.T, header, snapshot []byte) {
+		var file, got bytes.Buffer
+		w := newFrameWriter(&file, Name{})
+		headerErr := w.frame(frameBase, nil, header)
+		_, err := snapshotWriter{w}.Write(snapshot)
+		if err := errors.Join(headerErr, err, w.frame(frameSnapshot, nil, nil), w.finish()); err != nil {
+			t.Fatal(err)
+		}
+		h, err := ReadBase(&file, Name{}, func(_ Store, r io.Reader) error { _, err := got.ReadFrom(r); return err })
+		if err == nil && (len(h.Stores) != 1 || !bytes.Equal(got.Bytes(), snapshot)) {
+			t.Errorf("read %d stores with %q; want one with %q", len(h.Stores), &got, snapshot)
+		}
+	})
+}
