@@ -74,7 +74,7 @@ func (f *Findings) checkQuorum(members []*Member) {
 		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
 			"Start the others. If they are lost for good, see docs/backup.md.")
 	case started == 1:
-		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one: witanctl member add.")
+		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one. To add members, see docs/members.md.")
 	case started%2 == 0 && !joining:
 		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
 	}
