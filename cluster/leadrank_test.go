@@ -144,6 +144,23 @@ func TestLeaderPriority(t *testing.T) {
 	})
 }
 
+// A supervisor restarts a member before its peers count it as silent.
+func TestRestartingMemberGetsNoLead(t *testing.T) {
+	simtest.Long(t)
+	runRanked(t, 1, [3]leadrank.Priority{1, 0, 0}, func(t *testing.T, c *rankedCluster) {
+		c.awaitLeader(0)
+		time.Sleep(12 * time.Second)
+		for restart := range 3 {
+			c.Stop(0)
+			c.Restart(0)
+			if time.Sleep(6 * time.Second); slices.Contains(c.leads(0), true) {
+				t.Fatalf("after restart %d, m0 leads %v", restart, c.leads(0))
+			}
+		}
+		c.awaitLeader(0)
+	})
+}
+
 func TestLaggingMemberGetsNoLead(t *testing.T) {
 	simtest.Long(t)
 	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {

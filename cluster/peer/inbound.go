@@ -150,6 +150,7 @@ func (t *Transport) untrack(in *inbound) {
 	in.conn.Close()
 	t.mu.Lock()
 	delete(t.open, in)
+	t.interruptContactLocked(in.from)
 	t.mu.Unlock()
 	t.wg.Done()
 }

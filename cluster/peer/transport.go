@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -120,7 +121,7 @@ type Transport struct {
 
 // contact is a period of uninterrupted raft traffic from one member.
 type contact struct {
-	since time.Time
+	since time.Time // zero from the end of the member's last connection until its next message
 	last  time.Time
 }
 
@@ -222,7 +223,7 @@ func (t *Transport) Alive(member uint64) (since time.Time, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c, ok := t.contacts[member]
-	return c.since, ok && time.Since(c.last) < t.cfg.Silence
+	return cmp.Or(c.since, time.Now()), ok && time.Since(c.last) < t.cfg.Silence
 }
 
 func (t *Transport) recordContact(member uint64) {
@@ -230,11 +231,22 @@ func (t *Transport) recordContact(member uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	c := t.contacts[member]
-	if now.Sub(c.last) >= t.cfg.Silence {
+	if c.since.IsZero() || now.Sub(c.last) >= t.cfg.Silence {
 		c.since = now
 	}
 	c.last = now
 	t.contacts[member] = c
+}
+
+// interruptContactLocked ends the contact with a member that has no connection left. A restart can be
+// shorter than Config.Silence, and a member in a crash loop must not look steady.
+func (t *Transport) interruptContactLocked(member uint64) {
+	for in := range t.open {
+		if in.from == member {
+			return
+		}
+	}
+	t.contacts[member] = contact{last: t.contacts[member].last}
 }
 
 // logInterval is the shortest time between two warnings about one member.
