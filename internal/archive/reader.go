@@ -92,8 +92,11 @@ func (r *Reader) chooseFounding(s Span) (founding, error) {
 	found := slices.DeleteFunc(slices.Clone(r.foundings), func(f founding) bool {
 		return f.extent().From.After(s.To) || f.extent().To.Before(s.From)
 	})
+	if len(found) == 0 && !s.From.Equal(Latest) {
+		return nil, fmt.Errorf("no history of the archive has that time. It has:%s", r.listFoundings(r.foundings))
+	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("the archive holds several histories, and the time does not single one out. "+
+		return nil, fmt.Errorf("the archive holds several histories. "+
 			"Each restore, recovery, start from older disks or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
 	}
 	r.warnf("the archive holds several histories, and only %s has that time:%s", found[0].id(), r.listFoundings(r.foundings))

@@ -166,6 +166,8 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..,b e 1|    B.", "at latest", "FAILED …--founding c_f @0 to @12…--founding c_e @16 to @24…"},
 		{"a f 1|B..,b e 1|    B.", "at latest c_f", "a:4-12"},
 		{"a f 1|B..,b e 1|    B.", "at 22", "[…only c_e…] b:20-22"},
+		{"a f 1|B..,b e 1|    B.", "at 14", "FAILED no history of the archive has that time…@0 to @12…@16 to @24…"},
+		{"a f 1|B..,b e 1|    B.", "changes", "FAILED the archive holds several histories. Each…"},
 		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several histories…"},
 		{"a f 1|Bx.,b e 1|B..", "at 8 f", "FAILED …damaged…"},
 		{"a f 1|B..", "at 8 d", `FAILED the archive has no founding "d"…`},
