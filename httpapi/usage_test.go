@@ -52,6 +52,7 @@ func TestUsage(t *testing.T) {
 			{"root:v3", "/v3/usage?sorted=keys", "400"},
 			{"app:pw", "/v2/traffic", "401"},
 			{"root:pw", "/v2/traffic?duration=1h", "400"},
+			{"root:pw", "/v2/traffic?sort=size", "400"},
 		} {
 			resp, body := apitest.Request(t, address, "GET", tt.target, "", apitest.Basic(tt.user))
 			var r usage.Report

@@ -1865,6 +1865,7 @@ paths:
         With auth it needs the role root. A member takes up to eight samples at a time.
       parameters:
         - { name: duration, in: query, description: From `100ms` to `1m`., schema: { type: string, default: 5s } }
+        - { name: sort, in: query, description: What makes a row heavy. `share` is its largest share of any total., schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
         - { name: limit, in: query, description: Rows are merged until there are at most so many., schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
       responses:
         '200':
@@ -4727,7 +4728,7 @@ components:
         rows:
           type: array
           description: >-
-            Ordered by their largest share of any total. Light rows are merged under a shorter prefix, and then under the address, user and operation `*`.
+            The heaviest first. Light rows are merged under a shorter prefix, and then under the address, user and operation `*`.
             Each request counts in one row.
           items:
             type: object

@@ -19,9 +19,23 @@ const (
 // rest is the Source of the row that takes all other light rows.
 var rest = Source{User: Several, Address: Several, Operation: Several}
 
+// Order keeps only the fields that make a row heavy.
+type Order func(Counts) Counts
+
+// Orders has the values of the parameter sort.
+var Orders = map[string]Order{
+	"share":    byShare,
+	"requests": func(c Counts) Counts { return Counts{Requests: c.Requests} },
+	"bytes":    func(c Counts) Counts { return Counts{Bytes: c.Bytes} },
+	"time":     func(c Counts) Counts { return Counts{Seconds: c.Seconds} },
+	"watches":  func(c Counts) Counts { return Counts{Watches: c.Watches} },
+}
+
+func byShare(c Counts) Counts { return c }
+
 // Merge returns at most limit rows with the same total, the heaviest first. limit must be positive.
-func Merge(rows []Row, limit int) []Row {
-	total := Total(rows)
+func Merge(rows []Row, limit int, by Order) []Row {
+	total := by(Total(rows))
 	merged := rowsOf(sumBy(rows, func(s Source) Source { return s }))
 	for threshold := 0.5 / float64(limit); len(merged) > limit && threshold <= 0.5; threshold *= 2 {
 		merged = heavyRows(slices.Clone(rows), total, threshold)
@@ -34,7 +48,7 @@ func Merge(rows []Row, limit int) []Row {
 		for i := limit - 1; i < len(merged); i++ {
 			merged[i].Source = rest
 		}
-		return Merge(merged, limit)
+		return Merge(merged, limit, by)
 	}
 	return merged
 }

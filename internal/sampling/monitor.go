@@ -100,8 +100,8 @@ func (t *table) add(s Source, c Counts) {
 	if t.sums[s] = t.sums[s].plus(c); len(t.sums) < maxSources {
 		return
 	}
-	if t.merged = append(t.merged, Merge(rowsOf(t.sums), MaxRows)...); len(t.merged) > maxSources {
-		t.merged = Merge(t.merged, MaxRows)
+	if t.merged = append(t.merged, Merge(rowsOf(t.sums), MaxRows, byShare)...); len(t.merged) > maxSources {
+		t.merged = Merge(t.merged, MaxRows, byShare)
 	}
 	clear(t.sums)
 }

@@ -25,10 +25,10 @@ func TestHeavyClientsShowAmongManySources(t *testing.T) {
 		{Source{"loader", "a", "put", "/jobs/count"}, Counts{Requests: 2 * n}},
 		{Source{Several, Several, Several, ""}, Counts{Requests: n}},
 	}
-	if got := Merge(rows, 20); !slices.Equal(got, want) || len(rows) > 2*maxSources {
+	if got := Merge(rows, 20, byShare); !slices.Equal(got, want) || len(rows) > 2*maxSources {
 		t.Errorf("%d rows became %v", len(rows), got)
 	}
-	if got := Merge(rows, 1); len(got) != 1 || Total(got) != Total(want) {
+	if got := Merge(rows, 1, byShare); len(got) != 1 || Total(got) != Total(want) {
 		t.Errorf("one row: %v", got)
 	}
 }
@@ -56,11 +56,13 @@ func TestSamplesOverlap(t *testing.T) {
 
 func TestSmallLimitKeepsTheHeaviestRow(t *testing.T) {
 	rows := []Row{
-		{Source{"a", "a", "get", "/a"}, Counts{Bytes: 9, Requests: 1}},
-		{Source{"b", "b", "put", "/b"}, Counts{Requests: 4, Watches: 1}},
+		{Source{"a", "a", "get", "/a"}, Counts{Bytes: 9, Requests: 1, Seconds: 1}},
+		{Source{"b", "b", "put", "/b"}, Counts{Requests: 4, Watches: 1, Seconds: 2}},
 		{Source{"c", "c", "watch", "/c"}, Counts{Watches: 4, Bytes: 1}},
 	}
-	if got := Merge(rows, 2); len(got) != 2 || !slices.Contains(got, rows[0]) || Total(got) != Total(rows) {
-		t.Errorf("got %v", got)
+	for order, heaviest := range map[string]int{"share": 0, "bytes": 0, "requests": 1, "time": 1, "watches": 2} {
+		if got := Merge(rows, 2, Orders[order]); len(got) != 2 || !slices.Contains(got, rows[heaviest]) || Total(got) != Total(rows) {
+			t.Errorf("by %s: got %v", order, got)
+		}
 	}
 }

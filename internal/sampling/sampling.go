@@ -38,10 +38,16 @@ func (c Counts) plus(other Counts) Counts {
 	return Counts{c.Requests + other.Requests, c.Bytes + other.Bytes, c.Seconds + other.Seconds, c.Watches + other.Watches}
 }
 
-// share returns the largest fraction that c has of any field of total.
+// share returns the largest fraction that c has of any field of total. It ignores the fields that are 0 in total.
 func (c Counts) share(total Counts) float64 {
-	of := func(part, whole int64) float64 { return float64(part) / float64(max(whole, 1)) }
-	return max(of(c.Requests, total.Requests), of(c.Bytes, total.Bytes), of(c.Watches, total.Watches), c.Seconds/max(total.Seconds, 1e-9))
+	return max(fraction(c.Requests, total.Requests), fraction(c.Bytes, total.Bytes), fraction(c.Watches, total.Watches), fraction(c.Seconds, total.Seconds))
+}
+
+func fraction[T int64 | float64](part, whole T) float64 {
+	if whole == 0 {
+		return 0
+	}
+	return float64(part) / float64(whole)
 }
 
 // Row is the load of one Source.

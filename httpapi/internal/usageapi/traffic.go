@@ -21,7 +21,7 @@ const patience = 2 * time.Second
 
 // traffic samples all members at the same time.
 func (s *Server) traffic(r *http.Request) (any, error) {
-	query, err := parseQuery(r, "duration", "limit")
+	query, err := parseQuery(r, "duration", "sort", "limit")
 	limit, badLimit := number(query, "limit", defaultLimit, sampling.MaxRows)
 	if err = cmp.Or(err, badLimit); err != nil {
 		return nil, err
@@ -29,6 +29,10 @@ func (s *Server) traffic(r *http.Request) (any, error) {
 	d, err := queryvalue.Duration(cmp.Or(query.Get("duration"), "5s"))
 	if err != nil || d < sampling.MinDuration || d > sampling.MaxDuration {
 		return nil, apierror.Newf(apierror.Invalid, "duration must be from %s to %s", sampling.MinDuration, sampling.MaxDuration)
+	}
+	by := sampling.Orders[cmp.Or(query.Get("sort"), "share")]
+	if by == nil {
+		return nil, apierror.New(apierror.Invalid, "sort must be share, requests, bytes, time or watches")
 	}
 	members := s.member.Members()
 	samples := make([]*sampling.Sample, len(members))
@@ -44,7 +48,7 @@ func (s *Server) traffic(r *http.Request) (any, error) {
 			ID: strconv.FormatUint(m.ID, 16), Name: m.Name, Error: samples[i].Error, Counts: sampling.Total(samples[i].Rows),
 		})
 	}
-	report.Rows = sampling.Merge(report.Rows, limit)
+	report.Rows = sampling.Merge(report.Rows, limit, by)
 	return report, s.config.Guard.CheckRoot(r) // the caller may have lost the role meanwhile
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"time"
 
@@ -14,15 +13,6 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/sampling"
 )
-
-// orders has the values of --sort.
-var orders = map[string]func(a, b sampling.Row) int{
-	"share":    func(_, _ sampling.Row) int { return 0 }, // as the member has sorted them
-	"requests": func(a, b sampling.Row) int { return cmp.Compare(b.Requests, a.Requests) },
-	"bytes":    func(a, b sampling.Row) int { return cmp.Compare(b.Bytes, a.Bytes) },
-	"time":     func(a, b sampling.Row) int { return cmp.Compare(b.Seconds, a.Seconds) },
-	"watches":  func(a, b sampling.Row) int { return cmp.Compare(b.Watches, a.Watches) },
-}
 
 func topCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -41,22 +31,22 @@ On a terminal it repeats until you press Ctrl-C. With auth it needs the role roo
 	}
 	duration := cmd.Flags().Duration("duration", 5*time.Second, "the length of a sample")
 	limit := cmd.Flags().Int("limit", 20, "merge rows until there are at most this `number`")
-	by := cmd.Flags().String("sort", "share", "the `column` to sort by: share, requests, bytes, time or watches")
+	by := cmd.Flags().String("sort", "share", "the `column` to sort and merge by: share, requests, bytes, time or watches")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
-		case orders[*by] == nil:
+		case sampling.Orders[*by] == nil:
 			return cli.Usagef("--sort must be share, requests, bytes, time or watches")
 		case *duration < sampling.MinDuration || *duration > sampling.MaxDuration:
 			return cli.Usagef("--duration must be from %s to %s", sampling.MinDuration, sampling.MaxDuration)
 		case *limit < 1 || *limit > sampling.MaxRows:
 			return cli.Usagef("--limit must be from 1 to %d", sampling.MaxRows)
 		}
-		return top(cmd.Context(), app, *duration, *limit, orders[*by])
+		return top(cmd.Context(), app, *duration, *limit, *by)
 	}
 	return cmd
 }
 
-func top(ctx context.Context, app *cli.App, d time.Duration, limit int, order func(a, b sampling.Row) int) error {
+func top(ctx context.Context, app *cli.App, d time.Duration, limit int, by string) error {
 	c, err := connect(ctx, app, d)
 	if err != nil {
 		return err
@@ -67,11 +57,10 @@ func top(ctx context.Context, app *cli.App, d time.Duration, limit int, order fu
 	}
 	for {
 		var report sampling.Report
-		err := get(ctx, app, c, "/v2/traffic", url.Values{"duration": {d.String()}, "limit": {strconv.Itoa(limit)}}, &report)
+		err := get(ctx, app, c, "/v2/traffic", url.Values{"duration": {d.String()}, "sort": {by}, "limit": {strconv.Itoa(limit)}}, &report)
 		if err != nil {
 			return err
 		}
-		slices.SortStableFunc(report.Rows, order)
 		app.ClearScreen()
 		if err := printTraffic(app, &report); err != nil {
 			return err

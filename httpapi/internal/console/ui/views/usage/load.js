@@ -41,7 +41,8 @@ export function loadCard(report, signal) {
     fill(pause, icon(sampling ? "pause" : "play"), sampling ? "Pause" : "Resume");
     if (!sampling) return;
     repeat(sampling.signal, 0, async (turn) => {
-      sample = await fetchJSON({ path: "v2/traffic", query: { duration: `${SECONDS}s`, limit: ROWS }, as: rootApi() }, turn);
+      const sort = order.value.replace("seconds", "time") || "share";
+      sample = await fetchJSON({ path: "v2/traffic", query: { duration: `${SECONDS}s`, sort, limit: ROWS }, as: rootApi() }, turn);
       report();
       draw();
     }, report);
