@@ -127,7 +127,7 @@ func (h *Holders) keep(ctx context.Context, t tenancy, l *check.Lease) {
 }
 
 // Check stops the holders, waits until their leases have expired, and checks that none ended early or was lost.
-// A quorum must have been healthy all the time. stalls is called once the holders have stopped.
+// A quorum must have been healthy except during the stalls. stalls is called once the holders have stopped.
 func (h *Holders) Check(ctx context.Context, stalls func() history.Stalls, drift float64) error {
 	d := h.load.driver
 	h.load.Stop()
@@ -147,7 +147,7 @@ func (h *Holders) Check(ctx context.Context, stalls func() history.Stalls, drift
 		return nil
 	})
 	d.SaveJSONOnFailure("leases", map[string]any{"leases": h.leases, "ends": ends.Events, "stalls": stalls()})
-	d.Report.Violate(check.Expiry(h.leases, ends, check.Bounds{Late: d.Allow(harness.ConvergeTimeout), Drift: drift})...)
+	d.Report.Violate(check.Expiry(h.leases, ends, check.Bounds{Late: d.Allow(harness.ConvergeTimeout), Drift: drift, Outages: stalls()})...)
 	renewals := 0
 	for _, l := range h.leases {
 		renewals += l.Refreshed

@@ -25,6 +25,8 @@ type Lease struct {
 type Bounds struct {
 	Late  time.Duration // maximum delay, in addition to the effect of Drift
 	Drift float64       // fraction by which a leader's clock may be fast or slow
+
+	Outages history.Stalls // when TTLs may have stopped (docs/guarantees.md); only Expiry reads it
 }
 
 // Expiry checks that each key expired exactly once, no earlier than its TTL after the request, and
@@ -53,7 +55,7 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 		case at < l.Call+shortest:
 			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired early, %v after it was asked for",
 				watcher.Watcher, l.Key, l.TTL, at-l.Call))
-		case at > l.Return+longest+b.Late:
+		case at > l.Return+longest+b.Late+b.Outages.Within(l.Return, at):
 			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired %v late",
 				watcher.Watcher, l.Key, l.TTL, at-l.Return-l.TTL))
 		case l.Gone > 0 && l.Gone < got[0].Index:

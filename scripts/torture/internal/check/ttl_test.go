@@ -40,6 +40,17 @@ func TestRenewalFindsLeaseGoneEarly(t *testing.T) {
 	}
 }
 
+func TestExpiryAfterAnOutage(t *testing.T) {
+	lease := check.Lease{Key: "/a", TTL: ms(3000), Call: ms(1000), Return: ms(1000)}
+	outages := history.Stalls{{End: ms(900)}, {Begin: ms(2000), End: ms(9000)}, {Begin: ms(20000), End: ms(30000)}}
+	for at, want := range map[int]bool{3999: true, 4000: false, 11500: false, 11501: true, 25000: true} {
+		e := event("expire", "/a", "", 10, 0)
+		e.At = ms(at)
+		seen := check.Sequence{Watcher: "w", Events: []history.Event{e}}
+		expect(t, check.Expiry([]check.Lease{lease}, seen, check.Bounds{Late: ms(500), Outages: outages}), want)
+	}
+}
+
 func TestKept(t *testing.T) {
 	for name, c := range map[string]struct {
 		idle, missed int // ms
