@@ -122,11 +122,10 @@ type Config struct {
 	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
 	MemoryLimit      string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`
 	ReplaceLostSelf  bool          `flag:"replace-lost-self" help:"with --initial-cluster-state=auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
+	LeaderPriority   int           `flag:"leader-priority" help:"a leader hands over to a healthy voter with a higher number; -1 keeps the lead off this member"`
 
 	DNS    DNS
 	Limits Limits
-
-	LeaderPriority int `flag:"leader-priority" help:"a leader hands over to a healthy voter with a higher number; -1 keeps the lead off this member"`
 
 	_ section `title:"Monitoring and shutdown" env:"WITAN"`
 
