@@ -99,14 +99,18 @@ func (r *Reader) chooseFounding(s Span) (founding, error) {
 		return nil, fmt.Errorf("the archive holds several histories. "+
 			"Each restore, recovery, start from older disks or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
 	}
-	r.warnf("the archive holds several histories, and only %s has that time:%s", found[0].id(), r.listFoundings(r.foundings))
+	r.warnf("the archive holds several histories, and only %s has files of that time:%s", found[0].id(), r.listFoundings(r.foundings))
 	return found[0], nil
 }
 
 func (r *Reader) listFoundings(all []founding) string {
 	var b strings.Builder
 	for _, f := range all {
-		fmt.Fprintf(&b, "\n  --founding %s   %s, saved by %q", f.id(), r.formatSpan(f.extent()), f.members())
+		extent := f.extent()
+		if spans := f.spans(); len(spans) > 0 { // the first piece begins before its base
+			extent.From = spans[0].From
+		}
+		fmt.Fprintf(&b, "\n  --founding %s   %s, saved by %q", f.id(), r.formatSpan(extent), f.members())
 	}
 	return b.String()
 }

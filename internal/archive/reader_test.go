@@ -163,17 +163,17 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B.~~", "at latest", "[…was behind…] a:4-16"},
 		{"a f 1|B.~~~", "at 16", "[…was behind…] a:4-16"},
 
-		{"a f 1|B..,b e 1|    B.", "at latest", "FAILED …--founding c_f @0 to @12…--founding c_e @16 to @24…"},
+		{"a f 1|B..,b e 1|    B.", "at latest", "FAILED …--founding c_f @4 to @12…--founding c_e @20 to @24…"},
 		{"a f 1|B..,b e 1|    B.", "at latest c_f", "a:4-12"},
 		{"a f 1|B..,b e 1|    B.", "at 22", "[…only c_e…] b:20-22"},
-		{"a f 1|B..,b e 1|    B.", "at 14", "FAILED no history of the archive has that time…@0 to @12…@16 to @24…"},
+		{"a f 1|B..,b e 1|    B.", "at 14", "FAILED no history of the archive has that time…@4 to @12…@20 to @24…"},
 		{"a f 1|B..,b e 1|    B.", "changes", "FAILED the archive holds several histories. Each…"},
 		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several histories…"},
 		{"a f 1|Bx.,b e 1|B..", "at 8 f", "FAILED …damaged…"},
 		{"a f 1|B..", "at 8 d", `FAILED the archive has no founding "d"…`},
 
 		// The cluster was set back to a snapshot of its disks, and has used the same indexes again.
-		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest", "FAILED …--founding c_f.01 @0 to @24…--founding c_f.02 @28 to @36…"},
+		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest", "FAILED …--founding c_f.01 @4 to @24…--founding c_f.02 @32 to @36…"},
 		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest f.01", "a:4-24"},
 		{"a f 1|B.....,a f 2|>>>>>>>B.", "at 20", `[…only c_f.01…saved by ["a"]] a:4-20`},
 		{"a f 1|B.....,a f 2|>>>>>>>B.", "changes 33 34", "[…only c_f.02…] a33 a34"},
