@@ -35,7 +35,8 @@ func byShare(c Counts) Counts { return c }
 
 // Merge returns at most limit rows with the same total, the heaviest first. limit must be positive.
 func Merge(rows []Row, limit int, by Order) []Row {
-	total := by(Total(rows))
+	total := Total(rows)
+	total = cmp.Or(by(total), total) // an empty column orders nothing
 	merged := rowsOf(sumBy(rows, func(s Source) Source { return s }))
 	for threshold := 0.5 / float64(limit); len(merged) > limit && threshold <= 0.5; threshold *= 2 {
 		merged = heavyRows(slices.Clone(rows), total, threshold)

@@ -66,3 +66,10 @@ func TestSmallLimitKeepsTheHeaviestRow(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyColumnKeepsTheHeaviestRow(t *testing.T) {
+	rows := []Row{{Source{User: "a"}, Counts{Requests: 1}}, {Source{User: "b"}, Counts{Requests: 9}}, {Source{User: "c"}, Counts{Requests: 1}}}
+	if got := Merge(rows, 2, Orders["watches"]); got[0] != rows[1] {
+		t.Errorf("got %v", got)
+	}
+}
