@@ -1828,7 +1828,7 @@ paths:
         - { name: prefix, in: query, description: 'In v2 a directory or a key, in v3 the first bytes of the keys. The default is all keys.', schema: { type: string } }
         - { name: depth, in: query, description: How many levels below the prefix the children are., schema: { type: integer, minimum: 1, maximum: 100, default: 1 } }
         - { name: separator, in: query, description: The text that ends a level., schema: { type: string, default: / } }
-        - { name: sort, in: query, description: What makes a child large., schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
+        - { name: sort, in: query, description: 'For usage, what makes a child large: its bytes, keys or changes.', schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
         - { name: limit, in: query, description: How many of the largest children are listed., schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
       responses:
         '200': &usageReport
@@ -1865,7 +1865,7 @@ paths:
         With auth it needs the role root. A member takes up to eight samples at a time.
       parameters:
         - { name: duration, in: query, description: From `100ms` to `1m`., schema: { type: string, default: 5s } }
-        - { name: sort, in: query, description: What makes a row heavy. `share` is its largest share of any total., schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
+        - { name: sort, in: query, description: 'For traffic, what makes a row heavy: its requests, bytes, time or watches, or its largest `share` of any of them.', schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
         - { name: limit, in: query, description: Rows are merged until there are at most so many., schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
       responses:
         '200':

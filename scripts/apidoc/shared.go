@@ -21,7 +21,10 @@ func (p *page) parameters(operations []operation) {
 				rows[v.Name] = new(row)
 			}
 			r := rows[v.Name]
-			r.in, r.types = addOnce(r.in, v.In), addOnce(r.types, typeOf(v.Schema))
+			r.in = addOnce(r.in, v.In)
+			for choice := range strings.SplitSeq(typeOf(v.Schema), " or ") {
+				r.types = addOnce(r.types, choice)
+			}
 			r.meanings = addOnce(r.meanings, strings.TrimSpace(v.Description))
 		}
 	}
