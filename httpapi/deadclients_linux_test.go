@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -27,22 +28,52 @@ type machine struct {
 	t     *testing.T
 	mu    sync.Mutex
 	conns []*net.TCPConn
+	dead  bool
+}
+
+// machineConn sends nothing once its machine is dead, although the programs there still run.
+type machineConn struct {
+	net.Conn
+	m *machine
+}
+
+func (c machineConn) Write(p []byte) (int, error) {
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	if c.m.dead {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+func (c machineConn) Close() error {
+	c.m.mu.Lock()
+	defer c.m.mu.Unlock()
+	if c.m.dead {
+		return c.SetReadDeadline(time.Now())
+	}
+	return c.Conn.Close()
 }
 
 func (m *machine) dial(ctx context.Context, address string) (net.Conn, error) {
-	c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", address)
-	if err == nil {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.conns = append(m.conns, c.(*net.TCPConn))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.dead {
+		return nil, unix.ENETDOWN
 	}
-	return c, err
+	c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	m.conns = append(m.conns, c.(*net.TCPConn))
+	return machineConn{c, m}, nil
 }
 
 // losePower makes the sockets drop all packets, so that they acknowledge nothing.
 func (m *machine) losePower() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.dead = true
 	dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}}
 	for _, c := range m.conns {
 		raw, err := c.SyscallConn()
@@ -50,6 +81,11 @@ func (m *machine) losePower() {
 			m.t.Fatal(err)
 		}
 		_ = raw.Control(func(fd uintptr) { // it may be closed
+			// The kernel would retransmit the rest, which is a sign of life.
+			poll.Until(m.t, "all sent bytes are acknowledged", func() bool {
+				unacknowledged, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
+				return err == nil && unacknowledged == 0
+			})
 			if err := unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll); err != nil {
 				m.t.Error(err)
 			}
