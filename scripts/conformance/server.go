@@ -87,7 +87,7 @@ func (s *server) probe(ctx context.Context, m *procs.Member) (id string, err err
 	if err := m.GetJSON(ctx, "/version", &version); err != nil {
 		return "", err
 	}
-	if version.Etcdcluster == "not_decided" || version.Storage == "unknown" {
+	if version.Etcdcluster == "not_decided" || version.Storage != "" && version.Storage != version.Etcdcluster { // it passes through "unknown" and 3.5.0
 		return "", errors.New("the cluster version is not decided yet")
 	}
 	var list struct{ Members []struct{ ID, Name string } }
