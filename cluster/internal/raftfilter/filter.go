@@ -6,6 +6,7 @@
 package raftfilter
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -60,6 +61,7 @@ type replicaID struct{ member, shard uint64 }
 // remote is the record of a replica on another member.
 type remote struct {
 	progress   progress      // while it follows this member
+	withheld   bool          // the latest append to it has lost a part of its commit index
 	nextStamp  time.Duration // when a heartbeat to it gets the next stamp
 	repeatsEnd time.Duration // when the last copy of its TimeoutNow is due
 	preVote    preVote
@@ -88,23 +90,31 @@ func record[K comparable, R any](records map[K]*R, key K) *R {
 
 // Send rewrites raft's messages for the network. connected is false if they must wait for a new connection.
 func (f *Filter) Send(messages []pb.Message, connected bool, now time.Duration) {
+	for i := range messages {
+		f.send(&messages[i], connected, now)
+	}
+}
+
+func (f *Filter) send(m *pb.Message, connected bool, now time.Duration) {
+	var saved Position
+	if m.Type == pb.Replicate {
+		saved, _ = f.cfg.Replicas.Position(m.ShardID)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for i := range messages {
-		m := &messages[i]
-		to := record(f.remotes, replicaID{m.To, m.ShardID})
-		switch m.Type {
-		case pb.Replicate:
-			to.progress.trimAppend(m)
-		case pb.Heartbeat:
-			if connected { // the time to connect is no part of a round trip
-				f.stamp(m, to, now)
-			}
-		case pb.RateLimit:
-			f.hideMemory(m)
-		case pb.RequestPreVote, pb.RequestPreVoteResp:
-			to.preVote.sending(m)
+	to := record(f.remotes, replicaID{m.To, m.ShardID})
+	switch m.Type {
+	case pb.Replicate:
+		to.withholdUnsaved(m, saved)
+		to.progress.trimAppend(m)
+	case pb.Heartbeat:
+		if connected { // the time to connect is no part of a round trip
+			f.stamp(m, to, now)
 		}
+	case pb.RateLimit:
+		f.hideMemory(m)
+	case pb.RequestPreVote, pb.RequestPreVoteResp:
+		to.preVote.sending(m)
 	}
 }
 
@@ -121,7 +131,7 @@ type ProposalCheck func(shard uint64, command []byte) error
 // checked their From and To.
 func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Duration) (kept []pb.Message, later []Delayed) {
 	kept = messages[:0]
-	var invented []pb.Message
+	var first, invented []pb.Message // before and after the kept messages
 	for i := range messages {
 		m := &messages[i]
 		p, running := f.cfg.Replicas.Position(m.ShardID)
@@ -136,7 +146,7 @@ func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Du
 		case pb.Replicate:
 			f.limitIntake(m)
 		case pb.ReplicateResp:
-			invented = f.promptAppend(m, invented)
+			first, invented = f.promptCommit(m, first), f.promptAppend(m, invented)
 		case pb.Heartbeat:
 			if f.cfg.Heartbeat != nil {
 				f.cfg.Heartbeat(m.ShardID, m.From, m.Term)
@@ -154,5 +164,5 @@ func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Du
 		kept = append(kept, *m)
 	}
 	clear(messages[len(kept):])
-	return append(kept, invented...), later
+	return append(slices.Insert(kept, 0, first...), invented...), later
 }

@@ -11,6 +11,11 @@ func Reminder(shard, leader, to, term uint64) pb.Message {
 	return pb.Message{Type: pb.Heartbeat, ShardID: shard, From: leader, To: to, Term: term}
 }
 
+// Presence returns a response to a heartbeat that confirms no read. leader must have led the shard in term.
+func Presence(shard, follower, leader, term uint64) pb.Message {
+	return pb.Message{Type: pb.HeartbeatResp, ShardID: shard, From: follower, To: leader, Term: term}
+}
+
 // splitHeartbeat moves a new commit index from a heartbeat into an empty append, which it adds to invented.
 // Validation is not enough, because the log may change before raft handles the heartbeat.
 //

@@ -49,7 +49,7 @@ func (f *Filter) promptAppend(m *pb.Message, invented []pb.Message) []pb.Message
 		return invented
 	}
 	p.lags = false
-	return append(invented, pb.Message{Type: pb.HeartbeatResp, From: m.From, To: m.To, ShardID: m.ShardID, Term: m.Term})
+	return append(invented, Presence(m.ShardID, m.From, m.To, m.Term))
 }
 
 // Acknowledged returns how far a member has confirmed a shard's log while this member last led the shard.

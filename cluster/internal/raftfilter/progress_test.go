@@ -7,7 +7,7 @@ import (
 )
 
 func TestOnlyUsefulEntriesAreSent(t *testing.T) {
-	f, term := New(Config{}), uint64(5)
+	f, term := New(Config{Replicas: &member{written: [shards]Position{{Term: 9, Last: 1000}}}}), uint64(5)
 	// send offers ten entries that follow an index.
 	send := func(what string, after, wantAfter uint64, wantEntries int) {
 		t.Helper()

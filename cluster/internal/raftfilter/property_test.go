@@ -202,6 +202,8 @@ func (w *world) act() {
 	case n < 150: // also after its term has ended
 		if term := r.term - w.rng.Uint64N(2); w.reigns[[2]uint64{r.shard, term}].id == r.id {
 			w.transmit(Reminder(r.shard, r.id, other, term))
+		} else if w.reigns[[2]uint64{r.shard, term}].id == other {
+			w.transmit(Presence(r.shard, r.id, other, term))
 		}
 	case n < 170 && r.role != leader:
 		r.campaign(preCandidate)
@@ -310,6 +312,9 @@ func (w *world) transmit(m pb.Message) {
 	sent := []pb.Message{m}
 	from.Send(sent, true, w.now-from.started)
 	w.observe("Send", m, sent)
+	if saved := from.written[m.ShardID]; m.Type == pb.Replicate {
+		w.require(sent[0].Commit <= saved.Last && (m.Term <= saved.Term || len(sent[0].Entries) == 0), "an append is ahead of its sender's disk", m)
+	}
 	for again := !w.fails() && m.From != w.cutOff && m.To != w.cutOff; again; again = w.fails() {
 		w.after(w.delay(), func() { w.receive(sent[0]) })
 	}
@@ -332,14 +337,15 @@ func (w *world) receive(m pb.Message) {
 
 // observe records the effects of a filter on one message.
 func (w *world) observe(method string, in pb.Message, out []pb.Message) {
-	if len(out) == 0 {
+	at := slices.IndexFunc(out, func(m pb.Message) bool { return m.Type == in.Type })
+	if at < 0 {
 		w.effects[effect{method + " drops", in.Type}] = true
 		return
 	}
-	if gistOf(out[0]) != gistOf(in) {
+	if gistOf(out[at]) != gistOf(in) {
 		w.effects[effect{method + " changes", in.Type}] = true
 	}
-	for _, m := range out[1:] {
+	for _, m := range slices.Concat(out[:at], out[at+1:]) {
 		w.effects[effect{method + " adds", m.Type}] = true
 	}
 }
