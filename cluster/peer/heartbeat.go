@@ -1,6 +1,10 @@
 package peer
 
-import "github.com/witan-kv/witan/cluster/internal/raftfilter"
+import (
+	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/raftfilter"
+)
 
 // Heartbeats sends heartbeats to one member beside Dragonboat's, on a connection of its own. It is for one
 // goroutine at a time.
@@ -13,14 +17,19 @@ func (t *Transport) HeartbeatsTo(member uint64) *Heartbeats {
 
 // Send sends a heartbeat for each shard of terms, or drops them if the member cannot be reached. This
 // member must have led the shard in that term. The heartbeats commit nothing and confirm no read.
-func (h *Heartbeats) Send(terms map[uint64]uint64) {
+func (h *Heartbeats) Send(terms map[uint64]uint64) { h.send(terms, raftfilter.Reminder) }
+
+// Respond is Send for the shards that the other member leads. It sends responses to heartbeats.
+func (h *Heartbeats) Respond(terms map[uint64]uint64) { h.send(terms, raftfilter.Presence) }
+
+func (h *Heartbeats) send(terms map[uint64]uint64, message func(shard, from, to, term uint64) pb.Message) {
 	if len(terms) == 0 {
 		return
 	}
 	cfg := &h.conn.t.cfg
 	batch := newBatch(cfg.Cluster, cfg.Self)
 	for shard, term := range terms {
-		batch.Requests = append(batch.Requests, raftfilter.Reminder(shard, cfg.Self, h.conn.to, term))
+		batch.Requests = append(batch.Requests, message(shard, cfg.Self, h.conn.to, term))
 	}
 	h.conn.sendBatch(batch)
 }

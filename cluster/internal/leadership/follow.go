@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
-// followPatience is how many election timeouts a learner waits for its leader's response.
+// followPatience is how many election timeouts a learner waits for the response of a leader that it does not hear.
 const followPatience = 2
 
 // Follow makes a learner notice that it has lost the leader of r, until ctx ends. A voter notices when it
@@ -20,9 +20,7 @@ func Follow(ctx context.Context, r *replica.Replica, members *membership.State) 
 		var again <-chan time.Time
 		lost := false
 		if members.IsLearner(r.Self) {
-			attempt, cancel := context.WithTimeout(ctx, followPatience*r.ElectionTimeout)
-			lost = r.ReadIndex(attempt) != nil
-			cancel()
+			lost = !reachesLeader(ctx, r)
 			if again = time.After(r.ElectionTimeout); lost {
 				again = time.After(r.Tick)
 			}
@@ -32,6 +30,24 @@ func Follow(ctx context.Context, r *replica.Replica, members *membership.State) 
 		case <-changed:
 		case <-again:
 		case <-ctx.Done():
+		}
+	}
+}
+
+// reachesLeader tries a ReadIndex. A leader whose heartbeats arrive gets the whole request timeout, because its disks may be slow.
+func reachesLeader(ctx context.Context, r *replica.Replica) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	read := make(chan error, 1)
+	go func() { read <- r.ReadIndex(ctx) }()
+	for patience := followPatience * r.ElectionTimeout; ; patience = r.Tick {
+		select {
+		case err := <-read:
+			return err == nil
+		case <-time.After(patience):
+			if !r.HearsLeader() {
+				cancel()
+			}
 		}
 	}
 }

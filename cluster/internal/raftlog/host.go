@@ -22,6 +22,7 @@ type Host struct {
 	cfg     Config
 	dir     string // the raft directory, as an absolute path
 	log     *highWaterLog
+	writes  *slowDisk
 	replay  replayLog         // a layer of log
 	onPanic func(text string) // see HaltOnPanic
 

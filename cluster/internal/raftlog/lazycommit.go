@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -17,8 +16,11 @@ import (
 // syncs it anyway. With three members and one client, deferring it takes 2.9 fsyncs per write
 // instead of 5.9.
 //
-// A deferred index is written with the next entries, before a snapshot, at Close, or after
-// maxCommitDelay.
+// Deferred indexes are written with the next entries of any group, before a snapshot, at Close, or in
+// Dragonboat's first step after commitDelay. It makes a step at each tick, and at least every 200 ms.
+//
+// Invariant: a step waits for at most one of these writes, and then sends its messages. With a timer instead, a step
+// would wait for the timer's sync and then for its own, and disks of half the election timeout would cause elections.
 type lazyCommitLog struct {
 	raftio.ILogDB
 	applied     func(shard uint64) uint64
@@ -26,15 +28,14 @@ type lazyCommitLog struct {
 	beforeWrite func()
 	syncDelay   func() // may be nil
 	slow        *slowDisk
-	delay       time.Duration // maxCommitDelay, except in tests
+	delay       time.Duration // commitDelay, except in tests
 
 	// mu is held during writes, because the wrapped store allows only one writer.
 	// Lock order: mu, then the lock that beforeWrite takes or slowDisk.mu.
 	mu       turn
 	written  map[raftio.NodeInfo]raftpb.State
 	deferred map[raftio.NodeInfo]raftpb.State // newer than written
-	timer    *time.Timer                      // set while something is deferred
-	closed   bool
+	since    time.Time                        // when deferred got its first state
 }
 
 // turn is a mutex that may be held during a wait for time. A goroutine that waits for a sync.Mutex would stop
@@ -44,9 +45,9 @@ type turn chan struct{}
 func (t turn) Lock()   { t <- struct{}{} }
 func (t turn) Unlock() { <-t }
 
-// maxCommitDelay is the longest that a commit index is deferred. It limits the loss of a recovery
+// commitDelay is how long a commit index waits for entries. It limits the loss of a recovery
 // from one survivor, which keeps only the entries that this member knows to be committed.
-const maxCommitDelay = 250 * time.Millisecond
+const commitDelay = 200 * time.Millisecond
 
 // logWorker is the number of Dragonboat's one goroutine that writes to the log.
 const logWorker = datadir.ExecShards
@@ -60,7 +61,7 @@ func newLazyCommitLog(db raftio.ILogDB, c *Config) *lazyCommitLog {
 		syncDelay:   c.SyncDelay,
 		mu:          make(turn, 1),
 		slow:        &slowDisk{log: c.Logger.With().Str("component", "cluster").Logger(), latency: c.Latency},
-		delay:       maxCommitDelay,
+		delay:       commitDelay,
 		written:     map[raftio.NodeInfo]raftpb.State{},
 		deferred:    map[raftio.NodeInfo]raftpb.State{},
 	}
@@ -80,6 +81,9 @@ func (l *lazyCommitLog) SaveRaftState(updates []raftpb.Update, worker uint64) er
 			l.deferLocked(replicaOf(u), u.State)
 		}
 	}
+	if len(due) == 0 && time.Since(l.since) < l.delay {
+		return nil
+	}
 	return l.saveLocked(due, worker)
 }
 
@@ -95,22 +99,24 @@ func (l *lazyCommitLog) canDefer(u *raftpb.Update) bool {
 func replicaOf(u *raftpb.Update) raftio.NodeInfo { return raftio.GetNodeInfo(u.ShardID, u.ReplicaID) }
 
 func (l *lazyCommitLog) deferLocked(n raftio.NodeInfo, s raftpb.State) {
-	l.deferred[n] = s
-	if l.timer == nil {
-		l.timer = time.AfterFunc(l.delay, l.writeDeferred)
+	if len(l.deferred) == 0 {
+		l.since = time.Now()
 	}
+	l.deferred[n] = s
 }
 
-// saveLocked writes updates together with the deferred states of their replicas.
+// saveLocked writes updates together with all deferred states.
 func (l *lazyCommitLog) saveLocked(updates []raftpb.Update, worker uint64) error {
-	if len(updates) == 0 {
-		return nil
-	}
-	for i := range updates {
-		n := replicaOf(&updates[i])
-		if s, ok := l.deferred[n]; ok && raftpb.IsEmptyState(updates[i].State) {
+	for n, s := range l.deferred {
+		i := slices.IndexFunc(updates, func(u raftpb.Update) bool { return replicaOf(&u) == n })
+		if i < 0 {
+			updates = append(updates, raftpb.Update{ShardID: n.ShardID, ReplicaID: n.ReplicaID, State: s})
+		} else if raftpb.IsEmptyState(updates[i].State) {
 			updates[i].State = s
 		}
+	}
+	if len(updates) == 0 {
+		return nil
 	}
 	if err := l.guard(func() error { return l.ILogDB.SaveRaftState(updates, worker) }); err != nil {
 		return err
@@ -118,31 +124,10 @@ func (l *lazyCommitLog) saveLocked(updates []raftpb.Update, worker uint64) error
 	for i := range updates {
 		if s := updates[i].State; !raftpb.IsEmptyState(s) {
 			l.written[replicaOf(&updates[i])] = s
-			delete(l.deferred, replicaOf(&updates[i]))
 		}
 	}
+	clear(l.deferred)
 	return nil
-}
-
-// writeDeferred writes all deferred states. An error reaches the member through halt.
-func (l *lazyCommitLog) writeDeferred() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.timer = nil
-	if l.closed {
-		return
-	}
-	_ = l.writeDeferredLocked(slices.Collect(maps.Keys(l.deferred))...)
-}
-
-func (l *lazyCommitLog) writeDeferredLocked(replicas ...raftio.NodeInfo) error {
-	var updates []raftpb.Update
-	for _, n := range replicas {
-		if s, ok := l.deferred[n]; ok {
-			updates = append(updates, raftpb.Update{ShardID: n.ShardID, ReplicaID: n.ReplicaID, State: s})
-		}
-	}
-	return l.saveLocked(updates, logWorker)
 }
 
 // SaveSnapshots implements raftio.ILogDB. It writes the commit index first, because Dragonboat does
@@ -150,10 +135,8 @@ func (l *lazyCommitLog) writeDeferredLocked(replicas ...raftio.NodeInfo) error {
 func (l *lazyCommitLog) SaveSnapshots(updates []raftpb.Update) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for i := range updates {
-		if err := l.writeDeferredLocked(replicaOf(&updates[i])); err != nil {
-			return err
-		}
+	if err := l.saveLocked(nil, logWorker); err != nil {
+		return err
 	}
 	return l.guard(func() error { return l.ILogDB.SaveSnapshots(updates) })
 }
@@ -216,11 +199,7 @@ func (l *lazyCommitLog) RemoveNodeData(shard, replica uint64) error {
 func (l *lazyCommitLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.closed = true
-	if l.timer != nil {
-		l.timer.Stop()
-	}
-	err := l.writeDeferredLocked(slices.Collect(maps.Keys(l.deferred))...)
+	err := l.saveLocked(nil, logWorker)
 	if closeErr := l.ILogDB.Close(); err == nil {
 		err = closeErr
 	}

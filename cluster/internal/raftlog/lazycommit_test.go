@@ -128,10 +128,10 @@ func TestDeferredCommitIsWritten(t *testing.T) {
 	})
 	t.Run("time", func(t *testing.T) {
 		l, under := begin(t)
-		if l.timer == nil || !l.timer.Stop() {
-			t.Fatal("no timer is set")
+		l.since = l.since.Add(-l.delay)
+		if err := l.SaveRaftState(nil, logWorker); err != nil {
+			t.Fatal(err)
 		}
-		l.writeDeferred()
 		check(t, under)
 	})
 	t.Run("close", func(t *testing.T) {

@@ -94,7 +94,8 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 		return nil, errors.Join(err, db.Close())
 	}
 	f.h.replay.ILogDB = blobs
-	db = newLazyCommitLog(relocatedLog{&f.h.replay, f.h.cfg.DataDir}, &f.h.cfg)
+	lazy := newLazyCommitLog(relocatedLog{&f.h.replay, f.h.cfg.DataDir}, &f.h.cfg)
+	db, f.h.writes = lazy, lazy.slow
 	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Replicas()); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

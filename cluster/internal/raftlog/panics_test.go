@@ -38,7 +38,8 @@ func TestLogFailureHalts(t *testing.T) {
 				if err := l.SaveRaftState([]raftpb.Update{u}, 1); err != nil || why != nil {
 					t.Fatalf("%s: a commit index was not put off: %v, %v", name, err, why)
 				}
-				l.writeDeferred()
+				l.since = l.since.Add(-l.delay)
+				_ = l.SaveRaftState(nil, 1)
 			} else if err := l.SaveRaftState([]raftpb.Update{update(1, 1, 0, 1)}, 1); !errors.Is(err, unix.EIO) {
 				t.Errorf("%s: returned %v", name, err)
 			}

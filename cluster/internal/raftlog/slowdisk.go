@@ -23,9 +23,18 @@ type slowDisk struct {
 	latency prometheus.Observer // of every write; may be nil
 
 	mu      sync.Mutex
+	ended   time.Time // the latest write
+	took    time.Duration
 	warned  time.Time
 	count   int // since warned
 	longest time.Duration
+}
+
+// LastSync returns when the latest write to the raft log has ended, and how long it took.
+func (h *Host) LastSync() (ended time.Time, took time.Duration) {
+	h.writes.mu.Lock()
+	defer h.writes.mu.Unlock()
+	return h.writes.ended, h.writes.took
 }
 
 // observe records a write that ended at now.
@@ -33,11 +42,11 @@ func (s *slowDisk) observe(now time.Time, took time.Duration) {
 	if s.latency != nil {
 		s.latency.Observe(took.Seconds())
 	}
-	if took < slowWrite {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.ended, s.took = now, took; took < slowWrite {
+		return
+	}
 	s.count++
 	s.longest = max(s.longest, took)
 	if now.Sub(s.warned) < slowWarningInterval {

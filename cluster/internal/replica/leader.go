@@ -107,6 +107,13 @@ func (r *Replica) expireAnnouncement() {
 	}
 }
 
+// HearsLeader reports whether a heartbeat or an announcement of this term has come within an election timeout.
+func (r *Replica) HearsLeader() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.announced.holds(r.leader.Term)
+}
+
 // DoubtLeader hides the leader that raft names, or shows it again. A new one is always shown.
 func (r *Replica) DoubtLeader(doubt bool) {
 	r.mu.Lock()

@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	// readAttempt and proposeAttempt limit one attempt. They are short because a request that was
+	// A request is repeated after readAttempt or proposeAttempt. They are short because a request that was
 	// forwarded to a failed leader never gets a response (docs/internals/libraries.md §2.4, docs/internals/libraries.md §0.10).
-	// On a slow network, a read's attempts double and a proposal's follow the election timeout.
 	readAttempt    = 500 * time.Millisecond
 	proposeAttempt = 2 * time.Second
 	// minAttemptTicks is the shortest attempt, in ticks.
@@ -27,9 +26,6 @@ const (
 	leaderlessBackoff = 250 * time.Millisecond
 )
 
-// errAttemptTimeout is the ErrRetry of an attempt that used all its time.
-var errAttemptTimeout = fmt.Errorf("%w: no result in time", ErrRetry)
-
 // attemptTimeout returns d, or a few ticks if that is longer. Dragonboat counts timeouts in whole
 // ticks and rejects less than one, and a tick grows with the heartbeat interval.
 func (r *Replica) attemptTimeout(d time.Duration) time.Duration {
@@ -40,43 +36,62 @@ func (r *Replica) attemptTimeout(d time.Duration) time.Duration {
 // the call (Raft §6.4). It writes nothing to the log. After r.Timeout it returns ErrTimeout.
 func (r *Replica) ReadIndex(ctx context.Context) error {
 	deadline := time.Now().Add(r.Timeout)
-	for attempt := r.attemptTimeout(readAttempt); ; {
-		err := r.readIndexOnce(ctx, min(attempt, time.Until(deadline)))
-		if !errors.Is(err, ErrRetry) {
+	// INodeUser.ReadIndex would be slower: Dragonboat handles it only at the next tick.
+	submit := func(timeout time.Duration) (*dragonboat.RequestState, error) {
+		return r.Host.ReadIndex(r.Shard, timeout)
+	}
+	for {
+		_, _, changed := r.Leader() // the old leader may never respond
+		if _, err := r.await(ctx, submit, r.attemptTimeout(readAttempt), deadline, changed); !errors.Is(err, ErrRetry) {
 			return err
 		}
 		if !time.Now().Before(deadline) {
 			return ErrTimeout
 		}
-		if errors.Is(err, errAttemptTimeout) {
-			attempt *= 2
-		}
 	}
 }
 
-func (r *Replica) readIndexOnce(ctx context.Context, timeout time.Duration) error {
+// submitter gives Dragonboat a request that lasts for timeout.
+type submitter func(timeout time.Duration) (*dragonboat.RequestState, error)
+
+// await submits a request, and a copy after each pause, which doubles. It goes on waiting for the first request too:
+// that may be slow instead of lost, and its copies are then just as slow. The error is ErrRetry if a request is
+// dropped, at the deadline, or when abort is closed.
+func (r *Replica) await(ctx context.Context, submit submitter, pause time.Duration, deadline time.Time, abort <-chan struct{}) (sm.Result, error) {
 	_, _, changed := r.Leader()
-	// INodeUser.ReadIndex would be slower: Dragonboat handles it only at the next tick.
-	request, err := r.Host.ReadIndex(r.Shard, r.attemptTimeout(timeout))
-	switch {
-	case IsStopped(err):
-		return ErrStopped
-	case IsDropped(err):
-		return r.Backoff(ctx, nil, changed)
-	case err != nil:
-		return fmt.Errorf("cluster: read: %w", err)
+	for first := (*dragonboat.RequestState)(nil); time.Now().Before(deadline); pause *= 2 {
+		latest, err := submit(r.attemptTimeout(time.Until(deadline)))
+		switch {
+		case IsStopped(err):
+			return sm.Result{}, ErrStopped
+		case IsDropped(err):
+			return sm.Result{}, r.Backoff(ctx, nil, changed)
+		case err != nil:
+			return sm.Result{}, fmt.Errorf("cluster: request to the %s group: %w", r.Name(), err)
+		}
+		first = cmp.Or(first, latest)
+		var result dragonboat.RequestResult
+		select {
+		case result = <-first.ResultC():
+		case result = <-latest.ResultC():
+			if len(first.ResultC()) > 0 { // the copy of a proposal finds its work done
+				result = <-first.ResultC()
+			}
+		case <-time.After(min(pause, time.Until(deadline))):
+			continue
+		case <-abort:
+			return sm.Result{}, ErrRetry
+		case <-ctx.Done():
+			return sm.Result{}, context.Cause(ctx)
+		case <-r.Stopped:
+			return sm.Result{}, ErrStopped
+		}
+		if first == latest {
+			first.Release()
+		}
+		return result.GetResult(), r.CheckResult(ctx, result, nil, changed)
 	}
-	select {
-	case result := <-request.ResultC():
-		request.Release()
-		return r.CheckResult(ctx, result, nil, changed)
-	case <-changed: // the old leader may never respond
-		return ErrRetry
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-r.Stopped:
-		return ErrStopped
-	}
+	return sm.Result{}, ErrRetry
 }
 
 // ReadIndexAll runs ReadIndex on all replicas concurrently. It returns the error of the first
@@ -97,25 +112,17 @@ func (r *Replica) Submit(entry []byte) (*dragonboat.RequestState, error) {
 	return r.Host.Propose(r.session, entry, r.Timeout)
 }
 
-// ProposeOnce proposes an entry and returns the state machine's result. After ErrRetry the entry
-// may still be applied, so the caller may repeat only an idempotent entry.
+// ProposeOnce proposes an idempotent entry, and one copy if that takes long. It returns the state machine's result
+// for the first to be applied. After ErrRetry the entry may still be applied.
 func (r *Replica) ProposeOnce(ctx context.Context, entry []byte) (sm.Result, error) {
-	_, _, changed := r.Leader()
-	attempt, cancel := context.WithTimeout(ctx, r.attemptTimeout(max(proposeAttempt, r.ElectionTimeout)))
-	defer cancel()
-	result, err := r.Host.SyncPropose(attempt, r.session, entry)
-	noTimeLeft := errors.Is(err, dragonboat.ErrTimeoutTooSmall) || errors.Is(err, dragonboat.ErrInvalidDeadline)
-	switch {
-	case err == nil:
-		return result, nil
-	case errors.Is(err, dragonboat.ErrTimeout), errors.Is(err, dragonboat.ErrCanceled):
-		return sm.Result{}, ErrRetry
-	case IsDropped(err), noTimeLeft:
-		return sm.Result{}, r.Backoff(ctx, nil, changed)
-	case IsStopped(err):
-		return sm.Result{}, ErrStopped
+	if ctx.Err() != nil {
+		return sm.Result{}, context.Cause(ctx)
 	}
-	return sm.Result{}, fmt.Errorf("cluster: propose to the %s group: %w", r.Name(), err)
+	pause := r.attemptTimeout(max(proposeAttempt, r.ElectionTimeout))
+	submit := func(timeout time.Duration) (*dragonboat.RequestState, error) {
+		return r.Host.Propose(r.session, entry, timeout)
+	}
+	return r.await(ctx, submit, pause, time.Now().Add(3*pause), nil)
 }
 
 // CheckResult translates Dragonboat's result of a request into nil, ErrRetry or ErrStopped.
@@ -127,7 +134,7 @@ func (r *Replica) CheckResult(ctx context.Context, result dragonboat.RequestResu
 	case result.Dropped():
 		return r.Backoff(ctx, done, leaderChanged)
 	case result.Timeout():
-		return errAttemptTimeout
+		return ErrRetry
 	default: // terminated or aborted
 		return ErrStopped
 	}
