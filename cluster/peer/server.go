@@ -39,9 +39,11 @@ type Info struct {
 	Hashes func(ctx context.Context, member uint64, question []byte) []byte
 	// Sample counts the requests of this member's clients for another member. It may be nil.
 	Sample sampling.Sampler
+	// Poll responds to Transport.Poll, or returns nil if it cannot. It may be nil.
+	Poll func(subject string) []byte
 }
 
-// Server serves the peer port: /members, /version, /join, /store, /report, /sample and /hashes beside raft.
+// Server serves the peer port: /members, /version, /join, /store, /report, /sample, /poll and /hashes beside raft.
 type Server struct {
 	srv *http.Server
 	log zerolog.Logger
@@ -77,6 +79,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("POST "+reportPath, serveReport(t, info.Report))
 	mux.HandleFunc("POST "+hashesPath, serveHashes(t, info.Hashes))
 	mux.HandleFunc("POST "+samplePath, serveSample(t, info.Sample))
+	mux.HandleFunc("POST "+pollPath+"{subject}", servePoll(t, info.Poll))
 	return &Server{log: log, srv: newHTTPServer(mux)}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
@@ -40,8 +41,10 @@ func decodePost(post []byte) (boots, asked, version uint64) {
 	return binary.BigEndian.Uint64(post[1:]), binary.BigEndian.Uint64(post[9:]), binary.BigEndian.Uint64(post[17:])
 }
 
-// AskLeader keeps the lease alive while this member's own renewals are late, until ctx ends.
-func (l *Lease) AskLeader(ctx context.Context) {
+// AskPeers keeps the lease alive while this member's own renewals are late, until ctx ends.
+func (l *Lease) AskPeers(ctx context.Context) {
+	var polls sync.WaitGroup
+	defer polls.Wait()
 	for {
 		select {
 		case <-beat.Next(renewInterval):
@@ -51,7 +54,11 @@ func (l *Lease) AskLeader(ctx context.Context) {
 		now := time.Since(l.epoch)
 		late := time.Duration(l.end.Load())-now < duration-2*renewInterval
 		enabled := l.state.Auth().Enabled() || l.tables().Enabled()
-		if leader, _, _ := l.meta.Leader(); late && leader != 0 && leader != l.self && enabled {
+		if !late || !enabled {
+			continue
+		}
+		polls.Go(func() { l.pollVoters(ctx) })
+		if leader, _, _ := l.meta.Leader(); leader != 0 && leader != l.self {
 			l.meta.Post(leader, l.meta.Shard, encodePost(postAsk, l.boots, uint64(now), 0))
 		}
 	}
@@ -97,12 +104,6 @@ func (l *Lease) receiveVersion(leader uint64, post []byte) {
 		return
 	}
 	l.extend(time.Duration(asked))
-	if _, current := l.Local(); !current {
-		return // the response took too long
-	}
-	for cancel := range l.extensions.Range {
-		(*cancel.(*context.CancelFunc))()
-	}
 }
 
 // receiveTables puts another member's tables in force, if they are newer. That extends no lease.

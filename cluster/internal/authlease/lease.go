@@ -2,12 +2,13 @@
 // without ever granting a permission whose revocation has been acknowledged.
 //
 // While either API has auth enabled, a member trusts its copy of both tables only under a lease, which
-// runs from the start of its last successful ReadIndex. A change is acknowledged when every member has
+// runs from the start of its last successful ReadIndex or poll of the voters. A change is acknowledged when every member has
 // confirmed it, or when all leases from before the change have expired.
 package authlease
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -52,6 +53,7 @@ type Lease struct {
 	state   state
 	manager manager
 	life    *lifecycle.State
+	members *membership.Manager
 	meta    *replica.Replica
 	boots   uint64 // this member's boot count
 
@@ -60,6 +62,8 @@ type Lease struct {
 
 	epoch time.Time
 	end   atomic.Int64 // expiry of the lease, in nanoseconds since epoch
+
+	applied atomic.Uint64 // state has the log of the meta group at least up to this index
 
 	copied  atomic.Pointer[membership.AuthTables] // the newest that a leader has posted; may be nil
 	fetched atomic.Int64                          // when they were last asked for, in nanoseconds since epoch
@@ -72,15 +76,17 @@ type Lease struct {
 	changeMu sync.Mutex
 
 	enforcers  sync.Map // the keys are the *func() of OnChange
-	extensions sync.Map // the keys are the *context.CancelFunc of calls of Current that wait
+	extensions sync.Map // from the *context.CancelCauseFunc of each waiting call of Current to its start, since epoch
 }
 
 // New returns an expired lease on the table that m manages.
 func New(m *membership.Manager) *Lease {
-	return &Lease{
-		self: m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, readIndex: m.MetaGroup.ReadIndex,
+	l := &Lease{
+		self: m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, members: m,
 		state: m.State, manager: m, life: m.Life, meta: m.MetaGroup, boots: m.Identity.Boots, epoch: time.Now(),
 	}
+	l.readIndex = l.readMeta
+	return l
 }
 
 // Current returns the users and roles with every change acknowledged so far. It waits only if the
@@ -89,16 +95,19 @@ func (l *Lease) Current(ctx context.Context) (membership.AuthTables, error) {
 	if t, current := l.Local(); current {
 		return t, nil
 	}
-	ctx, cancel := context.WithCancel(ctx) // the leader's word may come first
-	defer cancel()
-	l.extensions.Store(&cancel, nil)
+	ctx, cancel := context.WithCancelCause(ctx) // another renewal may end first
+	defer cancel(nil)
+	l.extensions.Store(&cancel, time.Since(l.epoch))
 	defer l.extensions.Delete(&cancel)
 	t, err := l.Renew(ctx)
-	if local, current := l.Local(); err != nil && current {
-		return local, nil
+	if errors.Is(context.Cause(ctx), errCovered) {
+		return l.tables(), nil
 	}
 	return t, err
 }
+
+// errCovered ends the wait of a call of Current that began within a lease. That lease may be over by now.
+var errCovered = errors.New("cluster: the lease on the users and roles was extended")
 
 // CurrentVersion returns the version of the tables of Current.
 func (l *Lease) CurrentVersion(ctx context.Context) (uint64, error) {
@@ -134,7 +143,15 @@ func (l *Lease) Renew(ctx context.Context) (membership.AuthTables, error) {
 	return l.state.Auth(), nil
 }
 
-func (l *Lease) extend(from time.Duration) { l.end.Store(max(l.end.Load(), int64(from+duration))) }
+// extend records that the tables have every change that was committed at a time since epoch.
+func (l *Lease) extend(from time.Duration) {
+	l.end.Store(max(l.end.Load(), int64(from+duration)))
+	for cancel, begun := range l.extensions.Range {
+		if begun.(time.Duration) < from+duration {
+			(*cancel.(*context.CancelCauseFunc))(errCovered)
+		}
+	}
+}
 
 // OnChange registers enforce, which must end the watches that a change has forbidden, and must not
 // block. A call that has begun may outlast remove.

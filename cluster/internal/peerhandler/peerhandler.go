@@ -4,6 +4,7 @@ package peerhandler
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -57,6 +58,22 @@ func (h *Handler) DescribeData() peer.Data {
 		return peer.DataSome
 	}
 	return peer.DataNone
+}
+
+// Poll responds to membership.Poll.
+func (h *Handler) Poll(subject string) []byte {
+	if !h.Life.Reached(lifecycle.Serving) {
+		return nil
+	}
+	var response any
+	switch subject {
+	case authlease.LogEndSubject:
+		response = h.Auth.LogEnd()
+	default:
+		return nil
+	}
+	body, _ := json.Marshal(response) // it has only numbers
+	return body
 }
 
 // ServeSamples sets the source of Sample.

@@ -109,9 +109,10 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { balancer.Run(ctx) })
 	s.wg.Go(func() { leadership.RemindNonVoters(ctx, replicas, table, transport, s.cfg.ElectionTimeout/2) })
 	s.wg.Go(func() { leadership.Announce(ctx, replicas, table, transport, s.cfg.ElectionTimeout/5) })
+	s.wg.Go(func() { leadership.RemindWhileSlow(ctx, replicas, s.Members) })
 	s.Auth.OnChange(s.Groups.Keys.EndDeniedWatches)
 	s.wg.Go(func() { s.Auth.Run(ctx) })
-	s.wg.Go(func() { s.Auth.AskLeader(ctx) })
+	s.wg.Go(func() { s.Auth.AskPeers(ctx) })
 	s.wg.Go(func() { s.Groups.MonitorDisk(ctx) })
 }
 

@@ -42,6 +42,7 @@ func (s *starter) openPeerPort() error {
 		Store:   s.Peers.SendStore,
 		Report:  s.Peers.Report,
 		Hashes:  s.Peers.Hashes.Respond,
+		Poll:    s.Peers.Poll,
 		Sample:  s.Peers.Sample,
 	}, s.cfg.Log)
 	listeners, err := s.cfg.Listen()
