@@ -9,3 +9,7 @@ var Simulated = func() bool { return false }
 // KeepArenas leaves the unused pages of a new memtable in memory. That saves page faults in a process that
 // opens thousands of databases.
 var KeepArenas bool
+
+// DiskSpace returns the free and the total bytes of the simulated disk at dir. The size is 0 if there is none.
+// Package simtest sets it.
+var DiskSpace = func(string) (free, size uint64) { return 0, 0 }

@@ -95,7 +95,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/replica", "raftlog groupid", "it does not know what entries mean"},
 	{"cluster/internal/groupstore", "raftlog datadir peer store groupid", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob groupid testseam", "it does not know what entries mean"},
-	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid", "it opens neither the log nor a store"},
+	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid testseam", "it opens neither the log nor a store"},
 	{"cluster/internal/groupid", "", "it only names groups"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
 	{"cluster/peer", "leadrank sampling raftfilter archive", "it connects members, and leaves the rules for raft messages to raftfilter"},

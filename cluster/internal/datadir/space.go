@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/internal/beat"
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 const (
@@ -171,6 +172,9 @@ func (s *DiskSpace) Room() int64 {
 
 // FreeSpace returns the available and the total bytes of the file system that holds dir.
 func FreeSpace(dir string) (free, size uint64, err error) {
+	if free, size = testseam.DiskSpace(dir); size > 0 {
+		return free, size, nil
+	}
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, fmt.Errorf("cluster: free space of %s: %w", dir, err)
