@@ -17,7 +17,8 @@ import (
 type Backup struct {
 	info   backup.Info
 	pagers []*backupPager
-	flat   FlatSource // may be nil
+	flat   FlatSource                                   // may be nil
+	copier func(io.Writer, func(io.Writer) error) error // see CopyWith
 }
 
 // FlatSource is the v3 key space with its leases, pinned at one revision.
@@ -65,6 +66,12 @@ func (b *Backup) Include(flat FlatSource) {
 	b.flat, b.info.Revision, b.info.HasFlat = flat, flat.Revision(), !flat.Empty()
 }
 
+// CopyWith makes WriteTo call copier, which passes on to w what write writes. write closes the Backup, so
+// copier can release the pinned versions while w blocks.
+func (b *Backup) CopyWith(copier func(w io.Writer, write func(io.Writer) error) error) {
+	b.copier = copier
+}
+
 // Info returns the description of the backup, with its final index.
 func (b *Backup) Info() backup.Info { return b.info }
 
@@ -83,6 +90,16 @@ func (b *Backup) Close() {
 // if w is slow. It returns ErrStopped if stop is closed, and ErrClosed if a store is closed. A
 // reader recognises the output of a failed call as truncated.
 func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
+	if b.copier == nil {
+		return b.writeTo(w, stop)
+	}
+	return b.copier(w, func(w io.Writer) error {
+		defer b.Close()
+		return b.writeTo(w, stop)
+	})
+}
+
+func (b *Backup) writeTo(w io.Writer, stop <-chan struct{}) error {
 	out, err := backup.NewWriter(w, b.info)
 	if err != nil {
 		return err

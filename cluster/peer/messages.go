@@ -50,6 +50,9 @@ func newFilter(t *Transport) *raftfilter.Filter {
 		Boots: t.cfg.Origin.Boots, Replicas: filterReplicas{t.cfg.Replicas}, Rejected: t.logRejected,
 		Heartbeat: t.cfg.Heartbeat, Applied: t.cfg.Applied, MaxUnapplied: t.cfg.MaxUnapplied,
 	}
+	if o, ok := t.cfg.Replicas.(observer); ok {
+		cfg.PausesSnapshots = o.PausesSnapshots
+	}
 	if t.cfg.RoundTrip != nil {
 		cfg.RoundTrip = func(member, shard uint64, sent, answered time.Duration) {
 			t.backlogs.answer(remoteReplica{member, shard}, sent)

@@ -6,8 +6,10 @@ import pb "github.com/lni/dragonboat/v4/raftpb"
 type observer interface {
 	// Connected is called with 1 when a raft connection from a member begins, and with -1 when it ends.
 	Connected(member uint64, change int64)
-	// BeginSnapshot is called for each snapshot to or from a member. Both results may be nil.
-	BeginSnapshot(sending bool, member, shard, index uint64) (chunk func([]byte), end func(complete bool))
+	// BeginSnapshot is called for each snapshot to or from a member. abort ends a snapshot that is being sent. Both results may be nil.
+	BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool))
+	// PausesSnapshots is that of raftfilter.Config.
+	PausesSnapshots(member, shard uint64) bool
 }
 
 // observedSnapshot reports the snapshot of one connection to the observer.
@@ -16,9 +18,9 @@ type observedSnapshot struct {
 	end   func(complete bool)
 }
 
-func (s *observedSnapshot) add(t *Transport, member uint64, c *pb.Chunk) {
+func (s *observedSnapshot) add(t *Transport, member uint64, c *pb.Chunk, abort func()) {
 	if o, ok := t.cfg.Replicas.(observer); ok && c.ChunkId == 0 {
-		s.chunk, s.end = o.BeginSnapshot(c.From == t.cfg.Self, member, c.ShardID, c.Index)
+		s.chunk, s.end = o.BeginSnapshot(c.From == t.cfg.Self, member, c.ShardID, c.Index, abort)
 	}
 	if s.chunk != nil {
 		s.chunk(c.Data)

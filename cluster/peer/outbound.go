@@ -284,7 +284,7 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 		return errors.New("peer: the member is still receiving a snapshot")
 	}
 	c.count(&chunk)
-	c.observed.add(c.t, c.to, &chunk)
+	c.observed.add(c.t, c.to, &chunk, func() { c.conn.Close() })
 	buf := make([]byte, frameHeader+chunk.Size())
 	n := len(pb.MustMarshalTo(&chunk, buf[frameHeader:]))
 	frame := buf[:frameHeader+n]

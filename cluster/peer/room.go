@@ -44,7 +44,7 @@ func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
 	if !t.chunks(*c) {
 		return fmt.Errorf("%w: part %d", errSnapshotUnwanted, c.ChunkId)
 	}
-	s.observed.add(t, in.from, c)
+	s.observed.add(t, in.from, c, nil)
 	if s.stored, s.partial = s.stored+1, s.partial+size; c.IsLastChunk() {
 		s.partial = 0
 		s.observed.finish(true)

@@ -76,7 +76,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset hashcheck healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat", "it returns finished parts, and serves no request"},
 	{"cluster/internal/peerhandler", "sampling catchup authlease datadir groupid groupset hashcheck lifecycle membership replica upgrade peer store", "it serves other members, and starts nothing"},
 	{"cluster/internal/hashcheck", "datadir groupid groupset lifecycle membership replica wakeup", "it only compares; startup stops the member"},
-	{"cluster/internal/groupset", "wakeup catchup authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica sweeper upgrade v2groups v3group strictjson v3kv store store/backup archive", "it knows neither the peer port nor the order of the start"},
+	{"cluster/internal/groupset", "pipe wakeup catchup authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica sweeper upgrade v2groups v3group strictjson v3kv store store/backup archive", "it knows neither the peer port nor the order of the start"},
 	{"cluster/internal/etcdsnap", "v3auth store/backup store/flat", "it only reads or writes a file; of store/flat it uses the limits"},
 	{"cluster/internal/metrics", "leadrank catchup membership v2groups v3group raftgroup proposal replica peer watch flatwatch", "it only observes"},
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer groupid tlserror", "it chooses an identity before stores are open"},

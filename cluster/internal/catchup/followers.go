@@ -59,6 +59,7 @@ type follower struct {
 	asked    time.Time // see Asks
 	behind   bool      // it has not caught up since then
 	holding  bool      // the last cut has spared entries for it
+	pause    pause
 }
 
 func (fs *Followers) followerLocked(member uint64) *follower {
@@ -91,7 +92,7 @@ func (fs *Followers) Failed(member uint64) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	f := fs.followerLocked(member)
-	*f = follower{advanced: time.Now(), asked: f.asked}
+	*f = follower{advanced: time.Now(), asked: f.asked, pause: f.pause}
 }
 
 // Droppable returns the highest index up to log.Due that none of the peers needs.
@@ -107,7 +108,7 @@ func (fs *Followers) Droppable(log Log, peers []Peer) uint64 {
 			// Raft does not know the index of a streamed snapshot. Without an acknowledgement it asks from an older index.
 			has = max(log.First, 1) - 1
 		}
-		if time.Since(f.asked) < Absence && log.BytesAfter(has) <= log.Room {
+		if time.Since(f.asked) < Absence && !f.paused() && log.BytesAfter(has) <= log.Room {
 			droppable = min(droppable, has)
 			continue
 		}
@@ -123,6 +124,9 @@ func (fs *Followers) Droppable(log Log, peers []Peer) uint64 {
 		if f.behind && (f.holding || p.Heard) {
 			fs.Logger.Warn().Str("member", strconv.FormatUint(p.ID, 16)).Str("reason", reason).Int64("bytes", log.BytesAfter(f.has)).
 				Msg("the raft log is no longer kept for a member that got a snapshot")
+		}
+		if f.behind && reason == ForDisk && !f.paused() {
+			f.pause.begin()
 		}
 		f.behind, f.holding = false, false
 	}
@@ -167,7 +171,7 @@ func (f *follower) whyNotKept(p Peer, log Log) string {
 	case time.Since(f.advanced) > patience:
 		return "stalled"
 	case backlog > log.Room:
-		return "disk"
+		return ForDisk
 	case !receiver && backlog > max(log.SnapshotBytes, leastBacklog):
 		return "a snapshot is smaller"
 	}

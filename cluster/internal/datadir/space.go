@@ -50,12 +50,13 @@ func LowWater(groups int, size uint64) uint64 {
 // The check runs periodically and before every write to the log or a store. Its result is not
 // cached: it costs two system calls, and one allocation can fill the disk.
 type DiskSpace struct {
-	lock    *Lock
-	groups  int
-	halt    func(error)
-	log     zerolog.Logger
-	low     atomic.Bool
-	percent atomic.Uint64
+	lock       *Lock
+	groups     int
+	halt       func(error)
+	log        zerolog.Logger
+	low        atomic.Bool
+	percent    atomic.Uint64
+	reclaiming atomic.Bool // see Reclaiming
 
 	mu       sync.Mutex // taken under locks of the raft log and the stores; takes no other lock
 	reserved bool       // the reserve file exists, or the file system cannot allocate it
@@ -150,6 +151,36 @@ func (s *DiskSpace) Check() error {
 	return nil
 }
 
+// Opening takes this much of the disk.
+const (
+	openLogBytes   = 4 << 20
+	openStoreBytes = 2 << 20
+)
+
+// CheckRestart is Check for a member that may have garbage. If the space is enough to open the files, but not to run,
+// it begins Reclaiming instead of failing.
+func (s *DiskSpace) CheckRestart() error {
+	err := s.Check()
+	free, low := s.Free()
+	left := free - openLogBytes - int64(s.groups)*openStoreBytes
+	installs := snapshotBytes(s.lock.dir, allSnapshotDirs) // raft does that at once
+	if left < installs || left >= low/criticalDivisor || errors.Is(err, errLost) {
+		return err
+	}
+	s.reclaiming.Store(true)
+	return nil
+}
+
+// Reclaiming reports whether the member may write only to free its garbage.
+func (s *DiskSpace) Reclaiming() bool { return s.reclaiming.Load() }
+
+// EndReclaim is the Check that decides whether the member starts.
+func (s *DiskSpace) EndReclaim() error {
+	err := s.Check()
+	s.reclaiming.Store(err != nil)
+	return err
+}
+
 // Free returns the free bytes, and the low-water mark. Both are 0 if the disk cannot be examined,
 // which Check reports.
 func (s *DiskSpace) Free() (free, lowWater int64) {
@@ -164,6 +195,9 @@ func (s *DiskSpace) Room() int64 {
 	defer s.mu.Unlock()
 	free, low := s.Free()
 	critical := low / criticalDivisor
+	if s.Reclaiming() {
+		return free - openLogBytes
+	}
 	if s.reserved {
 		return free - critical/2
 	}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/internal/archive"
@@ -155,7 +154,7 @@ func (f *archiveFeed) Pin() (h archive.BaseHeader, snapshots []archive.Snapshot,
 		}
 		o := f.set.storeConfig().Options(g.Entry)
 		h.Stores = append(h.Stores, archive.Store{V3: g.V3 != nil, Group: o.Group, Groups: o.Groups, History: o.History, FirstIndex: o.FirstIndex})
-		snapshots = append(snapshots, &baseSnapshot{Snapshot: snap, disk: f.set.Disk, pinned: time.Now()})
+		snapshots = append(snapshots, &baseSnapshot{Snapshot: snap, set: f.set, pinned: time.Now()})
 	}
 	return h, snapshots, nil
 }
@@ -170,18 +169,18 @@ func (f *archiveFeed) Close() {
 // baseSnapshot is a snapshot that fails after lowDiskPin if the member needs the space.
 type baseSnapshot struct {
 	raftgroup.Snapshot
-	disk   *datadir.DiskSpace
+	set    *Set
 	pinned time.Time
 	out    io.Writer
 }
 
 func (s *baseSnapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	s.out = w
-	return s.Snapshot.WriteTo(s, stop)
+	return s.set.CopySnapshot(s, s.Snapshot, stop)
 }
 
 func (s *baseSnapshot) Write(p []byte) (int, error) {
-	if s.disk.Low() && time.Since(s.pinned) > lowDiskPin {
+	if s.set.Disk.Low() && time.Since(s.pinned) > lowDiskPin {
 		return 0, errPinned
 	}
 	return s.out.Write(p)

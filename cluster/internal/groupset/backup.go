@@ -54,6 +54,7 @@ func (s *Set) pin(groups []*Group, info backup.Info, index func() (uint64, error
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
+	b.CopyWith(s.CopyPinned)
 	if v3 := groups[len(groups)-1].V3; v3 != nil {
 		pinned, err := v3.Store.Export()
 		if err != nil {

@@ -2,10 +2,14 @@ package groupset
 
 import (
 	"context"
+	"errors"
+	"math"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
+	"github.com/witan-kv/witan/store"
 )
 
 // MonitorDisk checks the data directory until ctx ends, and halts the member if it is full or lost.
@@ -13,6 +17,39 @@ func (s *Set) MonitorDisk(ctx context.Context) {
 	if err := s.Disk.Run(ctx); err != nil {
 		s.halt(err)
 	}
+}
+
+// ReclaimAtStart frees the garbage of a member whose disk is too full to run, and fails if that is not enough. Only a
+// running replica can cut its log. The replicas get no messages meanwhile, so the logs do not grow.
+func (s *Set) ReclaimAtStart(ctx context.Context) error {
+	if !s.Disk.Reclaiming() {
+		return nil
+	}
+	s.Waiting("it frees disk space")
+	before, _ := s.Disk.Free()
+	err := s.dropGarbage(ctx)
+	free, _ := s.Disk.Free()
+	s.Log.Warn().Err(err).Int64("before", before).Int64("free", free).Msg("the disk was too full to start: old entries of the raft log and obsolete versions were dropped")
+	return s.Disk.EndReclaim()
+}
+
+// dropGarbage frees the applied entries of the raft logs, and then the obsolete versions. It keeps the histories.
+func (s *Set) dropGarbage(ctx context.Context) (err error) {
+	replaying, cancel := context.WithTimeout(ctx, time.Minute) // the full disk may hold a replay up
+	defer cancel()
+	for _, g := range s.All() {
+		err = errors.Join(err, g.EmptyLog(replaying, g.replayEnd))
+	}
+	for _, g := range s.All() { // a purge rewrites what the other groups keep
+		if first, _ := s.Host.FirstIndex(g.Shard); first > 1 && err == nil {
+			err = s.Host.Purge(ctx, g.Shard, first)
+		}
+	}
+	for _, g := range s.All() {
+		_, storeErr := g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: math.MaxInt64, Stop: ctx.Done()})
+		err = errors.Join(err, storeErr)
+	}
+	return err
 }
 
 // FreeGarbage makes room for a snapshot that this member needs.

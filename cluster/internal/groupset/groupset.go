@@ -1,7 +1,7 @@
 // Package groupset opens, starts, adds and closes the raft groups of one member: the meta group, the key
 // groups of the v2 API, and the v3 group, which a running cluster gains.
 //
-// The steps of the start are [Set.OpenStores], [Set.OpenLog], [Set.StartReplicas] and [Set.Start]. Those of
+// The steps of the start are [Set.OpenStores], [Set.OpenLog], [Set.StartReplicas], [Set.ReclaimAtStart] and [Set.Start]. Those of
 // the stop are [Set.EndWatches], [Set.CloseLog], [Set.Wait] and [Set.CloseStores]. Package
 // startup takes them, in these orders.
 package groupset

@@ -20,7 +20,11 @@ import (
 func (s *Set) OpenStores(ctx context.Context) (err error) {
 	s.Disk = datadir.NewDiskSpace(s.Dir.Lock, s.storeCount(), s.halt, s.Log)
 	s.Keys.Disk = s.Disk
-	if err := s.Disk.Check(); err != nil {
+	check := s.Disk.Check
+	if s.Dir.Identity.Started {
+		check = s.Disk.CheckRestart
+	}
+	if err := check(); err != nil {
 		return err
 	}
 	if _, s.diskSize, err = datadir.FreeSpace(s.Dir.Path); err != nil {
@@ -77,7 +81,8 @@ func (s *Set) v3Config(g *Group) v3group.Config {
 	c.Alone = func() (bool, <-chan struct{}) { return s.Members.State.OnlyMember(id.MemberID) }
 	c.Admit, c.ClusterVersion = s.Members.CheckStaying, s.Members.State.ClusterVersion
 	c.StoreBytes = func() int64 { return s.StoreBytes(g) }
-	c.ExcessBytes = s.excessBytes
+	c.ExcessBytes, c.WatchReader = s.excessBytes, s.WatchReader
+	c.QuorumRoom = func(ctx context.Context, own int64) int64 { return s.quorumRoom(ctx, g, own) }
 	return c
 }
 

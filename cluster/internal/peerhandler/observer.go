@@ -6,7 +6,7 @@ import "github.com/witan-kv/witan/cluster/internal/catchup"
 func (h *Handler) Connected(member uint64, change int64) { h.Groups.Connections(member).Add(change) }
 
 // BeginSnapshot implements the transport's observer. Snapshots of the meta group are too small to follow.
-func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64) (chunk func([]byte), end func(complete bool)) {
+func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool)) {
 	g := h.Groups.ByShard(shard)
 	if g == nil {
 		return nil, nil
@@ -16,13 +16,21 @@ func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64) (chun
 		return func(data []byte) { _, _ = t.Write(data) }, t.End
 	}
 	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: member, Total: h.Groups.SnapshotBytes(g)})
+	stop := h.Groups.WatchReceiver(g, member, abort)
 	chunk = func(data []byte) {
 		g.Followers.Receives(member, index)
 		_, _ = t.Write(data)
 	}
 	return chunk, func(complete bool) {
+		stop()
 		if t.End(complete); !complete {
 			g.Followers.Failed(member)
 		}
 	}
+}
+
+// PausesSnapshots implements the transport's observer.
+func (h *Handler) PausesSnapshots(member, shard uint64) bool {
+	g := h.Groups.ByShard(shard)
+	return g != nil && h.Groups.PausesSnapshots(g, member)
 }

@@ -69,6 +69,8 @@ func (h *Handler) Poll(subject string) []byte {
 	switch subject {
 	case authlease.LogEndSubject:
 		response = h.Auth.LogEnd()
+	case groupset.HistoryRoomSubject:
+		response = h.Groups.HistoryRoom()
 	default:
 		return nil
 	}

@@ -17,7 +17,7 @@ var _ peer.Replicas = (*Handler)(nil)
 // Position implements peer.Replicas. Every raft message and snapshot passes here, so this is where they wait
 // for the first comparison of hashes.
 func (h *Handler) Position(shard uint64) (peer.Position, bool) {
-	if !h.Life.Reached(lifecycle.StartingReplicas) || !h.Hashes.AwaitRelease() {
+	if !h.Life.Reached(lifecycle.StartingReplicas) || h.Groups.Disk.Reclaiming() || !h.Hashes.AwaitRelease() {
 		return peer.Position{}, false
 	}
 	return h.Groups.Host.Position(shard)
@@ -96,9 +96,9 @@ func (h *Handler) HearAnnouncement(shard, leader, term uint64) {
 	}
 }
 
-// FitSnapshot makes a snapshot smaller that another member needs.
+// FitSnapshot may make a snapshot smaller that another member needs.
 func (h *Handler) FitSnapshot(shard uint64, room int64) {
 	if g := h.Groups.ByShard(shard); g != nil {
-		g.FitSnapshot(room)
+		h.Groups.FitSnapshot(g, room)
 	}
 }

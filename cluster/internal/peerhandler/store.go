@@ -3,6 +3,7 @@ package peerhandler
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -46,6 +47,9 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 		return nil
 	}
 	g := groups[i]
+	if g.Followers.Paused(q.Member) {
+		return fmt.Errorf("%w; try another member, or later", groupset.ErrSlowReader)
+	}
 	// After a ReadIndex the store is new enough for any member's log. Without a quorum it may still
 	// be, and the receiver checks that.
 	if h.Life.Reached(lifecycle.Serving) {
@@ -57,10 +61,11 @@ func (h *Handler) SendStore(ctx context.Context, q peer.StoreRequest, w io.Write
 	if err != nil {
 		return err
 	}
-	defer snap.Close()
 	h.Members.Log.Info().Str("member", peer.Target(q.Member)).Any("group", g.Label()).Msg("a member that lost a store gets this one's")
 	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: q.Member, Total: h.Groups.SnapshotBytes(g)})
-	err = snap.WriteTo(io.MultiWriter(w, t), ctx.Done())
+	if err = h.Groups.CopySnapshot(io.MultiWriter(w, t), snap, ctx.Done()); errors.Is(err, groupset.ErrSlowReader) {
+		g.Followers.GiveUp(q.Member, catchup.ForDisk)
+	}
 	t.End(err == nil)
 	return err
 }

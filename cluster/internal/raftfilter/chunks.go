@@ -22,6 +22,11 @@ func (s *Snapshot) Abort(stored uint64) pb.Chunk {
 	return end
 }
 
+// pauseSnapshots reports whether to drop a response to a heartbeat, at which raft would begin another snapshot.
+func (f *Filter) pauseSnapshots(m *pb.Message) bool {
+	return f.cfg.PausesSnapshots != nil && f.cfg.PausesSnapshots(m.From, m.ShardID)
+}
+
 // CheckChunk validates the next chunk of a snapshot. The caller has checked its From and ReplicaID.
 func (f *Filter) CheckChunk(s *Snapshot, c *pb.Chunk) error {
 	p, here := f.cfg.Replicas.Position(c.ShardID)

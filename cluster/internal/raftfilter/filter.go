@@ -28,6 +28,8 @@ type Config struct {
 	// replica. If it is nil, Dragonboat's own limit holds.
 	Applied      func(shard uint64) (index uint64, ok bool)
 	MaxUnapplied uint64 // bytes
+	// PausesSnapshots reports whether a member needs a snapshot, and is to get none now. It may be nil.
+	PausesSnapshots func(member, shard uint64) bool
 }
 
 // Replicas is the state of this member's replicas. peer.Replicas describes the methods.
@@ -153,7 +155,9 @@ func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Du
 			}
 			invented = f.splitHeartbeat(m, p, invented)
 		case pb.HeartbeatResp:
-			f.takeStamp(m, now)
+			if f.takeStamp(m, now); f.pauseSnapshots(m) {
+				continue
+			}
 		case pb.RequestPreVote, pb.RequestPreVoteResp:
 			if f.yieldPreVote(m) {
 				continue

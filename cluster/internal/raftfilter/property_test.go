@@ -29,7 +29,7 @@ func TestRulesAreSafeTogether(t *testing.T) {
 	for _, e := range []effect{
 		{"Send changes", pb.Replicate}, {"Send changes", pb.Heartbeat}, {"Send changes", pb.RateLimit},
 		{"Receive changes", pb.Replicate}, {"Receive changes", pb.Heartbeat}, {"Receive changes", pb.HeartbeatResp}, {"Receive drops", pb.RequestPreVoteResp},
-		{"Receive adds", pb.Replicate}, {"Receive adds", pb.HeartbeatResp}, {"Receive adds", pb.TimeoutNow},
+		{"Receive adds", pb.Replicate}, {"Receive adds", pb.HeartbeatResp}, {"Receive adds", pb.TimeoutNow}, {"Receive drops", pb.HeartbeatResp},
 	} {
 		if !effects[e] {
 			t.Errorf("never seen: %v", e)
@@ -150,8 +150,9 @@ func (m *member) start(boots uint64) {
 	m.started = m.w.now
 	m.Filter = New(Config{
 		Boots: boots, Replicas: m, MaxUnapplied: 200,
-		Applied:   func(shard uint64) (uint64, bool) { return m.rafts[shard].applied, true },
-		RoundTrip: func(_, _ uint64, _, _ time.Duration) {},
+		Applied:         func(shard uint64) (uint64, bool) { return m.rafts[shard].applied, true },
+		PausesSnapshots: func(_, _ uint64) bool { return m.w.fails() },
+		RoundTrip:       func(_, _ uint64, _, _ time.Duration) {},
 		Rejected: func(message *pb.Message, err error) {
 			m.w.require(message.Term < m.rafts[message.ShardID].term, fmt.Sprint("a valid message is rejected: ", err), *message)
 		},

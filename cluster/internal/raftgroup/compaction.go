@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sort"
@@ -43,11 +44,12 @@ type logSize struct {
 	start uint64 // raft index of the store when it was opened
 	due   wakeup.Signal
 
-	mu     sync.Mutex
-	last   logMark   // the latest entry
-	half   logMark   // the entry that completed the latest half of the limit
-	marks  []logMark // ascending, at least markBytes apart
-	dropTo uint64    // raft index up to which the limits let the log be deleted
+	mu      sync.Mutex
+	last    logMark   // the latest entry
+	half    logMark   // the entry that completed the latest half of the limit
+	marks   []logMark // ascending, at least markBytes apart
+	entries int64     // all that this process has counted
+	dropTo  uint64    // raft index up to which the limits let the log be deleted
 }
 
 // logMark is an entry, with the bytes that this process has counted up to it.
@@ -70,6 +72,7 @@ func (s *logSize) add(index uint64, size int) {
 		dropTo = index - max(min(s.count/2, maxKeptEntries), 1)
 	}
 	s.last = logMark{index, s.last.bytes + uint64(size)}
+	s.entries++
 	if s.last.bytes-s.marks[len(s.marks)-1].bytes >= markBytes {
 		s.marks = append(s.marks, s.last)
 	}
@@ -105,6 +108,15 @@ func (g *Group) LogBytesAfter(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return int64(s.last.bytes - s.marksFromLocked(index)[0].bytes)
+}
+
+// WrittenBytes returns a number that grows with each applied entry, by about its size on disk.
+func (g *Group) WrittenBytes() int64 {
+	const overhead = 64
+	s := g.logSize
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return int64(s.last.bytes) + s.entries*overhead
 }
 
 // runCompaction compacts the log whenever g.logSize asks for it, until ctx ends. The entries that a follower needs
@@ -162,7 +174,7 @@ func (g *Group) droppableUpTo(limit uint64) uint64 {
 	return g.droppableLog(limit)
 }
 
-// compactLog takes a snapshot and deletes the log before index. The snapshot is cheap: it only
+// compactLog takes a snapshot and deletes the log before index, or all of it for 0. The snapshot is cheap: it only
 // records that the store is flushed. The error is dragonboat.ErrRejected if no entry was applied since
 // the last snapshot.
 func (g *Group) compactLog(ctx context.Context, index uint64) error {
@@ -207,6 +219,17 @@ func (g *Group) cutLog(ctx context.Context, limit uint64, keep int64) (logCut, e
 		err = errors.Join(err, ctx.Err())
 	}
 	return logCut{}, err
+}
+
+// EmptyLog deletes the entries up to a committed index as soon as they are applied. It needs no other member.
+func (g *Group) EmptyLog(ctx context.Context, index uint64) error {
+	for {
+		if first, err := g.Host.FirstIndex(g.Shard); first > index || err != nil || ctx.Err() != nil {
+			return cmp.Or(err, ctx.Err())
+		}
+		time.Sleep(g.Tick)
+		_ = g.compactLog(ctx, 0) // as far as Dragonboat has come
+	}
 }
 
 // appendTick adds an entry that changes no key, so that Dragonboat takes another snapshot.

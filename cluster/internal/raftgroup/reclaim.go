@@ -123,8 +123,19 @@ func SpareBytes(disk Disk, groups []*Group) int64 {
 	return spare
 }
 
+// HistoryRoom returns the bytes that the history of each group may keep with the present free space.
+func HistoryRoom(disk Disk, groups []*Group) int64 {
+	switch free, mark := disk.Free(); {
+	case free < mark:
+		return mark / fullDivisor / int64(len(groups))
+	case SpareBytes(disk, groups) < 0:
+		return mark / shortDivisor / int64(len(groups))
+	}
+	return math.MaxInt64
+}
+
 // round shrinks each history, and with cutLogs each raft log, to about keep bytes. The logs come first,
-// because they make room for the compactions of the stores.
+// because they make room for the compactions of the stores, and may spare the histories.
 func (r *reclaimer) round(ctx context.Context, keep int64, cutLogs bool) {
 	start := time.Now()
 	before, _ := r.disk.Free()
@@ -132,6 +143,7 @@ func (r *reclaimer) round(ctx context.Context, keep int64, cutLogs bool) {
 		if err := r.shrinkLogs(ctx, max(keep, leastLogBytes)); err != nil && ctx.Err() == nil {
 			r.log.Debug().Err(err).Msg("the raft log is not cut yet")
 		}
+		keep = max(keep, HistoryRoom(r.disk, r.groups))
 	}
 	for _, g := range r.groups {
 		dropped, err := g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: keep, MaxIndex: maxDropped(ctx, g), Stop: ctx.Done()})
@@ -168,6 +180,10 @@ func (r *reclaimer) shrinkLogs(ctx context.Context, keep int64) error {
 	firsts := make([]uint64, len(r.groups))
 	var kept int64
 	for i, g := range r.groups {
+		if g.streaming.Load() { // the cut would wait for the snapshot
+			kept += g.LogBytesAfter(0)
+			continue
+		}
 		cut, err := g.cutLog(ctx, r.applied[i].oldest(), keep)
 		if err != nil {
 			return err

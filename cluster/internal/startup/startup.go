@@ -143,6 +143,9 @@ func (s *starter) start(ctx context.Context) error {
 	if err := s.Life.UnlessHalted(s.startRaft); err != nil {
 		return err
 	}
+	if err := s.Life.UnlessHalted(func() error { return s.Groups.ReclaimAtStart(ctx) }); err != nil {
+		return err
+	}
 	s.Life.Enter(lifecycle.CatchingUp)
 	s.startBackground()
 	if s.cfg.Opened != nil {

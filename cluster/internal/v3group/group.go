@@ -46,6 +46,10 @@ type Config struct {
 	StoreBytes func() int64
 	// ExcessBytes is that of raftgroup.Config.
 	ExcessBytes func() int64
+	// QuorumRoom returns for how many bytes of history a majority of the voters has room, but at least own, this member's room.
+	QuorumRoom func(ctx context.Context, own int64) int64
+	// WatchReader returns a context that ends if a slow reader keeps too much on the disk.
+	WatchReader func(context.Context) (_ context.Context, stop func())
 	Disk        Disk
 	DiskBytes   int64 // the size of Disk
 }

@@ -5,6 +5,9 @@ import (
 	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
@@ -49,10 +52,18 @@ func (s *Group) RangeInParts(ctx context.Context, r *pb.RangeRequest, w v3kv.Ran
 	if err := s.beforeRange(ctx, r); err != nil {
 		return err
 	}
-	return memberError(s.Store.RangeInPartsContext(ctx, r, func(rest *pb.RangeResponse, kvBytes int) error {
+	reading, stop := s.cfg.WatchReader(ctx)
+	defer stop()
+	err := s.Store.RangeInPartsContext(ctx, r, func(rest *pb.RangeResponse, kvBytes int) error {
 		s.fillHeader(rest.Header)
 		return w.Begin(rest, kvBytes)
-	}, w.Keys))
+	}, func(kvs []*mvccpb.KeyValue) error {
+		if reading.Err() != nil && ctx.Err() == nil {
+			return status.Error(codes.ResourceExhausted, context.Cause(reading).Error())
+		}
+		return w.Keys(kvs)
+	})
+	return memberError(err)
 }
 
 // Walk implements v3kv.Keys.

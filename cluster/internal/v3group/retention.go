@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"strconv"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 )
 
 // The history is equal on all members, because a transaction can read it. So it is shortened only by
-// commands in the log: for its age, for the quota, and for a member's disk.
+// commands in the log: for its age, for the quota, and for the disks that a quorum needs.
 
 // The reasons for a compaction. All but the first make room, and are logged.
 const (
@@ -163,15 +164,35 @@ func (s *Group) cutForRoom(ctx context.Context) error {
 	if s.cfg.Retention.All || !s.Group.IsLeader() {
 		return nil
 	}
+	keep, reason := s.quorumRoom(ctx, s.HistoryLimit()), forHistory
 	stats := s.Store.Stats()
-	keep, reason := s.cfg.DiskBytes/diskShare, forHistory
-	if stats.HistoryBytes > keep {
-		keep = max(keep, stats.HistoryBytes-s.cfg.ExcessBytes())
-	}
 	if left := max(s.cfg.QuotaBytes-stats.LiveBytes, 0); s.cfg.QuotaBytes > 0 && left < keep {
 		keep, reason = left, forQuota
 	}
 	return s.cutHistory(ctx, keep, stats.Revision-1, reason)
+}
+
+// HistoryLimit returns the bytes of history that leave room for a snapshot on a disk like this member's. It is
+// unbounded while the history is within its share.
+func (s *Group) HistoryLimit() int64 {
+	limit, history := s.cfg.DiskBytes/diskShare, s.Store.Stats().HistoryBytes
+	if history <= limit { // ExcessBytes is costly
+		return math.MaxInt64
+	}
+	return max(limit, history-s.cfg.ExcessBytes())
+}
+
+// quorumRoom returns the bytes of history to keep if this member has room for own.
+func (s *Group) quorumRoom(ctx context.Context, own int64) int64 {
+	history := s.Store.Stats().HistoryBytes
+	if history <= own {
+		return math.MaxInt64
+	}
+	keep := s.cfg.QuorumRoom(ctx, own)
+	if history <= keep && s.cfg.Disk.Low() {
+		s.adviceLog.Warn().Int64("bytes", history).Msg("the history of the v3 keys is kept because a majority has room for it; this member needs more disk space")
+	}
+	return keep
 }
 
 // cutHistory compacts the older half of the history, until at most keep bytes are left or it begins at
@@ -203,11 +224,12 @@ func (s *Group) logQuota(wasOver bool) (over bool) {
 type groupStore struct{ *Machine }
 
 // Reclaim first compacts the history, which the store cannot drop by itself. The whole cluster loses it,
-// so a retention that keeps all forbids that.
+// so a quorum must need that, and a retention that keeps all forbids it.
 func (g groupStore) Reclaim(o store.ReclaimOptions) (dropped int, err error) {
 	var cutErr error
 	if !g.Config.Retention.All {
-		cutErr = g.Group.cutHistory(context.Background(), o.HistoryBytes, g.Revision(), forDisk)
+		ctx := context.Background()
+		cutErr = g.Group.cutHistory(ctx, g.Group.quorumRoom(ctx, o.HistoryBytes), g.Revision(), forDisk)
 	}
 	_, err = g.Machine.Reclaim(o)
 	return 0, errors.Join(cutErr, err)

@@ -15,12 +15,10 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/v3kv"
-	"github.com/witan-kv/witan/store"
 )
 
 // startSpace starts one member with other settings.
@@ -154,13 +152,6 @@ func v3Follower(t *testing.T, c *clustertest.Cluster) int {
 	return slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return nodetest.Space(t, n).Leader() != n.Status().ID })
 }
 
-// runShortOfDisk does to a member's v3 store what the member does when its disk is short.
-func runShortOfDisk(t *testing.T, s v3kv.Space) error {
-	t.Helper()
-	_, err := s.(*v3group.Group).Group.Store.Reclaim(store.ReclaimOptions{Stop: t.Context().Done()})
-	return err
-}
-
 func TestRetentionKeepsYoungRevisionsThoughAFollowerSays1970(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -181,34 +172,6 @@ func TestRetentionKeepsYoungRevisionsThoughAFollowerSays1970(t *testing.T) {
 			t.Errorf("it was kept for %v, or the present one is gone", kept)
 		}
 	})
-}
-
-func TestShortDiskOfAFollower(t *testing.T) {
-	t.Parallel()
-	for _, keepAll := range []bool{false, true} {
-		t.Run(fmt.Sprint("keepAll=", keepAll), func(t *testing.T) {
-			t.Parallel()
-			simtest.Run(t, func(t *testing.T) {
-				c, logs := startThree(t, func(_ int, c *cluster.Config) { c.Retention.All = keepAll })
-				follower := c.Nodes[v3Follower(t, c)]
-				for range 7 {
-					nodetest.V3Put(t, nodetest.Space(t, follower), "k", "v", 0)
-				}
-				poll.Until(t, "space is reclaimed", func() bool { return runShortOfDisk(t, nodetest.Space(t, follower)) == nil })
-				for i, n := range c.Nodes {
-					if nodetest.IsCompacted(t, nodetest.Space(t, n), 2) == keepAll {
-						t.Errorf("member %d: compacted is %v", i, keepAll)
-					}
-					for _, revision := range []int{5, 7, 8} { // each halves the history
-						poll.Until(t, "the compaction is logged", func() bool {
-							return keepAll || len(logs[i].With("compacted early", `"reason":"disk"`,
-								fmt.Sprintf(`"askedBy":"%x"`, follower.Status().ID), fmt.Sprint(`"oldestRevision":`, revision))) > 0
-						})
-					}
-				}
-			})
-		})
-	}
 }
 
 // A member that was away gets a snapshot, and the others restart.
