@@ -3,6 +3,7 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
@@ -41,6 +42,9 @@ type Position struct {
 type filterReplicas struct{ Replicas }
 
 func (r filterReplicas) Position(shard uint64) (raftfilter.Position, bool) {
+	if r.Replicas == nil { // a transport that only sends has no log to wait for
+		return raftfilter.Position{Term: math.MaxUint64, Last: math.MaxUint64}, false
+	}
 	p, ok := r.Replicas.Position(shard)
 	return raftfilter.Position(p), ok
 }
