@@ -1,6 +1,6 @@
 // Package releasetest holds witan to what its releases stored and spoke (scripts/releases.txt).
 //
-// testdata/COMMIT has data directories, backups, snapshots, dumps and mirrors' states that the
+// testdata/COMMIT has data directories, backups, archives, snapshots, dumps and mirrors' states that the
 // binaries of that release wrote, with the answers that they gave. Every build must give the same answers.
 // These files are never changed. To add those of a new release, list it and run
 //

@@ -69,6 +69,9 @@ func TestRecord(t *testing.T) {
 		recordRenumbered(t, r, witan)
 		recordTrimmed(t, r, witan)
 	}
+	if r.has("keyed") {
+		recordKeyed(t, r, bin)
+	}
 }
 
 func save(t *testing.T, file, content string) {

@@ -29,8 +29,8 @@ var (
 // deepKey is deeper than new keys may be. Only 0.1.0 could store it.
 var deepKey = strings.Repeat("/d", 200)
 
-// fill stores something of every kind that the release has.
-func fill(t *testing.T, r release, m *procs.Member) {
+// fillTree stores v2 keys of every kind.
+func fillTree(t *testing.T, r release, m *procs.Member) {
 	t.Helper()
 	for _, w := range [][3]string{
 		{"PUT", "/app/host", "value=db1"},
@@ -54,6 +54,12 @@ func fill(t *testing.T, r release, m *procs.Member) {
 		succeed(t, m, "PUT", "/v2/keys/app/binary", "value=%FF%FE")
 		succeed(t, m, "POST", "/v2/batch", `{"ops":[{"op":"set","key":"/app/a","value":"1"},{"op":"delete","key":"/app/empty"}]}`)
 	}
+}
+
+// fill stores something of every kind that the release has.
+func fill(t *testing.T, r release, m *procs.Member) {
+	t.Helper()
+	fillTree(t, r, m)
 	if r.has("users") {
 		succeed(t, m, "PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`)
 		succeed(t, m, "PUT", "/v2/auth/roles/guest", `{"role":"guest","permissions":{"kv":{"read":["/probe"]}}}`)

@@ -40,6 +40,13 @@ func call(t *testing.T, m *procs.Member, path, body string) string {
 	return succeed(t, m, "POST", "/v3/"+path, encode(body))
 }
 
+func calls(t *testing.T, m *procs.Member, list [][2]string) {
+	t.Helper()
+	for _, c := range list {
+		call(t, m, c[0], c[1])
+	}
+}
+
 // fillV3 stores something of every kind that the v3 API has. v2 has auth enabled by then.
 func fillV3(t *testing.T, m *procs.Member) {
 	t.Helper()
@@ -47,12 +54,7 @@ func fillV3(t *testing.T, m *procs.Member) {
 		status, _ := request(t, m, "root", "POST", "/v3/auth/user/list", "{}")
 		return status == http.StatusOK
 	})
-	calls := func(list [][2]string) {
-		for _, c := range list {
-			call(t, m, c[0], c[1])
-		}
-	}
-	calls([][2]string{
+	calls(t, m, [][2]string{
 		{"auth/user/add", `{"name":"root","password":"pw"}`},
 		{"auth/role/add", `{"name":"root"}`},
 		{"auth/user/grant", `{"user":"root","role":"root"}`},
@@ -80,10 +82,15 @@ func fillV3(t *testing.T, m *procs.Member) {
 	for range 5 { // so that a snapshot of the meta group has all of the above
 		call(t, m, "auth/user/changepw", `{"name":"former","password":"pw"}`)
 	}
-	calls([][2]string{
-		{"cluster/member/remove", `{"ID":"` + learner.Member.ID + `"}`},
-		{"auth/user/delete", `{"name":"former"}`},
+	call(t, m, "cluster/member/remove", `{"ID":"`+learner.Member.ID+`"}`)
+	call(t, m, "auth/user/delete", `{"name":"former"}`)
+	fillV3Keys(t, m)
+}
 
+// fillV3Keys stores keys and leases of every kind.
+func fillV3Keys(t *testing.T, m *procs.Member) {
+	t.Helper()
+	calls(t, m, [][2]string{
 		{"kv/put", `{"key":<app/host>,"value":<db0>}`}, // revision 2
 		{"kv/put", `{"key":<app/host>,"value":<db1>}`},
 		{"kv/put", `{"key":<gone/a>,"value":<x>}`},
