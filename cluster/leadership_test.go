@@ -81,7 +81,7 @@ func TestLeaderStops(t *testing.T) {
 	})
 }
 
-// After MoveLeader a member leads nothing, and the balancers spread the groups over the other voters.
+// After MoveLeader a member leads nothing, and the target keeps what it was given.
 func TestMoveLeader(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -115,11 +115,10 @@ func TestMoveLeader(t *testing.T) {
 		if leads(n)[self] > 0 || n.Status().Meta.Leader == self {
 			t.Fatalf("it still leads: %+v", n.Status())
 		}
-		// A balancer that ignored the request would end at two groups each.
-		poll.Until(t, "the other two lead three groups each", func() bool {
-			count := leads(n)
-			return len(count) == 2 && count[target] == 3 && count[0]+count[self]+count[learner] == 0
-		})
+		time.Sleep(6 * time.Second)
+		if count := leads(n); count[target] != 4 {
+			t.Errorf("the groups were spread again: %v", count)
+		}
 	})
 }
 

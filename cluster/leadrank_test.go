@@ -133,14 +133,6 @@ func TestLeaderPriority(t *testing.T) {
 		}
 		c.Restart(0)
 		c.awaitLeader(0)
-
-		// The target of a move passes the lead on, but not back.
-		if err := c.Nodes[0].MoveLeader(t.Context(), c.Nodes[2].Status().ID); err != nil {
-			t.Fatal(err)
-		}
-		c.awaitLeader(1)
-		time.Sleep(15 * time.Second)
-		c.expectAside(0)
 	})
 }
 
@@ -176,5 +168,96 @@ func TestLaggingMemberGetsNoLead(t *testing.T) {
 		c.expectMoves("", 0)
 		resume()
 		c.awaitLeader(2)
+	})
+}
+
+// cutOff takes member 0 from the others for long enough to cost it the lead, but not to count as silent.
+func (c *rankedCluster) cutOff() {
+	simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+	time.Sleep(4 * time.Second)
+}
+
+func TestFailingMemberGetsTheLeadBackOnce(t *testing.T) {
+	simtest.Long(t)
+	t.Parallel()
+	flap := func(c *rankedCluster) { c.cutOff(); simtest.Of(c.t).Heal() }
+	for name, tt := range map[string]struct {
+		groups   int
+		priority leadrank.Priority
+		fail     func(*rankedCluster)
+	}{
+		"link":      {1, 1, flap},
+		"spreading": {3, 0, flap},
+		"crash":     {1, 1, func(c *rankedCluster) { c.cutOff(); c.Stop(0); simtest.Of(c.t).Heal(); c.Restart(0) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runRanked(t, tt.groups, [3]leadrank.Priority{tt.priority}, func(t *testing.T, c *rankedCluster) {
+				for range 2 {
+					poll.Until(t, "m0 leads a key group", func() bool { return slices.Contains(c.leads(0)[1:1+tt.groups], true) })
+					time.Sleep(3 * time.Second)
+					tt.fail(c)
+				}
+				if time.Sleep(20 * time.Second); slices.Contains(c.leads(0), true) {
+					t.Fatalf("after two failures, m0 leads %v", c.leads(0))
+				}
+				for _, log := range c.logs[1:] {
+					if lines := log.With("keeps failing as leader", `"name":"m0"`, `"for":"10m0s"`); len(lines) != 1 {
+						t.Errorf("warnings: %v", lines)
+					}
+				}
+				if c.Stop(1); slices.Contains(c.leads(0), true) {
+					t.Error("a stop has handed over to m0")
+				}
+			})
+		})
+	}
+}
+
+func TestCleanRestartIsNoFailure(t *testing.T) {
+	simtest.Long(t)
+	runRanked(t, 1, [3]leadrank.Priority{1, 0, 0}, func(_ *testing.T, c *rankedCluster) {
+		for range 3 {
+			c.awaitLeader(0)
+			time.Sleep(time.Second)
+			c.Stop(0)
+			c.Restart(0)
+		}
+		c.awaitLeader(0)
+	})
+}
+
+// An idle member with a very slow disk has all entries, but its campaign comes too late.
+func TestFailedTransfersEnd(t *testing.T) {
+	simtest.Long(t)
+	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {
+		letLeadAll(t, c.Nodes[0])
+		poll.Until(t, "m0 leads the meta group", c.Nodes[0].LeadMeta)
+		time.Sleep(2 * time.Second)
+		c.Host(2).SlowDisk(3 * time.Second)
+		time.Sleep(90 * time.Second)
+		c.Host(2).SlowDisk(0)
+		for _, log := range c.logs {
+			if moves := log.With("leadership given away"); len(moves) > 2 {
+				t.Error(moves)
+			}
+		}
+	})
+}
+
+// The target has the lowest priority and a slow disk.
+func TestMoveHolds(t *testing.T) {
+	simtest.Long(t)
+	runRanked(t, 2, [3]leadrank.Priority{1, 0, -1}, func(t *testing.T, c *rankedCluster) {
+		c.awaitLeader(0)
+		if err := c.Nodes[0].MoveLeader(t.Context(), c.Nodes[2].Status().ID); err != nil {
+			t.Fatal(err)
+		}
+		c.write(25*time.Second, func(i int) bool { return i == 2 })
+		c.Stop(0)
+		if time.Sleep(10 * time.Second); slices.Contains(c.leads(2), false) {
+			t.Fatalf("m2 leads %v", c.leads(2))
+		}
+		c.Restart(0)
+		c.awaitLeader(0)
 	})
 }

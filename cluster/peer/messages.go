@@ -86,6 +86,7 @@ func (t *Transport) receiveBatch(sender *caller, batch pb.MessageBatch) error {
 	}
 	var later []raftfilter.Delayed
 	batch.Requests, later = t.filter.Receive(batch.Requests, checkProposal, time.Since(t.epoch))
+	t.reportElections(batch.Requests)
 	t.messages(batch)
 	for _, d := range later {
 		t.wg.Go(func() {

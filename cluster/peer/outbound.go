@@ -183,6 +183,7 @@ func fillFrame(messages []pb.Message) (n int) {
 func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	now := time.Since(c.t.epoch)
 	c.t.filter.Send(batch.Requests, c.link != nil, now)
+	c.t.reportElections(batch.Requests)
 	c.t.backlogs.sending(c.to, batch.Requests, now)
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {

@@ -56,6 +56,9 @@ type Config struct {
 	Heartbeat func(shard, leader, term uint64)
 	// Leads gets what another member has given to AnnounceLead. It must not block, and may be nil.
 	Leads func(shard, leader, term uint64)
+	// Election is told of each request for a vote that this member sends or receives, except in a transfer of the
+	// leadership. It must not block, and may be nil.
+	Election func(shard, candidate, term uint64)
 	// SnapshotRoom returns how many more bytes of snapshots this member can take. nil means no limit.
 	SnapshotRoom func() int64
 	// NoRoom is called when a snapshot is rejected for lack of room. It must not block, and may be nil.

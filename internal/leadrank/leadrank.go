@@ -1,7 +1,8 @@
-// Package leadrank ranks members as leaders: first by whether their disks are slow, then by priority.
+// Package leadrank ranks members as leaders: by whether they keep failing, then by whether their disks are slow,
+// then by priority. An operator's Hold overrides the ranks.
 //
 // Each member times its own syncs, and adds a report to the handshakes and responses of its peer port.
-// Nothing is stored, and nothing is sent periodically.
+// It also counts the failures of its peers. Nothing is stored, and nothing is sent periodically.
 package leadrank
 
 import (
@@ -11,15 +12,11 @@ import (
 )
 
 const (
-	// A disk may be slow only under a leader's load, and look healthy afterwards. So a demotion lasts at
-	// least minDemotion, and each further demotion lasts demotionGrowth times as long.
-	minDemotion, maxDemotion = 10 * time.Minute, 24 * time.Hour
-	demotionGrowth           = 4
-
 	// reportLife is how long the sync times in a peer's report count.
 	reportLife = 10 * time.Second
-	// reportFormat may get more fields at its end.
-	reportFormat = "priority=%d demoted=%t low=%d high=%d"
+	// reportFormat may get more fields at its end. Release 0.5.0 sends and reads the first minFields.
+	reportFormat = "priority=%d demoted=%t low=%d high=%d hold=%x term=%d for=%d"
+	minFields    = 4
 )
 
 // Priority is a member's --leader-priority.
@@ -27,12 +24,16 @@ type Priority int
 
 // Rank says how well a member suits as a leader.
 type Rank struct {
+	Failing  bool // see Table.Fail
 	Slow     bool
 	Priority Priority
 }
 
 // Above reports whether r is the better leader.
 func (r Rank) Above(other Rank) bool {
+	if r.Failing != other.Failing {
+		return other.Failing
+	}
 	if r.Slow != other.Slow {
 		return other.Slow
 	}
@@ -50,6 +51,7 @@ type report struct {
 	priority Priority
 	demoted  bool
 	syncs    syncTimes
+	hold     Hold
 	heard    time.Time
 }
 
@@ -62,13 +64,15 @@ type Table struct {
 	window   window
 	peers    map[uint64]report
 	demoted  bool
-	demotion Demotion      // the latest
-	lasts    time.Duration // the least duration of that demotion
+	demotion Demotion // the latest
+	slow     backoff  // the least duration of that demotion
+	failures map[uint64]failures
+	hold     Hold
 }
 
 // New returns the Table of a member.
 func New(p Priority) *Table {
-	return &Table{priority: p, epoch: time.Now(), peers: map[uint64]report{}}
+	return &Table{priority: p, epoch: time.Now(), peers: map[uint64]report{}, failures: map[uint64]failures{}}
 }
 
 // Priority returns this member's priority.
@@ -81,7 +85,7 @@ func (t *Table) ObserveSync(took time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.window.add(t.second(), took)
-	if t.demoted && time.Since(t.demotion.At) > t.lasts {
+	if t.demoted && t.slow.over() {
 		own, _ := t.window.times(t.second())
 		t.demoted = slowFactor*own.high > t.demotion.Own
 	}
@@ -92,7 +96,7 @@ func (t *Table) Report() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	own, _ := t.window.times(t.second())
-	return fmt.Sprintf(reportFormat, t.priority, t.demoted, own.low, own.high)
+	return fmt.Sprintf(reportFormat, t.priority, t.demoted, own.low, own.high, t.hold.Member, t.hold.Term, max(time.Until(t.hold.Until), 0))
 }
 
 // Hear records a peer's report. A nil Table ignores it.
@@ -101,9 +105,11 @@ func (t *Table) Hear(member uint64, text string) {
 		return
 	}
 	r := report{heard: time.Now()}
-	if _, err := fmt.Sscanf(text, reportFormat, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high); err != nil {
+	var left time.Duration
+	if n, _ := fmt.Sscanf(text, reportFormat, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high, &r.hold.Member, &r.hold.Term, &left); n < minFields {
 		r = report{}
 	}
+	r.hold.Until = r.heard.Add(left)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.peers[member] = r
@@ -119,7 +125,8 @@ func (t *Table) Of(member uint64, peers []uint64) Rank {
 	if own, _ := t.window.times(t.second()); own.high > 0 {
 		all[0] = own // no member has this id
 	}
-	return Rank{Slow: t.peers[member].demoted || fasterMajority(its, all) != nil, Priority: t.peers[member].priority}
+	r, f := t.peers[member], t.failures[member]
+	return Rank{Failing: !f.over(), Slow: r.demoted || fasterMajority(its, all) != nil, Priority: r.priority}
 }
 
 // RecentSync returns the time that most of this member's recent syncs took at least, or 0 if there were too few.
@@ -179,11 +186,7 @@ func fasterMajority(s syncTimes, others map[uint64]syncTimes) (faster []uint64) 
 func (t *Table) Demote(d Demotion) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if d.At.Sub(t.demotion.At) > 2*maxDemotion {
-		t.lasts = minDemotion
-	} else if !t.demoted {
-		t.lasts = min(demotionGrowth*t.lasts, maxDemotion)
-	}
+	t.slow.begin(!t.demoted)
 	t.demoted, t.demotion = true, d
 }
 

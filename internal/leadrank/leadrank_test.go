@@ -1,6 +1,7 @@
 package leadrank
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -78,7 +79,7 @@ func TestDemotionEndsWithTimeAndFastSyncs(t *testing.T) {
 					own.ObserveSync(step.sync)
 				}
 				peer.Hear(1, own.Report()+" later=1")
-				if got := peer.Of(1, []uint64{1}); got != (Rank{step.slow, 1}) || own.Outranked() != step.slow {
+				if got := peer.Of(1, []uint64{1}); got != (Rank{Slow: step.slow, Priority: 1}) || own.Outranked() != step.slow {
 					t.Errorf("%v, step %d: %+v", lasts, i, got)
 				}
 			}
@@ -87,4 +88,58 @@ func TestDemotionEndsWithTimeAndFastSyncs(t *testing.T) {
 			t.Error("a member keeps its priority after going back to an earlier release")
 		}
 	})
+}
+
+func TestFailuresBackOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const minute, day = time.Minute, 24 * time.Hour
+		table := New(0)
+		for i, step := range []struct {
+			after   time.Duration
+			failing bool // just before this failure
+			wait    time.Duration
+		}{
+			{0, false, 0},
+			{ms, false, 0}, // another group
+			{minute, false, 10 * minute},
+			{9 * minute, true, 10 * minute},
+			{11 * minute, false, 40 * minute},
+			{day, false, 160 * minute},
+			{day, false, 640 * minute},
+			{day, false, day},
+			{3 * day, false, 0},
+			{minute, false, 10 * minute},
+		} {
+			time.Sleep(step.after)
+			table.Hear(1, New(1).Report()) // it has restarted
+			if failing, wait := table.Of(1, nil).Failing, table.Fail(1, time.Second); failing != step.failing || wait != step.wait {
+				t.Errorf("step %d: failing is %t, and it waits %v", i, failing, wait)
+			}
+		}
+	})
+}
+
+func TestHoldEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		former, chosen := New(1), New(0)
+		former.SetHold(Hold{Member: 0xab, Term: 5, Until: time.Now().Add(time.Hour)})
+		time.Sleep(59 * time.Minute)
+		if chosen.Hear(1, former.Report()); !chosen.Held(0xab, 5) || chosen.Held(0xab, 6) || chosen.Held(3, 5) {
+			t.Error("it must hold for its member and term only")
+		}
+		if time.Sleep(time.Minute); chosen.Held(0xab, 5) {
+			t.Error("it outlasts its time")
+		}
+	})
+}
+
+func TestReportsOfRelease050(t *testing.T) {
+	const format = "priority=%d demoted=%t low=%d high=%d"
+	table, r := New(2), report{}
+	if table.Hear(1, fmt.Sprintf(format, 3, true, 0, 0)); table.Of(1, nil) != (Rank{Slow: true, Priority: 3}) {
+		t.Errorf("its report gives %+v", table.Of(1, nil))
+	}
+	if _, err := fmt.Sscanf(table.Report(), format, &r.priority, &r.demoted, &r.syncs.low, &r.syncs.high); err != nil || r.priority != 2 {
+		t.Errorf("it reads %+v, %v", r, err)
+	}
 }

@@ -2,6 +2,7 @@ package leadership
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -20,13 +21,14 @@ const (
 	// minUptime is how long a member must have been alive before it is made a leader. A member
 	// that has just started is behind, and a transfer to it would only delay writes.
 	minUptime = 10
-	// retryAfter is the pause after a failure to step aside, because each attempt holds up all writes.
+	// retryAfter is the pause after a failed transfer, because each attempt holds up all writes.
 	retryAfter = 10
 )
 
 // Balancer keeps the leaders on the voters of the highest rank, and spreads them evenly among those. Each
 // member runs a Balancer, which only gives groups away. All exported fields are required.
 type Balancer struct {
+	Main            func() *replica.Replica   // see Mover
 	Groups          func() []*replica.Replica // all groups
 	Spread          func() []*replica.Replica // the groups that are spread
 	Members         *membership.Manager
@@ -34,7 +36,8 @@ type Balancer struct {
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
 
-	failed time.Time // when stepAside last failed
+	failed time.Time // when a transfer last failed
+	held   bool      // as last logged
 }
 
 // Run balances until ctx ends.
@@ -44,18 +47,31 @@ func (b *Balancer) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-beat.Next(balanceEvery * b.ElectionTimeout):
-			if !b.stepAside(ctx) {
+			if !b.onHold() && time.Since(b.failed) >= retryAfter*b.ElectionTimeout && !b.stepAside(ctx) {
 				b.spread(ctx)
 			}
 		}
 	}
 }
 
+// onHold reports whether an operator has chosen this member, which then gives nothing away. It logs changes.
+func (b *Balancer) onHold() bool {
+	main := b.Main()
+	held := b.Ranks.Held(main.Self, main.Term())
+	if held && !b.held {
+		b.Log.Info().Stringer("atMost", holdTime).Msg("this member keeps its leadership, because move-leader has chosen it")
+	} else if !held && b.held {
+		b.Log.Info().Msg("the choice of move-leader has ended; the leadership may move by itself again")
+	}
+	b.held = held
+	return held
+}
+
 // stepAside transfers all groups to a voter of a higher rank, and reports whether it has tried. A leader with a
 // fast disk and the highest priority sends nothing.
 func (b *Balancer) stepAside(ctx context.Context) bool {
 	led := ledOf(b.Groups())
-	if len(led) == 0 || time.Since(b.failed) < retryAfter*b.ElectionTimeout {
+	if len(led) == 0 {
 		return false
 	}
 	peers, own := b.Members.Directory.OtherVoterIDs(), leadrank.Rank{Priority: b.Ranks.Priority()}
@@ -71,18 +87,13 @@ func (b *Balancer) stepAside(ctx context.Context) bool {
 	target, ready := b.Members.Successor(ctx, slices.DeleteFunc(peers, func(id uint64) bool {
 		return !b.settled(id) || !b.Members.RankOf(id).Above(own)
 	}), led...)
-	if !ready {
+	if !ready || b.onHold() { // a hold may have begun meanwhile
 		return false
 	}
 	if own.Slow {
 		b.Ranks.Demote(evidence) // first, so that no balancer hands a group back
 	}
-	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
-	defer cancel()
-	moved, to := transferAll(ctx, led, target) == nil, b.Members.Directory.NameOf(target)
-	if !moved {
-		b.failed = time.Now()
-	}
+	moved, to := b.give(ctx, target, led...), b.Members.Directory.NameOf(target)
 	if own.Slow {
 		b.Log.Warn().Str("to", to).Bool("moved", moved).Stringer("sync", evidence.Own.Round(time.Millisecond)).
 			Stringer("peerSync", evidence.Peers.Round(time.Microsecond)).Msg("leadership given away because this member's disk is slow")
@@ -92,10 +103,22 @@ func (b *Balancer) stepAside(ctx context.Context) bool {
 	return true
 }
 
-// settled reports whether a member has been alive for minUptime.
+// give transfers groups, and reports whether all have moved.
+func (b *Balancer) give(ctx context.Context, target uint64, groups ...*replica.Replica) bool {
+	attempt, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
+	defer cancel()
+	err := transferAll(attempt, groups, target)
+	if errors.Is(err, context.DeadlineExceeded) {
+		b.failed = time.Now()
+		b.Members.CountFailure(target, "transfer")
+	}
+	return err == nil
+}
+
+// settled reports whether a member has been alive for minUptime, and does not wait after failures.
 func (b *Balancer) settled(id uint64) bool {
 	since, alive := b.Members.Transport.Alive(id)
-	return alive && time.Since(since) >= minUptime*b.ElectionTimeout
+	return alive && time.Since(since) >= minUptime*b.ElectionTimeout && !b.Members.RankOf(id).Failing
 }
 
 // refreshRanks gets a new report from each voter, by a handshake.
@@ -129,8 +152,8 @@ func (b *Balancer) spread(ctx context.Context) {
 	candidates := slices.DeleteFunc(r.Voters(), func(id uint64) bool {
 		return led[r.Self] < led[id]+2 || !b.settled(id) || b.Members.RankOf(id).Priority < b.Ranks.Priority()
 	})
-	if target, ready := b.Members.Successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow {
-		moved := r.TransferLeader(target, b.ElectionTimeout)
+	if target, ready := b.Members.Successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow && !b.onHold() {
+		moved := b.give(ctx, target, r)
 		b.Log.Info().Any("group", r.Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
 			Msg("leadership given away to spread the load")
 	}

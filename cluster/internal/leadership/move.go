@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/leadrank"
 )
 
 // movePause is the time between two attempts to transfer a group.
@@ -22,8 +23,9 @@ const handOverTimeout = time.Second
 // offerTime is how long a member stays after it has told a peer that it can lead. A transfer to it may be under way.
 const offerTime = 500 * time.Millisecond
 
-// restTime is how long balancers give no group to a member after Move, unless it restarts.
-const restTime = time.Hour
+// holdTime is how long after Move balancers give no group to this member, and take none from the target. A restart
+// of this member ends both, because most moves prepare one.
+const holdTime = time.Hour
 
 // Reasons for which Move rejects.
 var (
@@ -66,6 +68,7 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 		return ErrBadTransferee
 	}
 	m.movedAway.Store(new(time.Now()))
+	m.hold(target, main.Term()+1) // first, or its balancer could pass a group on
 	// The main group goes last. A failure then leaves it here, so the operator can repeat the request.
 	err := transferAll(ctx, slices.DeleteFunc(m.Replicas(), func(r *replica.Replica) bool { return r == main }), target)
 	if err == nil {
@@ -73,10 +76,20 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 	}
 	if err != nil {
 		m.movedAway.Store(nil)
+		m.hold(target, 0)
 		return err
 	}
+	m.hold(target, main.Term()) // the transfer may have taken several terms
 	m.Members.Log.Info().Str("to", m.Members.Directory.NameOf(target)).Msg("leadership given away on request")
 	return nil
+}
+
+// hold tells target to keep its groups until the main group has passed term.
+func (m *Mover) hold(target, term uint64) {
+	m.Members.Dialer.Ranks.SetHold(leadrank.Hold{Member: target, Term: term, Until: time.Now().Add(holdTime)})
+	ctx, cancel := context.WithTimeout(context.Background(), m.Members.MetaGroup.ElectionTimeout)
+	defer cancel()
+	_ = m.Members.Transport.Probe(ctx, target) // any later handshake tells it too
 }
 
 // HandOver transfers the groups of a member that stops, so that clients need not wait for an election.
@@ -110,7 +123,7 @@ func (m *Mover) Resting() bool {
 		return false
 	}
 	main := m.Main().LeaderInfo()
-	return time.Since(*moved) < restTime && (main.ID != m.Members.Identity.MemberID || main.Since.Before(*moved))
+	return time.Since(*moved) < holdTime && (main.ID != m.Members.Identity.MemberID || main.Since.Before(*moved))
 }
 
 // ledOf removes the groups that this member does not lead.

@@ -89,6 +89,13 @@ func (h *Handler) HearLeader(shard, leader, term uint64) {
 	}
 }
 
+// HearElection passes on that a group has lost its leader.
+func (h *Handler) HearElection(shard, candidate, term uint64) {
+	if r := h.Groups.ReplicaOf(shard); r != nil && h.Life.Reached(lifecycle.Serving) {
+		h.Members.HearElection(r, candidate, term)
+	}
+}
+
 // HearAnnouncement passes on that a member has announced itself as the leader.
 func (h *Handler) HearAnnouncement(shard, leader, term uint64) {
 	if r := h.Groups.ReplicaOf(shard); r != nil && h.Life.Reached(lifecycle.Serving) {

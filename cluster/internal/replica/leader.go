@@ -29,6 +29,16 @@ func (r *Replica) Leader() (id, term uint64, changed <-chan struct{}) {
 	return r.leader.ID, r.leader.Term, r.changed
 }
 
+// LeaderIn returns the last leader that this replica has known, if that led in term. Otherwise it returns 0.
+func (r *Replica) LeaderIn(term uint64) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known.Term != term {
+		return 0
+	}
+	return r.known.ID
+}
+
 // Term returns the current raft term.
 func (r *Replica) Term() uint64 { return r.LeaderInfo().Term }
 
@@ -132,6 +142,7 @@ func (r *Replica) showLeaderLocked(id, term uint64) {
 	r.leader.ID, r.leader.Term, r.leader.Since = id, term, time.Now()
 	if id != 0 {
 		r.leader.Changes++
+		r.known = r.leader
 	}
 	close(r.changed)
 	r.changed = make(chan struct{})

@@ -53,6 +53,7 @@ type Replica struct {
 
 	mu      sync.Mutex // no other lock is taken under it
 	leader  LeaderInfo
+	known   LeaderInfo    // the latest value of leader that had an ID
 	named   uint64        // the leader that raft names or that is announced; leader.ID is 0 while it is doubted
 	changed chan struct{} // closed and replaced when the leader or the term changes
 

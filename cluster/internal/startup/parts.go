@@ -103,7 +103,7 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { monitor.Run(ctx) })
 	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })
 	balancer := leadership.Balancer{
-		Groups: replicas, Spread: s.Groups.BalancedReplicas, Members: s.Members, Ranks: s.cfg.Dialer.Ranks,
+		Main: s.Groups.MainReplica, Groups: replicas, Spread: s.Groups.BalancedReplicas, Members: s.Members, Ranks: s.cfg.Dialer.Ranks,
 		ElectionTimeout: s.cfg.ElectionTimeout, Log: s.cfg.Log,
 	}
 	s.wg.Go(func() { balancer.Run(ctx) })

@@ -15,7 +15,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 	return peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Groups: id.Groups, Founding: directory.BootstrapID, Dialer: s.cfg.Dialer,
 		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce, Dialed: s.failedDials.Record,
-		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement,
+		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement, Election: h.HearElection,
 		SnapshotRoom: func() int64 { return s.Groups.Disk.SnapshotRoom() }, NoRoom: s.makeRoom, TooLarge: h.FitSnapshot,
 		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
 		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
