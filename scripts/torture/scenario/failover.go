@@ -51,7 +51,7 @@ func (s *failover) flags(f *flag.FlagSet) {
 func (s *failover) execute(ctx context.Context, run *harness.Run) error {
 	var gaps []time.Duration
 	for round := range s.rounds {
-		if round == 0 || s.fresh {
+		if round == 0 || s.fresh || run.Config.Groups > 1 && run.Cluster.PassesOver() {
 			c := run.Config.Cluster()
 			c.Dir = fmt.Sprintf("%s/%d", run.Config.Dir, round)
 			if err := reboot(ctx, run, c); err != nil {

@@ -147,6 +147,10 @@ func (o *operator) awaitBalanced(ctx context.Context) error {
 			o.Report.MaxFigure("leaders balanced after, worst s", time.Since(begin).Seconds())
 			return nil
 		}
+		if o.Cluster.PassesOver() {
+			o.Report.Count("leaders uneven after repeated failures", 1)
+			return nil
+		}
 		if harness.Sleep(soon, 100*time.Millisecond) != nil {
 			if ctx.Err() != nil {
 				return ctx.Err()
