@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/store"
 )
 
 // putMegabytes writes incompressible values to so many v3 keys in turn, five in a second.
@@ -117,9 +118,23 @@ func TestSlowClientIsGivenUpOnlyForTheDisk(t *testing.T) {
 				go func() {
 					errs <- space.RangeInParts(t.Context(), &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}, client)
 				}()
+				for i := range 5 {
+					mustPut(t, n, fmt.Sprint("/d/", i), strings.Repeat("x", 40<<10))
+				}
+				listing, err := n.Get(t.Context(), cluster.Read{Key: store.ParseKey("/d")})
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer listing.Tree.Close()
+				go func() {
+					_, _ = listing.Tree.Next()
+					<-client
+					_, err := listing.Tree.ReadAll()
+					errs <- err
+				}()
 				putMegabytes(t, n, 50, 1)
 				close(client)
-				for range 2 {
+				for range 3 {
 					if err := <-errs; (err != nil) != givenUp || givenUp && !strings.Contains(err.Error(), groupset.ErrSlowReader.Error()) {
 						t.Errorf("the reader has ended with %v", err)
 					}

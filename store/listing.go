@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
@@ -47,6 +49,10 @@ type Tree struct {
 	held      int     // bytes buffered in their pages
 	entry     Entry   // the last one returned
 	from      *source // where it was read
+
+	watch     func(context.Context) (context.Context, func()) // see WatchWith
+	reading   context.Context                                 // its results, once it has been called
+	stopWatch func()
 
 	// Room for a small listing of one store, which is the common one, so that it is one allocation.
 	firstSource [1]source
@@ -120,8 +126,28 @@ func newChildCursor(p *source, dir Key) childCursor {
 	return childCursor{source: p, prefix: len(prefix), next: prefix, end: end, more: true}
 }
 
+// WatchWith lets the owner of the disk end a slow listing. A listing that goes beyond its first page calls watch, and
+// fails when the context that watch returns ends.
+func (t *Tree) WatchWith(watch func(context.Context) (_ context.Context, stop func())) {
+	t.watch = watch
+}
+
+// givenUp returns why the listing must end, or nil.
+func (t *Tree) givenUp() error {
+	if t.watch == nil || t.work < treePage {
+		return nil
+	}
+	if t.reading == nil {
+		t.reading, t.stopWatch = t.watch(context.Background())
+	}
+	return context.Cause(t.reading)
+}
+
 // Close releases the tree's views. It may be called more than once.
 func (t *Tree) Close() {
+	if t.stopWatch != nil {
+		t.stopWatch()
+	}
 	for i := range t.sources {
 		t.sources[i].view.Release()
 	}
@@ -141,7 +167,7 @@ func (t *Tree) Next() (*Entry, error) {
 			t.open = t.open[:len(t.open)-1]
 			continue
 		}
-		if err := t.take(dir, r); err != nil {
+		if err := cmp.Or(t.givenUp(), t.take(dir, r)); err != nil {
 			return nil, r.source.store.unreadable(err)
 		}
 		if t.descends() && t.entry.Node.Dir {

@@ -19,7 +19,7 @@ import (
 // OpenStores opens the store of every group, and sets up Disk and Keys.
 func (s *Set) OpenStores(ctx context.Context) (err error) {
 	s.Disk = datadir.NewDiskSpace(s.Dir.Lock, s.storeCount(), s.halt, s.Log)
-	s.Keys.Disk = s.Disk
+	s.Keys.Disk, s.Keys.WatchReader = s.Disk, s.WatchReader
 	check := s.Disk.Check
 	if s.Dir.Identity.Started {
 		check = s.Disk.CheckRestart

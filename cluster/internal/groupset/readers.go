@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/internal/pipe"
 )
 
-// A snapshot, a backup and a large range are read at one index. So all that is overwritten meanwhile stays in the store,
+// A snapshot, a backup, a listing and a large range are read at one index. So all that is overwritten meanwhile stays in the store,
 // and Dragonboat cuts no log while it streams a snapshot. The reader sets the pace, and could fill this member's disk.
 //
 // A time limit would end the large transfers that do no harm. So a reader is given up only when the writes since

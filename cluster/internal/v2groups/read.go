@@ -26,6 +26,14 @@ var ErrIndexNotReached = errors.New("this member has not reached the requested i
 
 // Get reads a key or a directory. The caller closes Response.Tree.
 func (k *Keyspace) Get(ctx context.Context, r Read) (Response, error) {
+	found, err := k.get(ctx, r)
+	if found.Tree != nil {
+		found.Tree.WatchWith(k.WatchReader)
+	}
+	return found, err
+}
+
+func (k *Keyspace) get(ctx context.Context, r Read) (Response, error) {
 	if rejected := r.Key.CheckLength(); rejected != nil {
 		return k.reject(rejected)
 	}

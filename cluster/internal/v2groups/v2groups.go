@@ -20,6 +20,8 @@ import (
 type Keyspace struct {
 	Groups []*Group // by ID; read-only
 	Disk   Disk     // Do needs it
+	// WatchReader is for store.Tree.WatchWith. It may be nil.
+	WatchReader func(context.Context) (_ context.Context, stop func())
 
 	merger      *merger       // nil with one group
 	nextInOrder atomic.Uint64 // round-robin counter for in-order keys of the root
