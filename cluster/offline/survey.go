@@ -43,6 +43,9 @@ type Survivor struct {
 	Damage Damage
 	// Rejected is why the member has stopped for good, or "". Its data may differ from the others', whatever the indexes say.
 	Rejected string
+	// OtherPasts are the directories that have gone another way, because a majority was set back to old disks.
+	// Each side may hold writes that the other lacks. The fields above compare this directory only with the rest.
+	OtherPasts []string
 	// Advertised are the peer URLs of its last start, if its cluster knows it at others.
 	Advertised []string
 
@@ -104,8 +107,10 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 	if err := checkOneBootstrap(usable); err != nil {
 		return nil, err
 	}
+	findOtherPasts(usable)
 	for _, s := range usable {
-		if err := s.compare(usable); err != nil {
+		samePast := slices.DeleteFunc(slices.Clone(usable), func(other *Survivor) bool { return slices.Contains(s.OtherPasts, other.Dir) })
+		if err := s.compare(samePast); err != nil {
 			return nil, fmt.Errorf("cluster: %s: %w", s.Dir, err)
 		}
 	}
@@ -153,10 +158,7 @@ func (s *Survivor) applied(group int) uint64 { return s.open.stores[group].Appli
 // compare compares each group of s with the directory that is furthest ahead in that group.
 func (s *Survivor) compare(all []*Survivor) error {
 	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return other.open.metaIndex > s.open.metaIndex })
-	if slices.ContainsFunc(all, func(other *Survivor) bool {
-		r, _ := other.open.meta.Record(s.Self.ID)
-		return r.Boots > s.open.id.Boots
-	}) {
+	if slices.ContainsFunc(all, func(other *Survivor) bool { return s.open.isOlderCopy(other.open) }) {
 		s.Damage.Faults = append(s.Damage.Faults, "it is an older copy of the member's directory, which the cluster rejects")
 		s.Damage.Missing = append(s.Damage.Missing, "the changes since the copy was made")
 	}

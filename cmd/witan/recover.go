@@ -141,6 +141,9 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	}
 	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
 	fmt.Fprintf(w, "  writes in its log that are not known to be committed: %s\n", describeChanges(s.Undecided))
+	if hasOtherPast(*s) {
+		fmt.Fprintf(w, "  it has another past than %s, whose changes are not counted here\n", strings.Join(s.OtherPasts, ", "))
+	}
 	if s.MetaBehind {
 		fmt.Fprintln(w, "  another directory has newer records of members or users")
 	}
@@ -171,6 +174,8 @@ func isDamaged(s offline.Survivor) bool { return s.Err != nil || len(s.Damage.Fa
 
 func isRejected(s offline.Survivor) bool { return s.Rejected != "" }
 
+func hasOtherPast(s offline.Survivor) bool { return len(s.OtherPasts) > 0 }
+
 // adviseRecovery prints the next steps. best is the directory that lacks the least.
 func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor) {
 	var absent []string // without best
@@ -189,6 +194,10 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		voters++
 	}
 	fmt.Fprintln(w, "This was a dry run; nothing was changed.")
+	if slices.ContainsFunc(all, hasOtherPast) {
+		adviseChoice(w, all)
+		return
+	}
 	if len(all) > 1 && slices.ContainsFunc(all, isRejected) {
 		fmt.Fprintln(w, "These directories may have different pasts. The counts above are then wrong, and any directory may hold writes that the others have lost.")
 		fmt.Fprintln(w, "Keep copies of all, and see WitanDataDiffers in docs/alerts.md. To go on with a machine that was not set back: witan recover --apply DIR")
@@ -218,6 +227,25 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		fmt.Fprintf(w, "Warning: %s.\n", usersLostWarning)
 	}
 	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", applyArgs(best))
+}
+
+// adviseChoice is adviseRecovery for directories with different pasts. Only the operator knows whose writes matter.
+func adviseChoice(w io.Writer, all []offline.Survivor) {
+	fmt.Fprintln(w, "These directories have different pasts, as after a majority was set back to old disks. Each side may hold writes that the others have lost.")
+	fmt.Fprintln(w, "Keep copies of all, and see WitanDataDiffers in docs/alerts.md. Choose a side, and keep the other members stopped until you have replaced them.")
+	var sides []string
+	for _, s := range all {
+		var dirs []string
+		for _, other := range all {
+			if other.Err == nil && !slices.Contains(s.OtherPasts, other.Dir) {
+				dirs = append(dirs, shell.Quote(other.Dir))
+			}
+		}
+		if side := strings.Join(dirs, " "); hasOtherPast(s) && !slices.Contains(sides, side) {
+			sides = append(sides, side)
+			fmt.Fprintf(w, "  For the steps to go on with the data of %s: witan recover %s\n", s.Dir, side)
+		}
+	}
 }
 
 // adviseStart is adviseRecovery for directories that are a quorum.

@@ -21,7 +21,11 @@ func TestAdviseRecovery(t *testing.T) {
 		"Then replace each member":            {{}, {}, damaged},
 		"that the others have lost":           {{}, {}, {Rejected: "it differs"}},
 		"--apply DIR\n":                       {{Rejected: "it is old"}, {Rejected: "it is old"}, {}},
-		"witanctl member update 1 ":           {moved, moved, moved},
+		"a: witan recover a b\n  For the steps to go on with the data of c: witan recover c\n": {
+			{OtherPasts: []string{"c"}}, {OtherPasts: []string{"c"}}, {OtherPasts: []string{"a", "b"}},
+		},
+
+		"witanctl member update 1 ": {moved, moved, moved},
 	} {
 		for i := range all {
 			all[i].Dir, all[i].Self, all[i].Members = members[i].Name, members[i], members[:len(all)]
