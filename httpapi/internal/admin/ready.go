@@ -45,11 +45,24 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 		},
 		disk:       probe.Unless(!s.backend.ReadOnly(), lowDisk),
 		corruption: probe.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
-		learner:    probe.Unless(!s.isLearner(), "not supported for learner"),
+		learner:    probe.Unless(!s.isLearner() && !s.awaitsVote(r), "not supported for learner"),
 	}
 	c.serve(w, r)
 }
 
 func (s *Server) isLearner() bool {
 	return slices.ContainsFunc(s.backend.Members(), func(m cluster.Member) bool { return m.IsLearner && m.ID == s.backend.Status().ID })
+}
+
+// awaitsVote reports whether some group has yet to apply the member's promotion. Status reads the disk, so only a
+// request that names the check pays for it.
+func (s *Server) awaitsVote(r *http.Request) bool {
+	if !strings.Contains(r.URL.RequestURI(), probe.NonLearner) {
+		return false
+	}
+	status := s.backend.Status()
+	lacks := func(voters []uint64) bool { return len(voters) > 0 && !slices.Contains(voters, status.ID) }
+	return lacks(status.Meta.Voters) ||
+		slices.ContainsFunc(status.Groups, func(g cluster.GroupStatus) bool { return lacks(g.Voters) }) ||
+		slices.ContainsFunc(status.Added, func(g cluster.AddedStatus) bool { return lacks(g.Voters) })
 }

@@ -3,6 +3,7 @@ package v3api_test
 import (
 	"net/http"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -35,5 +36,27 @@ func TestV3ReportsOfANewCluster(t *testing.T) {
 		o.expectGet(t, "/readyz/data_corruption", http.StatusServiceUnavailable, "[-]data_corruption failed: alarm activated: CORRUPT")
 		o.expectGet(t, "/readyz", http.StatusServiceUnavailable, "CORRUPT")
 		o.expectGet(t, "/readyz?exclude=data_corruption", http.StatusOK, "ok")
+	})
+}
+
+// The table of members shows a promotion before the groups have applied it.
+func TestNonLearnerWaitsForTheVote(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		c.JoinLearner(0)
+		learner := operate(t, c.Nodes[1], httpapi.Config{})
+		c.Host(0).SlowDisk(300 * time.Millisecond)
+		promoted := make(chan error, 1)
+		go func() { promoted <- c.Nodes[1].PromoteMember(t.Context(), learner.id) }()
+		clustertest.Eventually(t, "the table has no learner", func() bool {
+			members := c.Nodes[1].Members()
+			return !members[0].IsLearner && !members[1].IsLearner
+		})
+		learner.expectGet(t, "/readyz/non_learner", http.StatusServiceUnavailable, "learner")
+		if err := <-promoted; err != nil {
+			t.Fatal(err)
+		}
+		learner.expectGet(t, "/readyz/non_learner", http.StatusOK, "ok")
 	})
 }
