@@ -71,7 +71,6 @@ func TestJoinOnlyServesEveryStart(t *testing.T) {
 		if revision := nodetest.V3Put(t, nodetest.Space(t, c.Nodes[1]), "k", "v", 0); revision != 2 {
 			t.Errorf("the first write has revision %d", revision)
 		}
-		time.Sleep(time.Second) // for the promotions
 
 		c.Stop(0) // it has no contact but itself
 		c.PutData(0, "")
@@ -109,7 +108,6 @@ func TestJoinOnlyWithWrongAddress(t *testing.T) {
 		before := c.Nodes[0].Members()
 		c.Config(3).AdvertisePeerURLs = c.Config(2).AdvertisePeerURLs
 		begin(t, c, 3).failsWith("another member is running at")
-		time.Sleep(time.Second) // for the promotions
 		c.Stop(2)
 		for _, urls := range [][]string{c.Config(2).AdvertisePeerURLs, {"http://" + c.Host(3).FreeAddress()}} {
 			c.Config(3).AdvertisePeerURLs = urls
@@ -138,7 +136,6 @@ func TestJoinOnlyAfterJoinersHaveDied(t *testing.T) {
 		}
 		mustPut(t, c.Nodes[0], "/old", "v")
 		c.Restart(1, 2)
-		time.Sleep(time.Second) // for the promotions
 		c.Stop(1)
 		c.PutData(1, "")
 		c.Restart(1)
@@ -204,7 +201,6 @@ func TestRestartNamesMembersThatJoinedLater(t *testing.T) {
 		c := prepareJoinOnly(t, 3)
 		c.Restart(0, 1)
 		c.Restart(2)
-		time.Sleep(time.Second) // for the promotions
 		for i := range c.Nodes {
 			c.Stop(i)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // Member is one server of the cluster, as /v2/members shows it.
@@ -35,6 +36,9 @@ var (
 
 // ErrExpelled is returned by Open for a member that was removed from its cluster.
 var ErrExpelled = membership.ErrExpelled
+
+// ErrReplaced comes with ErrExpelled if no operator has removed the member: a process without data has taken its place.
+var ErrReplaced = peer.ErrReplaced
 
 // UnsafeChangeError rejects a membership change that would cost the cluster its quorum.
 type UnsafeChangeError = membership.UnsafeChangeError

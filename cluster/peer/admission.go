@@ -12,6 +12,8 @@ import (
 var (
 	// ErrExpelled means that the member was removed from the cluster.
 	ErrExpelled = errors.New("the member was removed from the cluster")
+	// ErrReplaced is the ErrExpelled of a member whose place a process without data has taken.
+	ErrReplaced = fmt.Errorf("%w, and replaced by a process without data", ErrExpelled)
 	// ErrForeignData means that the member's data directory was replaced or rolled back.
 	ErrForeignData = errors.New("the data directory is not the one this member is known by")
 	// ErrRelayed means that a member has forwarded another member's proposal. This is normal after
@@ -39,6 +41,9 @@ var rejections = map[int]error{
 	http.StatusUpgradeRequired:     ErrTooOld,
 }
 
+// headerReplaced tells ErrReplaced from ErrExpelled. The status is the same, so that earlier releases stop too.
+const headerReplaced = "X-Witan-Replaced"
+
 // reject responds to an upgrade request with the status for err.
 func reject(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusPreconditionFailed
@@ -50,6 +55,9 @@ func reject(w http.ResponseWriter, r *http.Request, err error) {
 	if status == http.StatusUpgradeRequired && r.Header.Get(headerRelease) == "" {
 		status = http.StatusConflict // at which 0.2.0 stops and shows the text; at others it would go on trying
 	}
+	if errors.Is(err, ErrReplaced) {
+		w.Header().Set(headerReplaced, "1")
+	}
 	http.Error(w, err.Error(), status)
 }
 
@@ -57,6 +65,9 @@ func reject(w http.ResponseWriter, r *http.Request, err error) {
 func rejection(resp *http.Response) error {
 	if resp.StatusCode == http.StatusServiceUnavailable && Data(resp.Header.Get(headerData)) == DataNone {
 		return ErrNoData
+	}
+	if resp.StatusCode == http.StatusGone && resp.Header.Get(headerReplaced) != "" {
+		return ErrReplaced
 	}
 	if err, ok := rejections[resp.StatusCode]; ok {
 		return fmt.Errorf("%w: %s", err, strings.TrimPrefix(reasonOf(resp), err.Error()+": "))

@@ -20,6 +20,7 @@ const (
 	headerGroups    = "X-Witan-Groups"
 	headerInSync    = "X-Witan-In-Sync"
 	headerResting   = "X-Witan-Resting"
+	headerDisputed  = "X-Witan-Disputed"
 )
 
 // outranked is a value of headerResting for release 0.4.0, which knows no ranks. Its balancer gives no group
@@ -59,6 +60,7 @@ type Description struct {
 	Data     Data
 	InSync   bool // see Info.InSync
 	Resting  bool // see Info.Resting
+	Disputed bool // see Info.Disputed
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -75,6 +77,7 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 		d.Ranks.Hear(desc.Member, h.Get(headerRank))
 	}
 	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) == "1"
+	desc.Disputed = h.Get(headerDisputed) != ""
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

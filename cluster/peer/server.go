@@ -26,6 +26,8 @@ type Info struct {
 	InSync func() bool
 	// Resting reports whether the member wants to lead no group. nil means false.
 	Resting func() bool
+	// Disputed reports whether another member has rejected this process with ErrForeignData. nil means false.
+	Disputed func() bool
 	// Data says what the member's directory holds. It may be nil.
 	Data func() Data
 	// Join accepts a process without data as a member.
@@ -60,7 +62,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 		if ranks := t.cfg.Dialer.Ranks; ranks != nil && ranks.Outranked() {
 			w.Header().Set(headerResting, outranked)
 		}
-		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting} {
+		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting, headerDisputed: info.Disputed} {
 			if holds != nil && holds() {
 				w.Header().Set(header, "1")
 			}

@@ -54,7 +54,7 @@ func (s *service) serve(ctx context.Context) error {
 			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the member had started")
 			return nil // a requested stop is not a failure
 		}
-		if errors.Is(err, cluster.ErrExpelled) {
+		if errors.Is(err, cluster.ErrExpelled) && !errors.Is(err, cluster.ErrReplaced) {
 			s.logRemoved()
 			return nil
 		}

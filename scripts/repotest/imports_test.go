@@ -73,7 +73,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "leadrank usage sampling cluster/internal/... offline peer auth store watch v3kv v3auth archive", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership v2groups raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob strictjson groupid v3group etcdsnap v3auth startindex storefiles pipe archive keyrange largerev", "it needs no Node"},
-	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset hashcheck healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat", "it returns finished parts, and serves no request"},
+	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset hashcheck healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat wakeup", "it returns finished parts, and serves no request"},
 	{"cluster/internal/peerhandler", "sampling catchup authlease datadir groupid groupset hashcheck lifecycle membership replica upgrade peer store", "it serves other members, and starts nothing"},
 	{"cluster/internal/hashcheck", "datadir groupid groupset lifecycle membership replica wakeup", "it only compares; startup stops the member"},
 	{"cluster/internal/groupset", "pipe wakeup catchup authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica sweeper upgrade v2groups v3group strictjson v3kv store store/backup archive", "it knows neither the peer port nor the order of the start"},

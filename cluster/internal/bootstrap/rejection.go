@@ -43,11 +43,9 @@ func NewRejectionHandler(cfg *Config, id *datadir.Identity, directory *membershi
 	return &RejectionHandler{cfg: cfg, id: id, directory: directory, life: life, foreign: make(chan rejection, 1)}
 }
 
-// Refused is the callback for peer.Config. It never blocks, and may be called concurrently.
+// Refused takes the calls of peer.Config.Refused that need no quorum. It never blocks, and may be called concurrently.
 func (h *RejectionHandler) Refused(by uint64, err error) {
 	switch {
-	case errors.Is(err, peer.ErrExpelled):
-		h.life.MarkRemoved()
 	case errors.Is(err, peer.ErrOtherCluster), errors.Is(err, peer.ErrRecovered):
 		// Another cluster uses the member's address, or the initial members disagree. Run finds out.
 		select {

@@ -11,7 +11,8 @@ type Claimed struct {
 	Lock     *Lock
 	Identity *Identity
 
-	mu sync.Mutex // held to change and save Identity, once the background work has begun
+	mu        sync.Mutex // held to change and save Identity, once the background work has begun
+	uncounted bool       // see CountStart
 
 	rejection atomic.Pointer[error] // see Reject
 }
@@ -24,5 +25,16 @@ func (d *Claimed) UpdateIdentity(change func(*Identity)) error {
 		return err
 	}
 	change(d.Identity)
-	return d.Identity.Save(d.Path)
+	stored := *d.Identity
+	if d.uncounted {
+		stored.Boots--
+	}
+	return stored.Save(d.Path)
+}
+
+// CountStart says whether the stored boot count includes this start, as it does at first. An old copy shows by its
+// low count, which restarts must not raise. A start that is not counted must propose nothing, because the next one
+// numbers its commands alike.
+func (d *Claimed) CountStart(counts bool) error {
+	return d.UpdateIdentity(func(*Identity) { d.uncounted = !counts })
 }

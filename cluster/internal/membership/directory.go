@@ -113,6 +113,9 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return err
 	}
 	if d.state.removed(member) {
+		if d.state.replaced(member) {
+			return fmt.Errorf("%w: %x", peer.ErrReplaced, member)
+		}
 		return fmt.Errorf("%w: %x", peer.ErrExpelled, member)
 	}
 	r, known := d.state.Record(member)

@@ -17,15 +17,15 @@ var (
 	ErrChangePending = errors.New("membership: another change is in progress")
 )
 
-// OlderCopy marks the text of ErrRolledBack. A rejected member gets only the text, so all releases send these words.
-const OlderCopy = "is an older copy"
+// olderCopy marks the text of ErrRolledBack. Release 0.5.0 looks for these words.
+const olderCopy = "is an older copy"
 
 // Reasons for which the cluster rejects a member that starts.
 var (
 	ErrExpelled = errors.New("cluster: the member has been permanently removed from the cluster")
 
 	ErrOtherInstance = errors.New("cluster: the member has started before from another data directory, which was wiped or replaced since; " + datadir.RejoinAdvice)
-	ErrRolledBack    = errors.New("cluster: the data directory " + OlderCopy + " of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
+	ErrRolledBack    = errors.New("cluster: the data directory " + olderCopy + " of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
 )
 
 // ErrAuthOutdated means that another change of users and roles was committed first.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Join handles the request of a process without data to become a member. The process gets the id of
@@ -84,12 +85,8 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 	// The strict check counts members that have never started, so a process that died while it joined would block the
 	// next. After callBack it protects nothing: the old member is gone, and the new one votes only when it has caught up.
 	strict := m.Strict && req.Nonce == 0
-	add := func(ctx context.Context, urls PeerURLs) (Member, error) { return m.add(ctx, urls, strict) }
-	if r.IsLearner { // its replacement is one too
-		add = m.AddLearner
-	}
 	if found && req.Replace && r.Instance != req.Instance && (r.Started() || r.Instance != 0) {
-		if err := m.removeLost(ctx, &r, strict); err != nil {
+		if err := m.removeLost(ctx, &r, req, strict); err != nil {
 			return Record{}, err
 		}
 		found = false
@@ -102,7 +99,11 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 			"no member has the peer URLs %s; add it first (witanctl member add NAME %s)",
 			strings.Join(req.PeerURLs, ","), strings.Join(req.PeerURLs, ","))}
 	}
-	member, err := add(ctx, req.PeerURLs)
+	if r.IsLearner || m.State.awaitsLearner(req.PeerURLs) {
+		member, err := m.addLearner(ctx, req.PeerURLs, nil) // it takes the place of another, so no limit applies
+		return Record{Member: member}, err
+	}
+	member, err := m.add(ctx, req.PeerURLs, strict)
 	return Record{Member: member}, err
 }
 
@@ -116,16 +117,26 @@ func (m *Manager) findByURLs(urls PeerURLs) (Record, bool) {
 	return Record{}, false
 }
 
-// removeLost removes a member that is reported to have lost its data, unless it is still running.
-func (m *Manager) removeLost(ctx context.Context, r *Record, strict bool) error {
+// removeLost removes a member that is reported to have lost its data, if the process at its address confirms that.
+func (m *Manager) removeLost(ctx context.Context, r *Record, req *peer.JoinRequest, strict bool) error {
 	id := peer.Target(r.ID)
-	if r.ID == m.Identity.MemberID || m.Transport.Probe(ctx, r.ID) == nil {
+	var absence error
+	if r.ID != m.Identity.MemberID {
+		absence = m.Transport.Probe(ctx, r.ID)
+	}
+	if absence == nil {
 		if m.Transport.AllowLog(r.ID) {
 			m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a process asks to replace a member that is running; it is refused")
 		}
 		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (witanctl member remove %s)", id, id)
 	}
-	if err := m.remove(ctx, r.ID, strict); err != nil && !errors.Is(err, ErrMemberRemoved) {
+	// Silence is no proof: the member may be rebooting, while a process elsewhere has its flags. Releases before
+	// 0.4.0 do not listen while they join.
+	if !errors.Is(absence, peer.ErrNoData) && req.Supported >= formats.ClusterContinuity {
+		return fmt.Errorf("cluster: member %s is not replaced, because no process without data responds at its peer URLs (%w); "+
+			"check the peer URLs of this process, and that its peer port is open", id, absence)
+	}
+	if err := m.remove(ctx, r.ID, req.Instance, strict); err != nil && !errors.Is(err, ErrMemberRemoved) {
 		return err
 	}
 	m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a member that lost its data is replaced")

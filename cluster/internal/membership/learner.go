@@ -1,11 +1,13 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -15,7 +17,7 @@ import (
 // Every new member begins as a non-voter of raft, and the Reconcilers promote it. This file has the rules
 // for a member that was added as a learner, which they leave a non-voter until an operator promotes it.
 
-// voterPoll is how often Promote looks at the voters. Raft does not announce their changes.
+// voterPoll is how often AwaitVote looks at the voters. Raft does not announce their changes.
 const voterPoll = 10 * time.Millisecond
 
 // checkLearnerAdd returns why no learner may be added, or done. A learner cannot cost the quorum.
@@ -59,6 +61,10 @@ func (t *Table) promote(cmd *command) result {
 
 // AddLearner is like Add, for a member that stays a learner until Promote.
 func (m *Manager) AddLearner(ctx context.Context, urls PeerURLs) (Member, error) {
+	return m.addLearner(ctx, urls, m.MaxLearners)
+}
+
+func (m *Manager) addLearner(ctx context.Context, urls PeerURLs, limit *int) (Member, error) {
 	if err := m.MetaGroup.ReadIndex(ctx); err != nil {
 		return Member{}, err
 	}
@@ -66,7 +72,7 @@ func (m *Manager) AddLearner(ctx context.Context, urls PeerURLs) (Member, error)
 		return Member{}, ErrLearnersUnsupported
 	}
 	member := Member{ID: addedMemberID(urls, time.Now()), PeerURLs: urls, IsLearner: true}
-	res, err := m.propose(ctx, &command{Op: opAddLearner, ID: member.ID, PeerURLs: urls, Nonce: rand.Uint64(), MaxLearners: m.MaxLearners})
+	res, err := m.propose(ctx, &command{Op: opAddLearner, ID: member.ID, PeerURLs: urls, Nonce: rand.Uint64(), MaxLearners: limit})
 	if err != nil {
 		return Member{}, err
 	}
@@ -93,7 +99,12 @@ func (m *Manager) Promote(ctx context.Context, id uint64) error {
 	if _, err := m.propose(ctx, &command{Op: opPromote, ID: id, Strict: m.Strict}); err != nil {
 		return err
 	}
-	for !m.votesEverywhere(id) {
+	return m.AwaitVote(ctx, id)
+}
+
+// AwaitVote waits until a member votes in all groups, and until that outlasts the loss of their leaders.
+func (m *Manager) AwaitVote(ctx context.Context, id uint64) error {
+	for !m.VotesEverywhere(id) {
 		select {
 		case <-time.After(voterPoll):
 		case <-ctx.Done():
@@ -102,12 +113,15 @@ func (m *Manager) Promote(ctx context.Context, id uint64) error {
 			return replica.ErrStopped
 		}
 	}
-	for _, g := range table.groups() {
-		if err := m.settle(ctx, g.Shard); err != nil {
-			return err
-		}
+	table := m.State.Table()
+	groups := table.groups()
+	errs := make([]error, len(groups))
+	var wg sync.WaitGroup
+	for i, g := range groups {
+		wg.Go(func() { errs[i] = m.settle(ctx, g.Shard) })
 	}
-	return nil
+	wg.Wait()
+	return cmp.Or(errs...)
 }
 
 // inSync asks a member whether it keeps up with the leaders of all groups.
@@ -120,8 +134,8 @@ func (m *Manager) inSync(ctx context.Context, member Member) bool {
 	})
 }
 
-// votesEverywhere reports whether a member is a voter of all groups, as far as this one has applied them.
-func (m *Manager) votesEverywhere(id uint64) bool {
+// VotesEverywhere reports whether a member is a voter of all groups, as far as this one has applied them.
+func (m *Manager) VotesEverywhere(id uint64) bool {
 	table, voters := m.State.Table(), replica.VotersByShard(m.MetaGroup.Host)
 	for _, g := range table.groups() {
 		if !slices.Contains(voters[g.Shard], id) {

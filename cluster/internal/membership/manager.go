@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -41,6 +42,8 @@ type Manager struct {
 
 	MaxLearners *int // nil means no limit
 	Offered     int  // the newest cluster version that this member lets the cluster rise to
+
+	toldReplaced atomic.Bool // see NoteRemoval
 }
 
 // Add adds a member, and waits until every group has it as a learner.
@@ -60,15 +63,16 @@ func (m *Manager) add(ctx context.Context, urls PeerURLs, strict bool) (Member, 
 }
 
 // Remove removes a member permanently, and waits until no group has a replica on it.
-func (m *Manager) Remove(ctx context.Context, id uint64) error { return m.remove(ctx, id, m.Strict) }
+func (m *Manager) Remove(ctx context.Context, id uint64) error { return m.remove(ctx, id, 0, m.Strict) }
 
-func (m *Manager) remove(ctx context.Context, id uint64, strict bool) error {
+// remove takes the instance number of the directory that replaces the member, or 0.
+func (m *Manager) remove(ctx context.Context, id, replacement uint64, strict bool) error {
 	if strict {
 		if err := m.checkReachable(ctx, id); err != nil {
 			return err
 		}
 	}
-	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Nonce: rand.Uint64(), Strict: strict})
+	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Instance: replacement, Nonce: rand.Uint64(), Strict: strict})
 	if err != nil {
 		return err
 	}

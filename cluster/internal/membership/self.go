@@ -45,7 +45,7 @@ func (m *Manager) WatchRemovals(ctx context.Context) {
 		m.Directory.forgetRemoved()
 		self, known := m.State.Record(m.Identity.MemberID)
 		if m.State.removed(m.Identity.MemberID) || known && self.Leaving && m.removalConfirmed(ctx) {
-			m.Life.MarkRemoved()
+			m.NoteRemoval(nil)
 			return
 		}
 		var again <-chan time.Time
@@ -93,7 +93,34 @@ func (m *Manager) removalConfirmed(ctx context.Context) bool {
 	})
 }
 
-// RemovedError returns ErrExpelled with the id of this member.
+// NoteRemoval stops this member, which was removed. refusal is what another member has said, or nil. A replacement
+// is a failure, because no operator has asked for it.
+func (m *Manager) NoteRemoval(refusal error) {
+	if errors.Is(refusal, peer.ErrReplaced) {
+		m.toldReplaced.Store(true)
+	}
+	if err := m.RemovedError(); errors.Is(err, peer.ErrReplaced) {
+		m.Life.Fail(err)
+	} else {
+		m.Life.MarkRemoved()
+	}
+}
+
+// replacedError is the ErrExpelled of a member that was replaced.
+type replacedError uint64
+
+func (id replacedError) Error() string {
+	return fmt.Sprintf("cluster: member %x was replaced, and so removed from the cluster: a process without data has started at its address, "+
+		"as happens with a wrong --data-dir or working directory, or a disk that is not mounted; stop that process if it runs, "+
+		"move this data directory aside, and start again with the same flags", uint64(id))
+}
+
+func (replacedError) Unwrap() []error { return []error{ErrExpelled, peer.ErrReplaced} }
+
+// RemovedError returns ErrExpelled with the id of this member. It may be peer.ErrReplaced too.
 func (m *Manager) RemovedError() error {
+	if m.toldReplaced.Load() || m.State.replaced(m.Identity.MemberID) {
+		return replacedError(m.Identity.MemberID)
+	}
 	return fmt.Errorf("%w: %x", ErrExpelled, m.Identity.MemberID)
 }

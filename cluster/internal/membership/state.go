@@ -27,8 +27,9 @@ type State struct {
 	table   Table
 	changed chan struct{} // closed and replaced when the table changes
 	// bootstrap is derived from the log and is no part of the table: snapshots do not hold it.
-	bootstrapID uint64
-	fresh       bool // likewise; see noteFresh
+	bootstrapID  uint64
+	fresh        bool         // likewise; see noteFresh
+	replacements replacements // likewise
 
 	auth atomic.Pointer[AuthTables] // table.auth(), for requests to read without mu
 }
@@ -188,6 +189,9 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 		s.bootstrapID = cmd.Nonce
 	}
 	s.noteFresh(cmd)
+	if res.status == done {
+		s.noteReplacement(cmd)
+	}
 	s.notifyLocked()
 	return res.encode(), nil
 }
@@ -227,6 +231,7 @@ func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.table, s.fresh = saved.Table, false
+	s.replacements.learners = nil // the snapshot may cover their additions
 	s.notifyLocked()
 	return nil
 }

@@ -32,6 +32,7 @@ type Handler struct {
 	Upgrader *upgrade.Upgrader
 	Hashes   *hashcheck.Checker
 	Reject   func(reason error) // stops the member for good
+	Held     func() bool        // whether the member must stay out of raft for now
 
 	reporter atomic.Pointer[func(context.Context) []byte]
 	sampler  atomic.Pointer[sampling.Sampler]

@@ -17,7 +17,7 @@ var _ peer.Replicas = (*Handler)(nil)
 // Position implements peer.Replicas. Every raft message and snapshot passes here, so this is where they wait
 // for the first comparison of hashes.
 func (h *Handler) Position(shard uint64) (peer.Position, bool) {
-	if !h.Life.Reached(lifecycle.StartingReplicas) || h.Groups.Disk.Reclaiming() || !h.Hashes.AwaitRelease() {
+	if !h.Life.Reached(lifecycle.StartingReplicas) || h.Groups.Disk.Reclaiming() || !h.Hashes.AwaitRelease() || h.Held() {
 		return peer.Position{}, false
 	}
 	return h.Groups.Host.Position(shard)

@@ -82,6 +82,23 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Published = true })
 }
 
+// awaitVote ends the start of a member that began as a non-voter, unless it is meant to stay a learner. Whoever
+// sees it ready may stop the next member, so the quorum must be able to count on it. first says that no earlier
+// start has published it.
+func (s *starter) awaitVote(ctx context.Context, first bool) error {
+	self, joining := s.id.MemberID, first && s.id.Joined
+	if s.Members.State.IsLearner(self) || !joining && s.Members.VotesEverywhere(self) {
+		return nil
+	}
+	s.cfg.Waiting("it has caught up, and waits to become a voter, for which the leaders must reach it at its peer URLs")
+	ctx, stop := s.untilRejected(ctx)
+	defer stop()
+	for s.Members.AwaitVote(ctx, self) != nil && ctx.Err() == nil {
+		time.Sleep(catchUpPause)
+	}
+	return context.Cause(ctx)
+}
+
 // seedAuth moves the users and roles with which a cluster begins from the identity into the meta group's
 // log, where members that join later find them. It runs before any client is served.
 func (s *starter) seedAuth(ctx context.Context) (err error) {

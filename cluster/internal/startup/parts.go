@@ -54,7 +54,7 @@ func (s *starter) createParts() {
 	s.Mover = &leadership.Mover{Main: s.Groups.MainReplica, Replicas: s.Groups.Replicas, Members: s.Members}
 	*s.Peers = peerhandler.Handler{
 		Life: s.Life, Groups: s.Groups, Members: s.Members, Auth: s.Auth, Upgrader: s.Upgrader,
-		Hashes: hashcheck.New(c.HashCheck, s.Groups, s.reject), Reject: s.reject,
+		Hashes: hashcheck.New(c.HashCheck, s.Groups, s.reject), Reject: s.reject, Held: s.dispute.isHeld,
 	}
 }
 
@@ -97,7 +97,7 @@ func (s *starter) startBackground() {
 	monitor := healthlog.Monitor{
 		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport, FailedDials: s.failedDials,
 		Life: s.Life, Started: s.Started, ElectionTimeout: s.cfg.ElectionTimeout,
-		Waiting: s.cfg.Waiting, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
+		Waiting: s.waitingUnlessHeld, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
 		Flags: s.cfg.memberFlags(), Restored: s.id.Lineage != "" && !s.id.Published,
 	}
 	s.wg.Go(func() { monitor.Run(ctx) })

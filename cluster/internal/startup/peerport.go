@@ -20,7 +20,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
 		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
 		Origin:   peer.Origin{Instance: id.Instance, Boots: id.Boots},
-		Instance: directory.Instance, Admit: directory.Admit, Refused: s.refused, Replicas: h,
+		Instance: directory.Instance, Admit: s.admit, Refused: s.refused, Replicas: h,
 		Logger: s.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
 }
@@ -31,19 +31,20 @@ const silenceTicks = 6
 // openPeerPort serves the peer port. Raft connections are rejected until raft runs.
 func (s *starter) openPeerPort() error {
 	s.server = peer.NewServer(s.Members.Transport, peer.Info{
-		Cluster: peer.Target(s.id.ClusterID),
-		Members: s.Members.State.PeerMembers,
-		Version: func() any { return s.cfg.PeerVersions(s.Life.Reached(lifecycle.Serving), s.Members.State) },
-		Running: s.Members.Directory.Published,
-		InSync:  s.Groups.InSync,
-		Resting: s.Mover.Resting,
-		Data:    s.Peers.DescribeData,
-		Join:    s.Members.Join,
-		Store:   s.Peers.SendStore,
-		Report:  s.Peers.Report,
-		Hashes:  s.Peers.Hashes.Respond,
-		Poll:    s.Peers.Poll,
-		Sample:  s.Peers.Sample,
+		Cluster:  peer.Target(s.id.ClusterID),
+		Members:  s.Members.State.PeerMembers,
+		Version:  func() any { return s.cfg.PeerVersions(s.Life.Reached(lifecycle.Serving), s.Members.State) },
+		Running:  s.Members.Directory.Published,
+		InSync:   s.Groups.InSync,
+		Resting:  s.Mover.Resting,
+		Disputed: s.dispute.calledOld.Load,
+		Data:     s.Peers.DescribeData,
+		Join:     s.Members.Join,
+		Store:    s.Peers.SendStore,
+		Report:   s.Peers.Report,
+		Hashes:   s.Peers.Hashes.Respond,
+		Poll:     s.Peers.Poll,
+		Sample:   s.Peers.Sample,
 	}, s.cfg.Log)
 	listeners, err := s.cfg.Listen()
 	for _, l := range listeners {

@@ -26,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/wakeup"
 )
 
 // JoinMode is cluster.JoinMode. All values but these bootstrap a new cluster.
@@ -87,7 +88,7 @@ type starter struct {
 	processNonce uint64            // random; tells this process from others with the same boot count
 	failedDials  healthlog.FailedDials
 	rejections   *bootstrap.RejectionHandler
-	calledOld    chan error // see appealToQuorum
+	dispute      dispute
 
 	noRoom          chan struct{} // see makeRoom
 	replaceOutdated bool          // the last attempt ended with errNoSnapshotRoom
@@ -114,7 +115,7 @@ func attempt(ctx context.Context, cfg *Config, replaceOutdated bool) (*Parts, er
 	s := &starter{
 		Parts: &Parts{Started: time.Now(), Life: lifecycle.New(), dir: datadir.Claimed{Path: cfg.DataDir}, stop: func() {}},
 		cfg:   cfg, processNonce: rand.Uint64(), failedDials: healthlog.NewFailedDials(),
-		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, calledOld: make(chan error, 1),
+		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, dispute: dispute{news: wakeup.New()},
 	}
 	err := s.start(ctx)
 	if err == nil {
@@ -131,6 +132,7 @@ func (s *starter) start(ctx context.Context) error {
 	if err := s.claimDataDir(ctx); err != nil {
 		return err
 	}
+	first := !s.id.Published
 	s.createParts()
 	if err := s.openPeerPort(); err != nil {
 		return err
@@ -160,7 +162,7 @@ func (s *starter) start(ctx context.Context) error {
 	s.Life.Enter(lifecycle.Serving)
 	s.cfg.Waiting("its cluster adds the key space of the v3 API")
 	s.Groups.AwaitV3Leader(ctx)
-	return nil
+	return s.Life.UnlessHalted(func() error { return s.awaitVote(ctx, first) })
 }
 
 // startRaft opens the raft log and starts a replica of every group.

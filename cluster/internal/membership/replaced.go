@@ -1,0 +1,43 @@
+package membership
+
+import "slices"
+
+// A replacement is a removal and then an addition, and either process may die between the two. So the removal names
+// the data directory that has asked for it, in a field that earlier releases know and ignore. From that, every member
+// can finish the replacement in the same role, and can tell the former member that no operator has removed it.
+//
+// As in fresh.go, this is derived from the log and is no part of the table. A member that starts from a later
+// snapshot of the meta group sees an ordinary removal.
+
+// replacements is what the log says about replaced members.
+type replacements struct {
+	former   []uint64
+	learners []PeerURLs // of former learners whose successors are not added yet
+}
+
+// noteReplacement follows a command that was applied. The caller holds s.mu.
+func (s *State) noteReplacement(cmd *command) {
+	switch r := &s.replacements; {
+	case cmd.Op == opRemove && cmd.Instance != 0:
+		r.former = append(r.former, cmd.ID)
+		if old := s.table.Members[cmd.ID]; old.IsLearner {
+			r.learners = append(r.learners, old.PeerURLs)
+		}
+	case cmd.Op == opAdd || cmd.Op == opAddLearner:
+		r.learners = slices.DeleteFunc(r.learners, func(urls PeerURLs) bool { return SameURLs(urls, cmd.PeerURLs) })
+	}
+}
+
+// replaced reports whether a member was removed in favour of a process without data.
+func (s *State) replaced(id uint64) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Contains(s.replacements.former, id)
+}
+
+// awaitsLearner reports whether the replacement of a learner with these peer URLs is half done.
+func (s *State) awaitsLearner(urls PeerURLs) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.ContainsFunc(s.replacements.learners, func(former PeerURLs) bool { return SameURLs(former, urls) })
+}
