@@ -5,6 +5,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -22,9 +25,12 @@ const (
 	smallDiskKeys       = 10
 	smallDiskOverwrites = 680
 	smallDiskValues     = 1342 // that fit on it
+
+	smallDiskPatience = 2 * time.Minute
 )
 
-// smallDisk checks that the history leaves a member room for the snapshot that it needs to come back.
+// smallDisk checks that a member with too little room for a snapshot costs the others no history, and that it comes
+// back when the quorum needs it (v2) or after a compaction (v3).
 type smallDisk struct {
 	common
 	mib, othersMiB int64
@@ -52,49 +58,81 @@ func (s *smallDisk) flags(f *flag.FlagSet) {
 }
 
 func (s *smallDisk) execute(ctx context.Context, run *harness.Run) error {
-	if s.Members == 1 {
-		return errors.New("it needs more than one member")
+	if s.Members < 3 {
+		return errors.New("it needs three members or more")
 	}
-	c := run.Config.Cluster()
-	for i := range c.Members {
-		mib := s.othersMiB
-		if i == c.Members-1 {
-			mib = s.mib
-		}
-		if _, err := fault.MountNextDisk(run, &c, "tmpfs", mib<<20); err != nil {
-			return err
-		}
-	}
-	if err := run.Boot(ctx, c); err != nil {
-		return err
-	}
-	writer, away := run.Cluster.Members[0], run.Cluster.Members[c.Members-1]
 	if s.v2 {
-		b := workload.NewBulk()
-		set := func(ctx context.Context, key, value string) error { return b.Set(ctx, writer.Client, key, value) }
-		if err := s.overwriteWithout(ctx, run, away, set); err != nil {
-			return err
-		}
-		if err := verifyBulk(ctx, run, b, away); err != nil {
+		if err := s.executeV2(ctx, run); err != nil {
 			return err
 		}
 	}
 	if !s.V3 {
 		return nil
 	}
-	return s.executeV3(ctx, run, writer, away)
+	return s.executeV3(ctx, run)
 }
 
-func (s *smallDisk) executeV3(ctx context.Context, run *harness.Run, writer, away *procs.Member) error {
+// boot starts a cluster for one API, because the history of the other would count against the disks.
+func (s *smallDisk) boot(ctx context.Context, run *harness.Run, api string) (writer, away *procs.Member, _ error) {
+	c := run.Config.Cluster()
+	c.Dir = filepath.Join(c.Dir, api)
+	for i := range c.Members {
+		mib := s.othersMiB
+		if i == c.Members-1 {
+			mib = s.mib
+		}
+		if _, err := fault.MountNextDisk(run, &c, "tmpfs", mib<<20); err != nil {
+			return nil, nil, err
+		}
+	}
+	if err := run.Boot(ctx, c); err != nil {
+		return nil, nil, err
+	}
+	return run.Cluster.Members[0], run.Cluster.Members[c.Members-1], nil
+}
+
+func (s *smallDisk) executeV2(ctx context.Context, run *harness.Run) error {
+	writer, away, err := s.boot(ctx, run, "v2")
+	if err != nil {
+		return err
+	}
+	b := workload.NewBulk()
+	set := func(ctx context.Context, key, value string) error { return b.Set(ctx, writer.Client, key, value) }
+	err = s.overwriteWithout(ctx, run, away, set, func() error {
+		for _, m := range run.Cluster.Members[s.Members/2 : s.Members-1] {
+			if err := m.Stop(); err != nil {
+				return err
+			}
+		}
+		soon, cancel := context.WithTimeout(ctx, smallDiskPatience)
+		defer cancel()
+		return away.Ready(soon)
+	})
+	if err != nil {
+		return err
+	}
+	return verifyBulk(ctx, run, b, away)
+}
+
+func (s *smallDisk) executeV3(ctx context.Context, run *harness.Run) error {
+	writer, away, err := s.boot(ctx, run, "v3")
+	if err != nil {
+		return err
+	}
 	w, err := apiclient.DialV3(ctx, writer.Client, "")
 	if err != nil {
 		return err
 	}
 	defer w.Close()
 	values := map[string]string{}
+	var revision int64
 	err = s.overwriteWithout(ctx, run, away, func(ctx context.Context, key, value string) error {
 		values[key] = value
-		_, err := w.Put(ctx, &pb.PutRequest{Key: []byte(key), Value: []byte(value)})
+		put, err := w.Put(ctx, &pb.PutRequest{Key: []byte(key), Value: []byte(value)})
+		revision = put.GetHeader().GetRevision()
+		return err
+	}, func() error {
+		_, err := w.Compact(ctx, &pb.CompactionRequest{Revision: revision})
 		return err
 	})
 	if err != nil {
@@ -120,8 +158,8 @@ func (s *smallDisk) executeV3(ctx context.Context, run *harness.Run, writer, awa
 	return nil
 }
 
-// overwriteWithout stops a member, overwrites the keys, and waits until that member serves again.
-func (s *smallDisk) overwriteWithout(ctx context.Context, run *harness.Run, away *procs.Member, set func(ctx context.Context, key, value string) error) error {
+// overwriteWithout stops a member, overwrites the keys, and waits until that member has refused a snapshot. After cure it must serve.
+func (s *smallDisk) overwriteWithout(ctx context.Context, run *harness.Run, away *procs.Member, set func(ctx context.Context, key, value string) error, cure func() error) error {
 	if err := away.Stop(); err != nil {
 		return err
 	}
@@ -133,8 +171,33 @@ func (s *smallDisk) overwriteWithout(ctx context.Context, run *harness.Run, away
 		}
 		run.Report.CountOp(history.OK)
 	}
+	if err := awaitRefusal(ctx, run, away); err != nil {
+		return run.NotHealed(ctx, away.WithLog(err))
+	}
+	if err := cure(); err != nil {
+		return run.NotHealed(ctx, away.WithLog(err))
+	}
 	if err := run.Heal(ctx); err != nil {
 		return run.NotHealed(ctx, away.WithLog(err))
 	}
 	return nil
+}
+
+// awaitRefusal starts a member, and waits until two snapshots have not fitted. So the first has cut no history.
+func awaitRefusal(ctx context.Context, run *harness.Run, m *procs.Member) error {
+	tail, err := m.Tail()
+	if err != nil {
+		return err
+	}
+	if err := m.Start(); err != nil {
+		return err
+	}
+	refusals := 0
+	return run.Retry(ctx, smallDiskPatience, func(context.Context) error {
+		lines, err := tail.Lines()
+		if refusals += strings.Count(strings.Join(lines, "\n"), "a snapshot was refused"); refusals < 2 {
+			return errors.Join(err, fmt.Errorf("%s has refused %d snapshots", m.Name, refusals))
+		}
+		return nil
+	})
 }
