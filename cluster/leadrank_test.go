@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -259,5 +260,22 @@ func TestMoveHolds(t *testing.T) {
 		}
 		c.Restart(0)
 		c.awaitLeader(0)
+	})
+}
+
+// m0 leads only the meta group, in which m2 is up to date. m1 leads the others, and has a slow link to m2.
+func TestMemberThatLagsElsewhereGetsNoLead(t *testing.T) {
+	simtest.Long(t)
+	runRanked(t, 1, [3]leadrank.Priority{0, 0, 1}, func(t *testing.T, c *rankedCluster) {
+		letLeadAll(t, c.Nodes[1])
+		poll.Until(t, "m0 leads the meta group", c.Nodes[0].LeadMeta)
+		c.Host(1).SetLink(c.Host(2), simtest.Link{BytesPerSecond: 256 << 10})
+		for range 200 {
+			mustPut(t, c.Nodes[1], "/k", strings.Repeat("x", 50<<10))
+			time.Sleep(100 * time.Millisecond)
+		}
+		if slices.Contains(c.leads(2), true) {
+			t.Errorf("m2 leads %v", c.leads(2))
+		}
 	})
 }

@@ -16,15 +16,6 @@ import (
 // what this member has applied, then nothing else was committed when it asked. A change of the voters is such
 // an entry too, and majorities before and after one change overlap.
 
-// LogEndSubject is the subject of the poll to which LogEnd responds. It is part of the peer protocol.
-const LogEndSubject = "meta-log-end"
-
-// LogEnd returns the index of the last saved entry of the meta group. The replica must have started.
-func (l *Lease) LogEnd() uint64 {
-	saved, _ := l.meta.Host.Position(l.meta.Shard)
-	return saved.Last
-}
-
 // readMeta is a ReadIndex that records how far it has shown the log to be applied.
 func (l *Lease) readMeta(ctx context.Context) error {
 	before, _ := l.meta.Host.Position(l.meta.Shard)
@@ -38,14 +29,15 @@ func (l *Lease) readMeta(ctx context.Context) error {
 // pollVoters extends the lease if a majority of the voters has no entry that this member has yet to apply.
 func (l *Lease) pollVoters(ctx context.Context) {
 	asked, applied := time.Since(l.epoch), l.applied.Load()
-	if l.LogEnd() > applied || applied == 0 {
+	own := membership.LogEndsOf(l.meta)
+	if own[l.meta.Shard] > applied || applied == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, duration)
 	defer cancel()
 	voters, agreed := l.meta.Voters(), 0
-	for _, end := range membership.Poll(ctx, l.members, voters, LogEndSubject, l.LogEnd()) {
-		if end <= applied {
+	for _, ends := range membership.Poll(ctx, l.members, voters, membership.LogEndsSubject, own) {
+		if end, ok := ends[l.meta.Shard]; ok && end <= applied {
 			agreed++
 		}
 		if agreed > len(voters)/2 {

@@ -36,8 +36,9 @@ type Balancer struct {
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
 
-	failed time.Time // when a transfer last failed
-	held   bool      // as last logged
+	failed time.Time          // when a transfer last failed
+	saved  membership.LogEnds // this member's, one round ago
+	held   bool               // as last logged
 }
 
 // Run balances until ctx ends.
@@ -50,6 +51,7 @@ func (b *Balancer) Run(ctx context.Context) {
 			if !b.onHold() && time.Since(b.failed) >= retryAfter*b.ElectionTimeout && !b.stepAside(ctx) {
 				b.spread(ctx)
 			}
+			b.saved = membership.LogEndsOf(b.Groups()...)
 		}
 	}
 }
@@ -84,7 +86,7 @@ func (b *Balancer) stepAside(ctx context.Context) bool {
 	if own.Slow = faster != nil; own.Slow {
 		peers = faster
 	}
-	target, ready := b.Members.Successor(ctx, slices.DeleteFunc(peers, func(id uint64) bool {
+	target, ready := b.successor(ctx, slices.DeleteFunc(peers, func(id uint64) bool {
 		return !b.settled(id) || !b.Members.RankOf(id).Above(own)
 	}), led...)
 	if !ready || b.onHold() { // a hold may have begun meanwhile
@@ -101,6 +103,21 @@ func (b *Balancer) stepAside(ctx context.Context) bool {
 		b.Log.Info().Str("to", to).Bool("moved", moved).Msg("leadership given away to a member with a higher --leader-priority")
 	}
 	return true
+}
+
+// successor is membership.Manager.Successor among the candidates that keep up in all groups, whoever leads those. A
+// member that is behind may be waiting for a snapshot, which would fill its link while it leads.
+func (b *Balancer) successor(ctx context.Context, candidates []uint64, groups ...*replica.Replica) (member uint64, ready bool) {
+	polling, cancel := context.WithTimeout(ctx, b.ElectionTimeout)
+	defer cancel()
+	for id, ends := range membership.Poll(polling, b.Members, slices.Clone(candidates), membership.LogEndsSubject, b.saved) {
+		for shard, end := range ends {
+			if end < b.saved[shard] {
+				candidates = slices.DeleteFunc(candidates, func(other uint64) bool { return other == id })
+			}
+		}
+	}
+	return b.Members.Successor(ctx, candidates, groups...)
 }
 
 // give transfers groups, and reports whether all have moved.
@@ -152,7 +169,7 @@ func (b *Balancer) spread(ctx context.Context) {
 	candidates := slices.DeleteFunc(r.Voters(), func(id uint64) bool {
 		return led[r.Self] < led[id]+2 || !b.settled(id) || b.Members.RankOf(id).Priority < b.Ranks.Priority()
 	})
-	if target, ready := b.Members.Successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow && !b.onHold() {
+	if target, ready := b.successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow && !b.onHold() {
 		moved := b.give(ctx, target, r)
 		b.Log.Info().Any("group", r.Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
 			Msg("leadership given away to spread the load")

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"iter"
 	"sync"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // Poll asks members at once what they say on a subject, and yields their responses as they come. This member's
@@ -39,4 +41,20 @@ func Poll[R any](ctx context.Context, m *Manager, members []uint64, subject stri
 			}
 		}
 	}
+}
+
+// LogEndsSubject is the subject of the poll to which members respond with LogEnds. It is part of the peer protocol.
+const LogEndsSubject = "log-ends"
+
+// LogEnds has the index of the last saved entry of each of a member's replicas, by shard.
+type LogEnds map[uint64]uint64
+
+// LogEndsOf returns the LogEnds of running replicas. It waits for no disk.
+func LogEndsOf(replicas ...*replica.Replica) LogEnds {
+	ends := LogEnds{}
+	for _, r := range replicas {
+		saved, _ := r.Host.Position(r.Shard)
+		ends[r.Shard] = saved.Last
+	}
+	return ends
 }

@@ -68,8 +68,8 @@ func (h *Handler) Poll(subject string) []byte {
 	}
 	var response any
 	switch subject {
-	case authlease.LogEndSubject:
-		response = h.Auth.LogEnd()
+	case membership.LogEndsSubject:
+		response = membership.LogEndsOf(h.Groups.Replicas()...)
 	case groupset.HistoryRoomSubject:
 		response = h.Groups.HistoryRoom()
 	default:
