@@ -39,12 +39,12 @@ func (d *Disk) Leave(free int64) {
 	d.left = free
 }
 
-// Free returns the free bytes. A member asks before each write, so the files of a disk that is half empty are
-// measured only once a second.
+// Free returns the free bytes. A member asks before each write, so the emptier the disk is, the more rarely
+// are its files measured.
 func (d *Disk) Free() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.used > d.size/2 || time.Since(d.measured) >= time.Second {
+	if age := time.Since(d.measured); age >= time.Second || d.used > d.size/2 && age >= 50*time.Millisecond || d.used > d.size/8*7 {
 		d.used, d.measured = allocated(d.dir), time.Now()
 	}
 	return max(min(d.size-d.used, d.left), 0)
