@@ -173,7 +173,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/scenario/...", "scripts/torture/... scripts/internal/...", "it combines workloads and faults"},
 	{"scripts/torture/fault", "workload harness report scripts/torture/internal/... scripts/internal/...", "it knows no scenario"},
 	{"scripts/torture/workload", "harness scripts/torture/internal/... scripts/internal/... openapi/client recipe", "clients do not know the faults"},
-	{"scripts/torture/harness", "report scripts/torture/internal/... scripts/internal/...", "all scenarios share it"},
+	{"scripts/torture/harness", "report scripts/torture/internal/... scripts/internal/... clusterkey", "all scenarios share it"},
 	{"scripts/torture/report", "check history procs", "it only presents results"},
 	{"scripts/torture/internal/...", "history secure openapi/client", "it does not know how a run is organised"},
 	{"scripts/internal/procs", "links secure freeport launch", "bench, conformance and torture share it"},

@@ -133,11 +133,15 @@ func (c *Cluster) StartContext(ctx context.Context) error {
 }
 
 // Kill sends SIGKILL to all members at once and waits until they have exited.
-func (c *Cluster) Kill() error {
+func (c *Cluster) Kill() error { return c.KillAnd(func() {}) }
+
+// KillAnd is like Kill, and calls meanwhile before it waits. A process exits only after its fsyncs have ended.
+func (c *Cluster) KillAnd(meanwhile func()) error {
 	var errs []error
 	for _, m := range c.Members {
 		errs = append(errs, m.terminate(syscall.SIGKILL))
 	}
+	meanwhile()
 	for _, m := range c.Members {
 		errs = append(errs, m.wait())
 	}

@@ -34,6 +34,8 @@ type Config struct {
 	Gateway       bool       // the cluster has a gateway, which gets Extra too
 	Token         string     // sent with the requests of v3.go; see Cluster.SetToken
 
+	// FlagsOf, if not nil, returns more flags for one member.
+	FlagsOf func(*Member) []string
 	// Args, if not nil, returns the whole command line of a server that is neither witan nor etcd.
 	Args func(*Member) []string
 }
@@ -63,6 +65,9 @@ func (c *Config) args(m *Member) []string {
 		args = append(args, "--enable-v2=true", "--logger", "zap", "--log-outputs", "stderr")
 	case Witan:
 		args = append(args, "--groups", fmt.Sprint(c.Groups))
+	}
+	if c.FlagsOf != nil {
+		args = append(args, c.FlagsOf(m)...)
 	}
 	return slices.Concat(args, c.Extra, m.Flags)
 }

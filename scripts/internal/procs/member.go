@@ -71,6 +71,16 @@ func (m *Member) Start() error {
 	return nil
 }
 
+// Init makes m the first member of a cluster, with the key and root's password that are in dir.
+func (m *Member) Init(ctx context.Context, dir string) error {
+	cmd := exec.CommandContext(ctx, m.config.binary(m), append([]string{"init", "--from", dir}, m.config.args(m)...)...)
+	cmd.Env = cleanEnvironment(os.Environ())
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("procs: init %s: %w: %s", m.Name, err, out)
+	}
+	return nil
+}
+
 // cleanEnvironment removes the variables that would configure a server.
 func cleanEnvironment(env []string) []string {
 	return slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "ETCD_") || strings.HasPrefix(v, "WITAN_") })

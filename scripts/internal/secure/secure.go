@@ -59,6 +59,17 @@ func Flags(dir string) ([]string, error) {
 	return flags, nil
 }
 
+// KeyFlags is like Flags for members with a cluster key. dir is then good for witan init --from.
+func KeyFlags(dir string, key []byte) ([]string, error) {
+	keyFile, file, env := filepath.Join(dir, "cluster.key"), filepath.Join(dir, "tls.pem"), filepath.Join(dir, "root.env")
+	for name, text := range map[string][]byte{keyFile: key, file: clientPEM(), env: []byte("export WITANCTL_PASSWORD=" + RootPassword())} {
+		if err := os.WriteFile(name, text, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	return []string{"--cluster-key", keyFile, "--bcrypt-cost=4", "--cert-file", file, "--key-file", file, "--trusted-ca-file", file, "--client-cert-auth"}, nil
+}
+
 // GatewayFlags returns what a gateway needs beside Flags: the certificate with which it forwards requests.
 func GatewayFlags(dir string) []string {
 	file := filepath.Join(dir, "tls.pem")

@@ -19,11 +19,14 @@ type Disks struct {
 }
 
 // MountDisks mounts one disk per member and sets the data directories in c. The disks are unmounted
-// when the run shuts down.
-func MountDisks(run *harness.Run, c *procs.Config, o powerfs.Options) (*Disks, error) {
+// when the run shuts down. If machines are given, the disks have their sizes.
+func MountDisks(run *harness.Run, c *procs.Config, o powerfs.Options, machines ...harness.Machine) (*Disks, error) {
 	ds := &Disks{}
 	run.SaveOnFailure("disks", ds.save)
 	for i := range c.Members {
+		if i < len(machines) {
+			o.Capacity = machines[i].DiskBytes
+		}
 		d, dir := powerfs.New(o), filepath.Join(c.Dir, fmt.Sprintf("disk%d", i))
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, err

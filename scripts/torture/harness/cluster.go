@@ -15,8 +15,8 @@ import (
 // ErrNotHealed aborts a run whose cluster did not recover. The violation is already in the report.
 var ErrNotHealed = errors.New("the cluster did not recover")
 
-// Boot starts a new cluster and waits until every member serves.
-func (r *Run) Boot(ctx context.Context, c procs.Config) error {
+// prepare gives the run a new cluster, and starts nothing.
+func (r *Run) prepare(c procs.Config) error {
 	cluster, err := procs.New(c)
 	if err != nil {
 		return err
@@ -26,6 +26,15 @@ func (r *Run) Boot(ctx context.Context, c procs.Config) error {
 		r.Endpoints.Add(m.Client)
 	}
 	r.Defer(cluster.Close)
+	return nil
+}
+
+// Boot starts a new cluster and waits until every member serves.
+func (r *Run) Boot(ctx context.Context, c procs.Config) error {
+	if err := r.prepare(c); err != nil {
+		return err
+	}
+	cluster := r.Cluster
 	if r.Config.SelfReplace {
 		for _, m := range cluster.Members {
 			AllowSelfReplace(m)

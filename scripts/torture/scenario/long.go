@@ -49,6 +49,7 @@ func (s *long) parts() []Scenario {
 		with(nemesisOn(3, 4, 500*ms), secured),
 		with(newPowerCut(), func(s *powerCut) { s.Members, s.Groups = 3, 4 }),
 		nemesisOn(1, 4, 700*ms),
+		newPowerCut(),
 		newMembership(),
 		nemesisOn(3, 4, 350*ms),
 		with(newTTL(), func(s *ttl) { s.change, s.Groups = "kill", 4 }),

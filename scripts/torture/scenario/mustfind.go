@@ -66,7 +66,7 @@ func (s *mustFind) mutants() []mutant {
 		{"silent-disk", []string{"stop"},
 			with(newFsyncError(), func(s *fsyncError) { s.silent, s.rounds = true, 1 })},
 		{"lying-disk", []string{"durable"},
-			with(newPowerCut(), func(s *powerCut) { s.ignoreSync, s.rounds = true, 2 })},
+			with(newPowerCut(), func(s *powerCut) { s.Members, s.ignoreSync, s.rounds = 1, true, 2 })},
 	}
 	checks := map[apiclient.Corruption][]string{
 		apiclient.LostWrite:     {"log", "durable"},

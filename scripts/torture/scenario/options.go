@@ -21,6 +21,10 @@ type common struct {
 	binaryFlag string // value of --binary; Config.Binary is the resolved path
 	etcd       string // the default server of --kind etcd, if not the one on PATH
 	v3Flag     *bool  // value of --v3, or nil if it was not given
+
+	// A scenario that draws its cluster has no Members and Groups by default. resolve sets shape, unless a suite has.
+	draws bool
+	shape harness.Shape
 }
 
 func (c *common) Describe() (name, summary string) { return c.name, c.summary }
@@ -37,7 +41,7 @@ func (c *common) headline() string {
 
 func (c *common) commonFlags(f *flag.FlagSet) {
 	f.Uint64Var(&c.Seed, "seed", rand.Uint64()>>1, "seed of all random choices")
-	f.IntVar(&c.Members, "members", c.Members, "members: 1, 3 or 5")
+	f.IntVar(&c.Members, "members", c.Members, "members: 1, 3 or 5; without it, power-cut draws its cluster from the seed")
 	f.IntVar(&c.Groups, "groups", c.Groups, "key groups (witan)")
 	f.StringVar((*string)(&c.Kind), "kind", string(procs.Witan), "witan or etcd")
 	f.StringVar(&c.binaryFlag, "binary", "", "server to run (default bin/witan, bin/witan-torture if the scenario can use it, or etcd)")
@@ -60,10 +64,10 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 // resolve validates the options and locates the binaries. It reports all problems at once.
 func (c *common) resolve() error {
 	var errs []error
-	if c.Members != 1 && c.Members != 3 && c.Members != 5 {
+	if c.Members != 1 && c.Members != 3 && c.Members != 5 && (c.Members != 0 || !c.draws) {
 		errs = append(errs, fmt.Errorf("--members is %d, not 1, 3 or 5", c.Members))
 	}
-	if c.Groups < 1 {
+	if c.Groups < 0 || c.Groups == 0 && !c.draws {
 		errs = append(errs, fmt.Errorf("--groups is %d, not 1 or more", c.Groups))
 	}
 	switch c.Kind {
@@ -77,6 +81,9 @@ func (c *common) resolve() error {
 		c.V3 = *c.v3Flag
 	}
 	c.Uses = c.Uses && c.Kind == procs.Witan && c.OtherBinary == ""
+	if c.draws {
+		c.resolveShape()
+	}
 	locate := func(flag, binary string) string {
 		path, err := exec.LookPath(binary)
 		if err != nil && !errors.Is(err, exec.ErrDot) {
@@ -92,6 +99,19 @@ func (c *common) resolve() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// resolveShape lets the seed choose the cluster. --members asks for equal voters instead. So does a run without
+// witan's v3 API, through which learners and users are added.
+func (c *common) resolveShape() {
+	switch {
+	case c.Members != 0 || c.Kind != procs.Witan || !c.V3:
+		c.shape = harness.PlainShape(cmp.Or(c.Members, 1), 0, 1)
+	case c.shape.Voters == 0:
+		c.shape = harness.DrawShape(c.Seed)
+	}
+	c.shape.Groups = cmp.Or(c.Groups, c.shape.Groups)
+	c.Members, c.Groups = len(c.shape.Machines), c.shape.Groups
 }
 
 func (c *common) defaultBinary() string {

@@ -35,7 +35,7 @@ func newPowerCut() *powerCut {
 		common: common{
 			name:    "power-cut",
 			summary: "drop the unsynced data of all members; acknowledged writes must survive",
-			Config:  harness.Config{Members: 1, Groups: 1},
+			draws:   true,
 		},
 		rounds:  20,
 		entries: string(powerfs.Journaled),
@@ -66,6 +66,7 @@ func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
 	if err := powerfs.Possible(); err != nil {
 		return err
 	}
+	run.Logf("%v", s.shape)
 	r := &powerCutRun{Run: run, opt: s, clients: workload.NewDriver(run), rng: run.Rand(1 << 33)}
 	for round := range s.rounds {
 		if round == 0 || s.fresh {
@@ -108,10 +109,10 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 	}
 	options := powerfs.Options{Entries: powerfs.Entries(r.opt.entries), Lying: r.opt.ignoreSync}
 	var err error
-	if r.disks, err = fault.MountDisks(r.Run, &c, options); err != nil {
+	if r.disks, err = fault.MountDisks(r.Run, &c, options, r.opt.shape.Machines...); err != nil {
 		return err
 	}
-	if err := r.Boot(ctx, c); err != nil {
+	if err := bootShape(ctx, r.clients, c, r.opt.shape); err != nil {
 		return err
 	}
 	r.clients.StartV3(ctx, 200)
@@ -120,6 +121,9 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 
 // round cuts the power of all members under load, and checks that no acknowledged write is lost.
 func (r *powerCutRun) round(ctx context.Context, round int) error {
+	for i, d := range r.disks.All {
+		d.Set(powerfs.Faults{SyncDelay: r.opt.shape.Machines[i].Sync})
+	}
 	stop := r.clients.StartDurabilityWriters(ctx, round)
 	stopLarge := r.startLargeWriter(ctx, round)
 	longest := 1500 * time.Millisecond
@@ -128,6 +132,7 @@ func (r *powerCutRun) round(ctx context.Context, round int) error {
 	}
 	err := harness.Sleep(ctx, harness.Between(r.rng, 200*time.Millisecond, longest))
 	if err == nil {
+		r.hangDisks()
 		err = r.cut()
 	}
 	stop()
@@ -181,11 +186,31 @@ func (r *powerCutRun) startLargeWriter(ctx context.Context, round int) (stop fun
 	return func() { cancel(); done.Wait() }
 }
 
+// hangDisks lets the disks of some voters hang until after the cut. That widens the moment in which the other
+// members know of a write that these have not saved.
+func (r *powerCutRun) hangDisks() {
+	const moment = 100 * time.Millisecond
+	voters := r.opt.shape.Voters
+	if r.Config.Members == 1 || r.rng.IntN(4) == 0 {
+		return
+	}
+	for _, i := range r.rng.Perm(voters)[:1+r.rng.IntN(voters)] {
+		r.disks.All[i].Set(powerfs.Faults{Hang: 2 * moment})
+	}
+	time.Sleep(moment)
+}
+
 // cut kills all members and drops the unsynced data of their disks.
 func (r *powerCutRun) cut() error {
-	if err := r.Cluster.Kill(); err != nil {
+	setAll := func(f powerfs.Faults) {
+		for _, d := range r.disks.All {
+			d.Set(f)
+		}
+	}
+	if err := r.Cluster.KillAnd(func() { setAll(powerfs.Faults{ReadOnly: true}) }); err != nil { // an fsync in progress saves nothing
 		return err
 	}
+	setAll(powerfs.Faults{})
 	for i := range r.disks.All {
 		l, err := r.disks.CutPower(i)
 		if err != nil {

@@ -35,7 +35,7 @@ func (s *quick) parts() []Scenario {
 		with(newLitmus(), func(s *litmus) { s.Groups, s.duration, s.rounds = 4, 6*time.Second, 1000 }),
 		with(newMembership(), func(s *memberRotation) { s.MaxMembers, s.replacements, s.MaxGap = 4, 1, relaxed }),
 		with(newCoordinatorKill(), func(s *membershipRounds) { s.MaxMembers, s.rounds, s.MaxGap = 4, 2, relaxed }),
-		with(newPowerCut(), func(s *powerCut) { s.rounds = 2 }),
+		with(newPowerCut(), func(s *powerCut) { s.rounds, s.shape = 2, harness.PlainShape(1, 1, 1) }),
 		with(newNemesis(), func(s *nemesis) {
 			s.Duration, s.Interval, s.Overlap, s.SnapshotCount = 20*time.Second, 800*time.Millisecond, 2, 200
 		}),

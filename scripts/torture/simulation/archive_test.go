@@ -3,15 +3,10 @@ package simulation
 import (
 	"context"
 	"flag"
-	"fmt"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/scripts/internal/procs"
-	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
@@ -32,25 +27,19 @@ func TestArchive(t *testing.T) {
 	if !*restoreArchives {
 		t.Skip("each restore opens several databases, so only make simulate runs it")
 	}
-	for i := range *seeds {
-		seed := *firstSeed + i
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			dir := t.ArtifactDir()
-			simtest.Run(t, func(t *testing.T) { simulateArchive(t, seed, dir) })
-		})
-	}
+	forSeeds(t, "archive", simulateArchive)
 }
 
-func simulateArchive(t *testing.T, seed uint64, dir string) {
-	var journal strings.Builder
-	run := harness.NewRun("archive", harness.Config{Seed: seed << 32, Kind: procs.Witan, V3: true, Members: 3, SnapshotCount: 200, Dir: dir}, &journal)
-	run.Config.Groups = 1 + int(seed%2)
-	run.Report.Seed, run.Report.Groups = seed, run.Config.Groups
-	defer conclude(t, run, &journal)
-	n := &nemesis{servers: startServers(t, run, createLog(t, dir)), run: run, rng: run.Rand(1 << 40), deck: deckOf("vanish", "replace", "isolate")}
+func simulateArchive(n *nemesis) {
+	t, run := n.t, n.run
+	n.deck = deckOf("vanish", "replace", "isolate")
+	outvoted := n.shape.Spare() > 0 // or nothing corrects a wrong clock
 	a := &auditor{run: run, rng: run.Rand(1 << 41), scratch: t.TempDir()}
-	n.beside = func(m *seat) func() { return a.startWitness(n.node(m), n.nodes.Config(m.node), m.ID == wrongSeat) }
+	n.beside = func(m *seat) func() {
+		return a.startWitness(n.node(m), n.nodes.Config(m.node), outvoted && m.ID == wrongSeat)
+	}
 	for _, m := range n.seats {
+		m.stopBeside()
 		m.stopBeside = n.beside(m)
 	}
 
@@ -59,7 +48,7 @@ func simulateArchive(t *testing.T, seed uint64, dir string) {
 	defer background.Wait()
 	defer stop()
 	background.Go(func() { a.audit(ctx) })
-	clients := workload.NewDriver(run)
+	clients := n.clients
 	clients.Rest = time.Second
 	mix := clients.StartMix(ctx, 1, opsPerKeySet)
 	defer mix.Stop()
@@ -67,7 +56,7 @@ func simulateArchive(t *testing.T, seed uint64, dir string) {
 	defer clients.StartLocks(ctx, workload.LockOptions{}).Stop() // for keys that expire
 
 	for number := 0; (number < 2 || run.Now() < min(*length, longestArchiveRun)) && !a.failed.Load(); number++ {
-		if number%4 == 0 {
+		if outvoted && number%4 == 0 {
 			n.setWrongClock(ctx, a)
 		}
 		time.Sleep(n.between(settleTime, mostLost))
@@ -84,7 +73,7 @@ func simulateArchive(t *testing.T, seed uint64, dir string) {
 	requireCounts(run, requiredOfArchive)
 }
 
-// wrongSeat has the wrong clock. It is not the first seat, whose settings new members copy.
+// wrongSeat has the wrong clock.
 const wrongSeat = 1
 
 // setWrongClock lets the wall clock of wrongSeat jump. A member that has the right clock is restarted for that.

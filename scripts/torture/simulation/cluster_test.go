@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
@@ -22,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
+	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
 // servers is a cluster whose members serve both APIs. It implements harness.Subject. Only the test's goroutine may
@@ -33,35 +35,41 @@ type servers struct {
 	logs  io.Writer
 	seats []*seat
 
+	shape    harness.Shape
+	dir      string // has the data directories
+	machines int    // so far
+	unseated int    // the number in nodes that no seat has, for a replacement
+
 	gateway     *gateway.Gateway // nil while it is stopped
 	gatewayHost *simtest.Host
 
 	addresses sync.Map // of the client ports, by the HOST:PORT that clients know or that members advertise
 
-	// beside starts what runs beside each member that serves, and returns its end. It may be nil.
+	// beside starts what runs beside each member that serves, and returns its end.
 	beside func(*seat) (stop func())
 }
 
 // seat is a member as clients know it. Its URL stays when another member takes its place, like a name in DNS.
 type seat struct {
 	harness.Member
+	harness.Machine
+	disk   *simtest.Disk
 	node   int             // its number in servers.nodes
 	server *httpapi.Server // nil while it is stopped
 
-	stopBeside func() // nil without servers.beside
+	stopBeside func()
 }
 
 // startServers starts a cluster, and makes it the subject of run. The members write their logs to logs.
-func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
+func startServers(t *testing.T, run *harness.Run, shape harness.Shape, logs io.Writer) *servers {
 	c := run.Config
-	s := &servers{t: t, world: simtest.Of(t), logs: logs, gatewayHost: simtest.Of(t).NewHost()}
-	s.nodes = clustertest.Prepare(t, clustertest.Options{Members: c.Members, Groups: c.Groups, SnapshotCount: uint64(c.SnapshotCount)})
+	s := &servers{t: t, world: simtest.Of(t), logs: logs, shape: shape, dir: t.TempDir(), unseated: c.Members, gatewayHost: simtest.Of(t).NewHost()}
+	s.beside = s.archive
+	s.nodes = clustertest.Prepare(t, clustertest.Options{Members: c.Members + 1, Groups: c.Groups, SnapshotCount: uint64(c.SnapshotCount)})
 	run.Subject, run.Endpoints = s, &harness.Endpoints{Dialer: s.dial, Gateway: "http://" + gatewayName}
 	for i := range c.Members {
 		name := fmt.Sprint("m", i)
-		s.seats = append(s.seats, &seat{Member: harness.Member{ID: i, Name: name, Client: "http://" + name + ":2379"}, node: i})
-		s.nodes.Config(i).Logger = s.logger(name)
-		s.nodes.Config(i).CorruptCheckInterval = 2 * time.Second // so that it meets every fault
+		s.seats = append(s.seats, &seat{Member: harness.Member{ID: i, Name: name, Client: "http://" + name + ":2379"}, Machine: shape.Machines[i], node: i})
 		run.Endpoints.Add(s.seats[i].Client)
 	}
 	t.Cleanup(func() {
@@ -71,6 +79,7 @@ func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
 			m.closeServer()
 		}
 	})
+	s.found()
 	if err := s.Heal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -89,6 +98,8 @@ func (s *servers) logger(name string) zerolog.Logger {
 
 func (s *servers) node(m *seat) *cluster.Node { return s.nodes.Nodes[m.node] }
 
+func (s *servers) config(m *seat) *cluster.Config { return s.nodes.Config(m.node) }
+
 func (s *servers) host(m *seat) *simtest.Host { return s.nodes.Host(m.node) }
 
 func (s *servers) dial(ctx context.Context, name string) (net.Conn, error) {
@@ -106,12 +117,16 @@ func (s *servers) resolve(name string) string {
 // serve opens the client port of a member that runs.
 func (s *servers) serve(m *seat) {
 	l := simtest.Listen(s.t, s.host(m))
-	server := httpapi.NewServer(s.node(m), httpapi.Config{Logger: s.logger(m.Name)})
+	config := httpapi.Config{Logger: s.logger(m.Name)}
+	if s.shape.Keyed { // v2's clients send passwords only over TLS
+		tokens, err := httpapi.ParseTokens("simple", fmt.Sprint(int(workload.TokenTTL.Seconds())))
+		must(s.t, err)
+		config.ClusterKey, config.UnprotectedAPI, config.BcryptCost, config.Tokens = true, "v2", bcrypt.MinCost, tokens
+	}
+	server := httpapi.NewServer(s.node(m), config)
 	go func() { _ = server.Serve(l) }() // clients notice if it ends
 	m.server = server
-	if s.beside != nil {
-		m.stopBeside = s.beside(m)
-	}
+	m.stopBeside = s.beside(m)
 	s.addresses.Store(m.Name+":2379", l.Addr().String())
 	s.addresses.Store(procs.Address(s.nodes.Config(m.node).AdvertiseClientURLs[0]), l.Addr().String())
 }
@@ -125,11 +140,21 @@ func abort(closeServer func(context.Context) error) {
 
 func (m *seat) closeServer() {
 	if m.server != nil {
-		if m.stopBeside != nil {
-			m.stopBeside()
-		}
+		m.stopBeside()
 		abort(m.server.Close)
 		m.server = nil
+	}
+}
+
+// start starts stopped members together.
+func (s *servers) start(seats ...*seat) {
+	var nodes []int
+	for _, m := range seats {
+		nodes = append(nodes, m.node)
+	}
+	s.nodes.Restart(nodes...)
+	for _, m := range seats {
+		s.serve(m)
 	}
 }
 
@@ -146,18 +171,21 @@ func (s *servers) stop(m *seat) {
 func (s *servers) wipe(m *seat) {
 	s.stop(m)
 	s.nodes.PutData(m.node, "")
-	c := s.nodes.Config(m.node)
-	c.Join, c.ReplaceLostSelf, c.InitialCluster = cluster.JoinAuto, true, nil
-	for _, other := range s.seats {
-		o := s.nodes.Config(other.node)
-		c.InitialCluster = append(c.InitialCluster, cluster.Peer{Name: o.Name, URLs: o.AdvertisePeerURLs})
+	c := s.config(m)
+	if c.ReplaceLostSelf, c.InitialCluster = true, s.peers(s.seats...); !s.shape.Keyed {
+		c.Join = cluster.JoinAuto
 	}
 }
 
 // replace adds a member on a new host, removes m through another member, and gives the new one its seat.
 func (s *servers) replace(m *seat) {
+	added := &seat{Member: m.Member, Machine: m.Machine, node: s.unseated}
 	by, old := s.seats[(m.ID+1)%len(s.seats)], s.node(m)
-	added := s.nodes.Join(by.node)
+	if by == m {
+		by = added
+	}
+	s.equip(added)
+	s.join(added, s.seats)
 	poll.UntilNil(s.t, func() error {
 		err := s.node(by).RemoveMember(s.t.Context(), old.Status().ID)
 		select {
@@ -168,7 +196,8 @@ func (s *servers) replace(m *seat) {
 		}
 	})
 	s.stop(m)
-	m.node = added
+	s.nodes.PutData(m.node, "")
+	s.unseated, m.node, m.disk = m.node, added.node, added.disk
 	s.serve(m)
 }
 
@@ -192,18 +221,10 @@ func (s *servers) Members() (all []harness.Member) {
 	return all
 }
 
-// Heal also mends all links and disks, and waits until every member votes in every group.
+// Heal also mends all links and disks, and waits until every voter votes in every group.
 func (s *servers) Heal(ctx context.Context) error {
-	s.world.Heal()
-	stopped := slices.DeleteFunc(slices.Clone(s.seats), func(m *seat) bool { return m.server != nil })
-	var nodes []int
-	for _, m := range stopped {
-		nodes = append(nodes, m.node)
-	}
-	s.nodes.Restart(nodes...)
-	for _, m := range stopped {
-		s.serve(m)
-	}
+	s.mend()
+	s.start(slices.DeleteFunc(slices.Clone(s.seats), func(m *seat) bool { return m.server != nil })...)
 	s.startGateway()
 	return poll.For(harness.ConvergeTimeout, func() error {
 		for _, m := range s.seats {
@@ -215,7 +236,7 @@ func (s *servers) Heal(ctx context.Context) error {
 	})
 }
 
-// whole returns nil if n has all its groups, each with a quorum and a voter for every seat.
+// whole returns nil if n has all its groups, each with a quorum and the voters of the shape.
 func (s *servers) whole(ctx context.Context, n *cluster.Node) error {
 	select {
 	case err := <-n.Failed():
@@ -226,12 +247,12 @@ func (s *servers) whole(ctx context.Context, n *cluster.Node) error {
 	if len(st.Added) == 0 {
 		return errors.New("no group for the v3 API")
 	}
-	voters := []int{len(n.Members()), len(st.Meta.Voters), len(st.Added[0].Voters)}
+	voters := []int{len(st.Meta.Voters), len(st.Added[0].Voters)}
 	for _, g := range st.Groups {
 		voters = append(voters, len(g.Voters))
 	}
-	if slices.Min(voters) != len(s.seats) || slices.Max(voters) != len(s.seats) {
-		return fmt.Errorf("the numbers of members and voters are %v", voters)
+	if len(n.Members()) != len(s.seats) || slices.Min(voters) != s.shape.Voters || slices.Max(voters) != s.shape.Voters {
+		return fmt.Errorf("%d members, and the groups have %v voters", len(n.Members()), voters)
 	}
 	return n.Healthy(ctx)
 }

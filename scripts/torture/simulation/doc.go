@@ -2,6 +2,6 @@
 // and checks against members in this process, under faults that are drawn from a seed. docs/reliability.md has the
 // commands.
 //
-// A seed fixes the size of the cluster, the order of the faults and the random streams of the clients. It does not
+// A seed fixes the shape of the cluster, the order of the faults and the random streams of the clients. It does not
 // fix the schedule of the goroutines, nor who wins an election, so a failure may need several runs to come again.
 package simulation

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
+	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
 const ms = time.Millisecond
@@ -21,8 +22,9 @@ const aftermath = 8 * time.Second
 // fault is something that happens to the member m, and lasts until the cluster is healed.
 type fault struct {
 	name   string
-	slow   bool // it only slows m down, which must cost nobody a lease
-	alone  bool // it changes the members, so all earlier faults are healed first
+	slow   bool                                   // it only slows m down, which must cost nobody a lease if m is dispensable
+	alone  bool                                   // it needs the other members, so all earlier faults are healed first
+	fits   func(s harness.Shape, member int) bool // whether the shape allows it; nil means always
 	inject func(n *nemesis, m *seat) (detail any)
 }
 
@@ -30,12 +32,12 @@ var faults = []fault{
 	{name: "isolate", inject: func(n *nemesis, m *seat) any { return n.link(m, cut, cut) }},
 	{name: "cut outgoing", inject: func(n *nemesis, m *seat) any { return n.link(m, cut, simtest.Link{}) }},
 	{name: "cut incoming", inject: func(n *nemesis, m *seat) any { return n.link(m, simtest.Link{}, cut) }},
-	{name: "cut one link", inject: func(n *nemesis, m *seat) any {
+	{name: "cut one link", fits: hasPeers, inject: func(n *nemesis, m *seat) any {
 		other := n.after(m, 1+n.rng.IntN(len(n.seats)-1))
 		simtest.Partition(n.hosts(m), n.hosts(other))
 		return "to " + other.Name
 	}},
-	{name: "split", inject: func(n *nemesis, m *seat) any {
+	{name: "split", fits: hasPeers, inject: func(n *nemesis, m *seat) any {
 		all := append(n.hosts(m), n.others(m)...)
 		simtest.Partition(all[:2], all[2:])
 		return "with " + n.after(m, 1).Name
@@ -69,6 +71,16 @@ var faults = []fault{
 		return d
 	}},
 	{name: "stall disk", slow: true, inject: func(n *nemesis, m *seat) any { n.host(m).StallDisk(); return "" }},
+	{name: "nearly full disk", fits: dispensable, alone: true, inject: func(n *nemesis, m *seat) any { // it rejects writes, and does not stop
+		free := int64(76+n.rng.IntN(16)) << 20
+		m.disk.Leave(free)
+		return fmt.Sprint(free>>20, " MiB free")
+	}},
+	{name: "freeze", inject: func(n *nemesis, m *seat) any { // as the others see it: its own timers go on
+		n.host(m).StallDisk()
+		simtest.Partition(n.hosts(m), append(n.others(m), n.world.Client, n.gatewayHost))
+		return ""
+	}},
 	{name: "stop", inject: func(n *nemesis, m *seat) any { n.stop(m); return "" }},
 	{name: "vanish", inject: func(n *nemesis, m *seat) any { // it cannot hand over what it leads
 		n.link(m, cut, cut)
@@ -82,7 +94,7 @@ var faults = []fault{
 		}
 		return ""
 	}},
-	{name: "lose disk", alone: true, inject: func(n *nemesis, m *seat) any { n.wipe(m); return "" }},
+	{name: "lose disk", fits: dispensable, alone: true, inject: func(n *nemesis, m *seat) any { n.wipe(m); return "" }},
 	{name: "replace", alone: true, inject: func(n *nemesis, m *seat) any {
 		l := simtest.Link{Delay: n.between(ms, 50*ms)}
 		defer n.replace(m)
@@ -90,14 +102,22 @@ var faults = []fault{
 	}},
 }
 
+func hasPeers(s harness.Shape, _ int) bool { return len(s.Machines) > 1 }
+
+// dispensable reports whether there is a quorum without a member.
+func dispensable(s harness.Shape, member int) bool { return !s.Votes(member) || s.Spare() > 0 }
+
+func faultNamed(name string) fault { return faults[deckOf(name)[0]] }
+
 var cut = simtest.Link{Cut: true}
 
 // nemesis injects faults. What it draws does not depend on the state of the cluster.
 type nemesis struct {
 	*servers
-	run  *harness.Run
-	rng  *rand.Rand
-	deck []int // the faults that are still to come before any comes again
+	run     *harness.Run
+	clients *workload.Driver // has the tokens
+	rng     *rand.Rand
+	deck    []int // the faults that are still to come before any comes again
 
 	outages history.Stalls // when a holder may have lost its lease through no fault of the cluster
 }
@@ -110,28 +130,26 @@ func deckOf(names ...string) (deck []int) {
 	return deck
 }
 
-// episode injects overlapping faults, each after up to gap, and heals them. Half of them are aimed at a leader.
+// episode injects overlapping faults, each after up to gap, and heals them.
 func (n *nemesis) episode(ctx context.Context, count int, gap time.Duration) error {
 	begin, slow := n.run.Now(), count == 1
 	for i := range count {
 		if len(n.deck) == 0 {
 			n.deck = n.rng.Perm(len(faults))
 		}
-		f, m := faults[n.deck[0]], n.seats[n.rng.IntN(len(n.seats))]
-		n.deck, slow = n.deck[1:], slow && f.slow
+		f := faults[n.deck[0]]
+		n.deck = n.deck[1:]
 		if f.alone && i > 0 {
 			if err := n.heal(ctx); err != nil {
 				return err
 			}
 		}
-		if aim := n.rng.IntN(4); aim < 2 {
-			m = cmp.Or(n.leader(aim == 0), m)
+		m := n.aim()
+		if f.fits != nil && !f.fits(n.shape, m.ID) {
+			f = faultNamed("vanish")
 		}
-		n.run.Logf("%s %s", f.name, m.Name) // first, in case it does not return
-		if detail := fmt.Sprint(f.inject(n, m)); detail != "" {
-			n.run.Logf("    %s", detail)
-		}
-		n.run.Report.CountFault(f.name)
+		slow = slow && f.slow && dispensable(n.shape, m.ID)
+		n.inject(f, m)
 		time.Sleep(n.between(gap/8, gap))
 	}
 	err := n.heal(ctx)
@@ -142,6 +160,23 @@ func (n *nemesis) episode(ctx context.Context, count int, gap time.Duration) err
 		n.outages = append(n.outages, history.Stall{Begin: begin, End: n.run.Now() + aftermath})
 	}
 	return err
+}
+
+// aim draws a member. Half of the time it is a leader.
+func (n *nemesis) aim() *seat {
+	m := n.seats[n.rng.IntN(len(n.seats))]
+	if aim := n.rng.IntN(4); aim < 2 {
+		return cmp.Or(n.leader(aim == 0), m)
+	}
+	return m
+}
+
+func (n *nemesis) inject(f fault, m *seat) {
+	n.run.Logf("%s %s", f.name, m.Name) // first, in case it does not return
+	if detail := fmt.Sprint(f.inject(n, m)); detail != "" {
+		n.run.Logf("    %s", detail)
+	}
+	n.run.Report.CountFault(f.name)
 }
 
 func (n *nemesis) heal(ctx context.Context) error {

@@ -50,28 +50,39 @@ var rare = []string{"clients died", "jobs added in batches", "jobs claimed in ba
 
 const longRun = time.Hour
 
-func TestPromises(t *testing.T) {
+func TestPromises(t *testing.T) { forSeeds(t, "simulation", simulate) }
+
+// forSeeds runs a test on the cluster of each seed. The members' logs, and the history of a round that fails, are
+// its artifacts.
+func forSeeds(t *testing.T, name string, test func(*nemesis)) {
 	for i := range *seeds {
 		seed := *firstSeed + i
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			dir := t.ArtifactDir()
-			simtest.Run(t, func(t *testing.T) { simulate(t, seed, dir) })
+			dir, shape := t.ArtifactDir(), harness.DrawShape(seed)
+			t.Log(shape)
+			simtest.Run(t, func(t *testing.T) {
+				var journal strings.Builder
+				run := harness.NewRun(name, harness.Config{
+					Seed: seed << 32, // a round's seed is the run's plus its number, so those of two runs must be far apart
+					Kind: procs.Witan, Members: len(shape.Machines), Groups: shape.Groups, V3: true, Uses: true, Dir: dir, Keep: true,
+				}, &journal)
+				n := &nemesis{run: run, rng: run.Rand(1 << 40), clients: workload.NewDriver(run)}
+				run.Report.Seed, run.Config.SnapshotCount = seed, 200<<n.rng.IntN(5)
+				defer conclude(t, run, &journal)
+				if n.servers = startServers(t, run, shape, createLog(t, dir)); shape.Keyed {
+					must(t, n.clients.AddUsers(t.Context()))
+				}
+				test(n)
+			})
 		})
 	}
 }
 
 // simulate runs one cluster through rounds: a storm, a calm round and a silence, and so on. Each round is checked
-// and forgotten before the next. The members' logs, and the history of a round that fails, go to dir.
-func simulate(t *testing.T, seed uint64, dir string) {
-	var journal strings.Builder
-	// A round's seed is the run's plus its number, so those of two runs must be far apart.
-	run := harness.NewRun("simulation", harness.Config{Seed: seed << 32, Kind: procs.Witan, V3: true, Uses: true, Dir: dir, Keep: true}, &journal)
-	rng, c, total := run.Rand(1<<40), &run.Config, run.Report
-	c.Members, c.Groups, c.SnapshotCount = []int{3, 3, 5}[rng.IntN(3)], []int{1, 1, 2, 4}[rng.IntN(4)], 200<<rng.IntN(5)
-	total.Seed, total.Members, total.Groups = seed, c.Members, c.Groups
-	defer conclude(t, run, &journal)
-	n := &nemesis{servers: startServers(t, run, createLog(t, dir)), run: run, rng: rng, deck: deckOf("replace")} // so the shortest run changes members too
-
+// and forgotten before the next.
+func simulate(n *nemesis) {
+	run, total := n.run, n.run.Report
+	n.deck = deckOf("replace") // so the shortest run changes members too
 	for number := 0; (number < 2 || run.Now() < *length) && len(total.Violations) == 0; number++ {
 		if number%2 == 0 {
 			n.round(number, n.storm)
@@ -83,6 +94,9 @@ func simulate(t *testing.T, seed uint64, dir string) {
 	needed := required
 	if *length >= longRun {
 		needed = slices.Concat(required, rare)
+	}
+	if len(n.seats) == 1 {
+		needed = slices.DeleteFunc(slices.Clone(needed), func(what string) bool { return strings.HasSuffix(what, " pairs") })
 	}
 	requireCounts(run, needed)
 }
@@ -109,9 +123,9 @@ func conclude(t *testing.T, run *harness.Run, journal *strings.Builder) {
 		return
 	}
 	t.Errorf("seed %d failed after %v of simulated time\n%s%s"+
-		"To repeat these faults, though not the schedule of goroutines, and keep the logs and the history:\n"+
-		"go test ./scripts/torture/simulation -run %[7]s -v -archive -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v",
-		total.Seed, run.Now().Round(time.Second), journal, &table, *length, *calm, path.Dir(t.Name()))
+		"To repeat this shape and these faults, though not the schedule of goroutines, and keep the logs and the history:\n"+
+		"go test ./scripts/torture/simulation -run %[7]s -v -archive -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v -ailment %[8]q",
+		total.Seed, run.Now().Round(time.Second), journal, &table, *length, *calm, path.Dir(t.Name()), *onlyAilment)
 }
 
 func createLog(t *testing.T, dir string) *os.File {
@@ -133,7 +147,7 @@ func (n *nemesis) round(number int, play func(context.Context, *workload.Driver)
 	round.Report.Seed = n.run.Report.Seed
 	n.run.Logf("round %d", number)
 	n.run.Report.AddRound(round.Execute(n.t.Context(), func(ctx context.Context, round *harness.Run) error {
-		clients := workload.NewDriver(round)
+		clients := n.clients.Next(round)
 		if number > 0 {
 			err = clients.Empty(ctx, round.Now())
 		}

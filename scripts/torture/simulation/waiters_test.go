@@ -17,7 +17,7 @@ import (
 func TestWaitersOfDeadMember(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		run := harness.NewRun("waiters", harness.Config{Kind: procs.Witan, Members: 3, Groups: 1, Dir: t.TempDir()}, io.Discard)
-		n := &nemesis{servers: startServers(t, run, io.Discard)}
+		n := &nemesis{servers: startServers(t, run, harness.PlainShape(3, 0, 1), io.Discard)}
 		victim, gateway := n.seats[2], []*simtest.Host{n.gatewayHost}
 		time.Sleep(time.Second) // the gateway finds the members
 		simtest.Partition(gateway, n.others(victim))

@@ -31,19 +31,41 @@ func (u v3User) password() string {
 	return secure.Password
 }
 
-// tokenTTL is longer than any run, whatever its clocks do. So each user logs in once, and a member that
+// TokenTTL is longer than any run, whatever its clocks do. So each user logs in once, and a member that
 // ever rejects the token is wrong.
-const tokenTTL = 30 * 24 * time.Hour
+const TokenTTL = 30 * 24 * time.Hour
 
 // BootSecure boots a cluster with mutual TLS on all ports, and with users on each API that is tested.
 func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
 	if !d.Config.V3 {
 		return d.Run.BootSecure(ctx, c)
 	}
-	c.Extra = append([]string{fmt.Sprintf("--auth-token-ttl=%.0f", tokenTTL.Seconds())}, c.Extra...)
-	if err := d.Run.BootSecure(ctx, c); err != nil {
+	if err := d.Run.BootSecure(ctx, withTokenTTL(c)); err != nil {
 		return err
 	}
+	return d.AddUsers(ctx)
+}
+
+// BootKeyed founds a cluster of one member with a cluster key. The users of v3 guard both APIs.
+func (d *Driver) BootKeyed(ctx context.Context, c procs.Config) error {
+	if err := d.Run.BootKeyed(ctx, withTokenTTL(c)); err != nil {
+		return err
+	}
+	if err := d.AddUsers(ctx); err != nil {
+		return err
+	}
+	return d.asRoot(ctx, func(ctx context.Context, conn *apiclient.V3) error {
+		return conn.Permit(ctx, secure.User, authpb.Permission_READWRITE, "/")
+	})
+}
+
+func withTokenTTL(c procs.Config) procs.Config {
+	c.Extra = append([]string{fmt.Sprintf("--auth-token-ttl=%.0f", TokenTTL.Seconds())}, c.Extra...)
+	return c
+}
+
+// AddUsers gives a cluster that has a root the users of v3, and logs them in.
+func (d *Driver) AddUsers(ctx context.Context) error {
 	d.tokens = map[v3User]string{}
 	for _, step := range []func(context.Context, *apiclient.V3) error{
 		d.login(v3Root), addV3Users, // until v3 has its own root, v2's opens it
@@ -60,7 +82,9 @@ func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
 			return fmt.Errorf("enable v3's auth: %w", err)
 		}
 	}
-	d.Cluster.SetToken(d.tokens[v3Root])
+	if d.Cluster != nil {
+		d.Cluster.SetToken(d.tokens[v3Root])
+	}
 	return nil
 }
 
