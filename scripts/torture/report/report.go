@@ -59,6 +59,13 @@ func New(setup Setup) *Report {
 // maxViolations limits the violations kept for each check. One bug can cause thousands.
 const maxViolations = 20
 
+// Violated reports whether a violation is recorded. It is safe for concurrent use.
+func (r *Report) Violated() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.Violations) > 0
+}
+
 // Violate records violations, which fail the run.
 func (r *Report) Violate(found ...check.Violation) {
 	r.mu.Lock()

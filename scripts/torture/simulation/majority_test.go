@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"slices"
@@ -13,7 +12,10 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-var onlyAilment = flag.String("ailment", "", "the only ailment of TestMajority")
+var (
+	onlyAilment   = flag.String("ailment", "", "the only ailment of TestMajority")
+	exceptAilment = flag.String("except", "", "an ailment that TestMajority leaves out")
+)
 
 const (
 	// sickTime exceeds the time for which a healthy member may fail.
@@ -48,16 +50,19 @@ func TestMajority(t *testing.T) {
 		} else if *length < floodRun {
 			deck = slices.Delete(deck, 1, 2)
 		}
+		deck = slices.DeleteFunc(deck, func(name string) bool { return name == *exceptAilment })
 		if !slices.Contains(deck, slowSnapshot) {
 			bytes = 0
 		}
 		clients, err := n.clients.NewMajority(ctx, bytes)
 		must(n.t, err)
 		for i, ailment := range deck {
-			if len(n.run.Report.Violations) > 0 || i > 0 && n.run.Now() > min(*length, longestMajorityRun) {
+			if i > 0 && n.run.Now() > min(*length, longestMajorityRun) {
 				break
 			}
-			n.sicken(ctx, clients, ailment)
+			if n.sicken(ctx, clients, ailment, deck); n.run.Report.Violated() {
+				return
+			}
 		}
 		n.stallQuorum(ctx, clients)
 		for _, m := range n.seats {
@@ -83,8 +88,8 @@ func (n *nemesis) minority() (sick []*seat, healthy []int) {
 	return sick, healthy
 }
 
-// sicken lets a minority suffer, and heals it. Its first member gets the ailment, and each other that or any.
-func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailment string) {
+// sicken lets a minority suffer, and heals it. Its first member gets the ailment, and the others any of the deck.
+func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailment string, deck []string) {
 	sick, healthy := n.minority()
 	stop := clients.Visit(ctx, healthy)
 	defer stop()
@@ -103,7 +108,7 @@ func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailmen
 	} else {
 		for _, m := range sick {
 			n.inject(faultNamed(ailment), m)
-			if other := cmp.Or(*onlyAilment, ailments[n.rng.IntN(len(ailments))]); other != slowSnapshot {
+			if other := deck[n.rng.IntN(len(deck))]; other != slowSnapshot {
 				ailment = other
 			}
 		}

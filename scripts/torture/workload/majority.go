@@ -211,6 +211,9 @@ func (m *Majority) Overwrite(ctx context.Context, member int, bytes int64) {
 	c := m.newVisitor(member)
 	defer c.close()
 	for i := range bytes / largeValue {
+		if m.driver.Report.Violated() { // a member that halts on a full disk would never let a simulation end
+			return
+		}
 		next := time.After(largePause)
 		v, err := c.putLarge(ctx, largeKey)
 		if err == nil {
