@@ -130,8 +130,8 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 func (l *Lease) commit(ctx context.Context, c change) (before, after membership.AuthTables, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout, replica.ErrTimeout)
 	defer cancel()
-	l.changeMu.Lock()
-	defer l.changeMu.Unlock()
+	l.changing <- struct{}{}
+	defer func() { <-l.changing }()
 	for {
 		if before, err = l.Renew(ctx); err != nil {
 			return before, after, err

@@ -53,7 +53,8 @@ func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 		for id := range g.seen {
 			m := &member{group: g, id: id, table: g.table, changed: make(chan struct{})}
 			m.Lease = &Lease{
-				self: uint64(id), timeout: requestTimeout, readIndex: m.ReadIndex,
+				changing: make(chan struct{}, 1),
+				self:     uint64(id), timeout: requestTimeout, readIndex: m.ReadIndex,
 				state: m, manager: m, life: lifecycle.New(), epoch: time.Now(),
 			}
 			g.members = append(g.members, m)

@@ -71,9 +71,9 @@ type Lease struct {
 	// enforceMu serializes the calls of enforcers, and the writes of copied. It comes before their locks.
 	enforceMu sync.Mutex
 
-	// changeMu serializes this member's changes, which would otherwise outdate each other. It is
-	// held during proposals, so it comes before all other locks.
-	changeMu sync.Mutex
+	// changing serializes this member's changes, which would otherwise outdate each other. It is
+	// held during proposals, so it comes before all other locks, and is no sync.Mutex, which would stop a test's clock.
+	changing chan struct{}
 
 	enforcers  sync.Map // the keys are the *func() of OnChange
 	extensions sync.Map // from the *context.CancelCauseFunc of each waiting call of Current to its start, since epoch
@@ -82,7 +82,8 @@ type Lease struct {
 // New returns an expired lease on the table that m manages.
 func New(m *membership.Manager) *Lease {
 	l := &Lease{
-		self: m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, members: m,
+		changing: make(chan struct{}, 1),
+		self:     m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, members: m,
 		state: m.State, manager: m, life: m.Life, meta: m.MetaGroup, boots: m.Identity.Boots, epoch: time.Now(),
 	}
 	l.readIndex = l.readMeta
