@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -132,6 +134,7 @@ func (r *powerCutRun) round(ctx context.Context, round int) error {
 	}
 	err := harness.Sleep(ctx, harness.Between(r.rng, 200*time.Millisecond, longest))
 	if err == nil {
+		r.awaitFirstWrite(ctx)
 		r.hangDisks()
 		err = r.cut()
 	}
@@ -184,6 +187,18 @@ func (r *powerCutRun) startLargeWriter(ctx context.Context, round int) (stop fun
 		}
 	})
 	return func() { cancel(); done.Wait() }
+}
+
+// awaitFirstWrite gives a large cluster on a busy machine the time to acknowledge something.
+func (r *powerCutRun) awaitFirstWrite(ctx context.Context) {
+	_ = r.Retry(ctx, harness.HealTimeout, func(context.Context) error { // CheckDurable reports a failure
+		for _, op := range r.History.Ops()[r.firstOp:] {
+			if op.Outcome == history.OK {
+				return nil
+			}
+		}
+		return errors.New("no write")
+	})
 }
 
 // hangDisks lets the disks of some voters hang until after the cut. That widens the moment in which the other

@@ -67,6 +67,9 @@ func simulateArchive(n *nemesis) {
 		a.setOutage(nil)
 	}
 	time.Sleep(mostLost + settleTime)
+	for end := run.Now() + time.Minute; !a.bounded.Load() && run.Now() < end; { // the faults may have spared no member of a small cluster
+		time.Sleep(time.Second)
+	}
 	stop()
 	background.Wait()
 	a.verify(t.Context())

@@ -46,6 +46,7 @@ type auditor struct {
 	outage  atomic.Pointer[outage] // nil while the target works
 	skew    atomic.Int64           // of the wrong clock
 	failed  atomic.Bool
+	bounded atomic.Bool // checkLatest has required a write
 
 	mu        sync.Mutex // nothing waits for time under it
 	witnesses []*witness
@@ -189,6 +190,7 @@ func (a *auditor) checkLatest(ctx context.Context, member string) {
 			if member != "" && member != w.name || now.Sub(m.acknowledged) <= mostLost || !a.owes(w, m.acknowledged) {
 				continue
 			}
+			a.bounded.Store(true)
 			if a.run.Report.Count("writes required by the bound", 1); got[m.item] == nil {
 				a.violate("archive-loss", now, "the latest from %q lacks %s, which %s acknowledged %v ago (error: %v)", by, m.item, w.name, now.Sub(m.acknowledged), err)
 				return
