@@ -158,7 +158,7 @@ SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./s
 
 .PHONY: simulate
 simulate: ## check the guarantees under random faults, for hours of simulated time (ARGS="-seed 7 -seeds 1 -simulate 10m")
-	$(SIMULATE) -run 'TestPromises|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
+	$(SIMULATE) -run 'TestPromises|TestMajority|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
 
 .PHONY: mutants
 mutants: ## put faults into the server, and fail unless the simulation finds each

@@ -65,6 +65,34 @@ var mutants = []struct{ name, file, right, wrong, checks string }{
 		"since >= sealEvery", "since >= 15*time.Second",
 		"archive-loss|archive-gap",
 	},
+	{
+		"the only voter commits before it has saved", "cluster/internal/raftfilter/filter.go",
+		"to.withholdUnsaved(m, saved)", "_ = saved",
+		"majority-saves",
+	},
+	{
+		"a slow reader is never given up", "cluster/internal/groupset/readers.go",
+		"cancel(ErrSlowReader)", "",
+		"majority-serves",
+	},
+	{
+		"one full disk compacts the history of all", "cluster/internal/v3group/retention.go",
+		"g.Group.quorumRoom(ctx, o.HistoryBytes)", "o.HistoryBytes",
+		"majority-history",
+	},
+}
+
+// testsOf returns the arguments of go test that run checks.
+func testsOf(checks string) []string {
+	switch {
+	case strings.HasPrefix(checks, "archive-"):
+		return []string{"-run", "TestArchive", "-archive"}
+	case checks == "majority-serves":
+		return []string{"-run", "TestMajority", "-ailment", slowSnapshot, "-seed", "2"} // its leader has a small disk
+	case strings.HasPrefix(checks, "majority-"):
+		return []string{"-run", "TestMajority", "-ailment", "nearly full disk"}
+	}
+	return []string{"-run", "TestPromises|TestWaiters"}
 }
 
 // TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,
@@ -87,11 +115,8 @@ func TestMutants(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(overlay, replace, 0o600))
 			must(t, os.WriteFile(mutated, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
-			tests := "TestPromises|TestWaiters"
-			if strings.HasPrefix(m.checks, "archive-") {
-				tests = "TestArchive"
-			}
-			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", tests, ".", "-archive", "-seeds", "5").CombinedOutput()
+			args := append([]string{"test", "-overlay", overlay, "-vet=off", "-failfast", ".", "-seeds", "5"}, testsOf(m.checks)...)
+			out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
 			violation := regexp.MustCompile(`(?m)^ +(` + m.checks + `): .*`).Find(out)
 			if err == nil || violation == nil {
 				t.Fatalf("no violation of %s: %v\n%s", m.checks, err, out)
