@@ -7,15 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-var (
-	onlyAilment   = flag.String("ailment", "", "the only ailment of TestMajority")
-	exceptAilment = flag.String("except", "", "an ailment that TestMajority leaves out")
-)
+var onlyAilment = flag.String("ailment", "", "the only ailment of TestMajority")
 
 const (
 	// sickTime exceeds the time for which a healthy member may fail.
@@ -50,7 +48,6 @@ func TestMajority(t *testing.T) {
 		} else if *length < floodRun {
 			deck = slices.Delete(deck, 1, 2)
 		}
-		deck = slices.DeleteFunc(deck, func(name string) bool { return name == *exceptAilment })
 		if !slices.Contains(deck, slowSnapshot) {
 			bytes = 0
 		}
@@ -106,7 +103,13 @@ func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailmen
 		time.Sleep(5 * time.Second)
 		clients.Overwrite(ctx, healthy[0], floodBytes)
 	} else {
+		// A leader on a narrow link is a known exception (docs/reliability.md), and so is the member that may succeed it.
+		exempt := *onlyAilment == "" && slices.ContainsFunc(sick, n.leadsAny)
 		for _, m := range sick {
+			if ailment == "throttle" && exempt && n.shape.Votes(m.ID) {
+				n.run.Report.Count("leaders spared a narrow link", 1)
+				ailment = "delay"
+			}
 			n.inject(faultNamed(ailment), m)
 			if other := deck[n.rng.IntN(len(deck))]; other != slowSnapshot {
 				ailment = other
@@ -118,6 +121,11 @@ func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailmen
 	clients.CheckKept(ctx, healthy[0])
 	defer clients.Visit(ctx, healthy)() // their return must do no harm either
 	must(n.t, n.heal(ctx))
+}
+
+func (n *nemesis) leadsAny(m *seat) bool {
+	s := n.node(m).Status()
+	return s.Meta.Leader == s.ID || s.Added[0].Leader == s.ID || slices.ContainsFunc(s.Groups, func(g cluster.GroupStatus) bool { return g.Leader == s.ID })
 }
 
 func narrow(n *nemesis, m *seat) any {

@@ -124,8 +124,8 @@ func conclude(t *testing.T, run *harness.Run, journal *strings.Builder) {
 	}
 	t.Errorf("seed %d failed after %v of simulated time\n%s%s"+
 		"To repeat this shape and these faults, though not the schedule of goroutines, and keep the logs and the history:\n"+
-		"go test ./scripts/torture/simulation -run %[7]s -v -archive -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v -ailment %[8]q -except %[9]q",
-		total.Seed, run.Now().Round(time.Second), journal, &table, *length, *calm, path.Dir(t.Name()), *onlyAilment, *exceptAilment)
+		"go test ./scripts/torture/simulation -run %[7]s -v -archive -artifacts -seed %[1]d -simulate %[5]v -calm %[6]v -ailment %[8]q",
+		total.Seed, run.Now().Round(time.Second), journal, &table, *length, *calm, path.Dir(t.Name()), *onlyAilment)
 }
 
 func createLog(t *testing.T, dir string) *os.File {
