@@ -47,8 +47,8 @@ func (m *measurement[H]) due(db *mvcc.DB, head H, limit int64) bool {
 //
 // Unlike Reclaim, it leaves the dropped versions to the usual compactions. No snapshot has them.
 func (s *Store[H]) LimitHistory(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error) {
-	s.reclaimMu.Lock()
-	defer s.reclaimMu.Unlock()
+	s.reclaiming <- struct{}{}
+	defer func() { <-s.reclaiming }()
 	v, _, err := s.Engine.View(math.MaxUint64)
 	if err != nil {
 		return 0, err

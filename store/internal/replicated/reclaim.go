@@ -44,8 +44,8 @@ type reclaimState struct {
 //
 // The history is local to a replica, so the keys and the running hash stay as they are.
 func (s *Store[H]) Reclaim(o ReclaimOptions) (dropped int, err error) {
-	s.reclaimMu.Lock()
-	defer s.reclaimMu.Unlock()
+	s.reclaiming <- struct{}{}
+	defer func() { <-s.reclaiming }()
 	v, h, err := s.Engine.View(math.MaxUint64)
 	if err != nil {
 		return 0, err

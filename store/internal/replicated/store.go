@@ -12,7 +12,7 @@ import (
 // Store is the database of one replica. H is the head of its state machine. All methods are safe for
 // concurrent use, also after Close, unless they say otherwise.
 //
-// Lock order: restoreMu or reclaimMu, the engine's flush lock, WriteLock, the engine's other locks. So
+// Lock order: restoreMu or reclaiming, the engine's flush lock, WriteLock, the engine's other locks. So
 // the holder of WriteLock must not wait for a flush. Snapshot.mu is taken before snapshots.mu.
 type Store[H AnyHead] struct {
 	// Engine holds the versions. The machine reads and publishes; its life cycle is the Store's.
@@ -34,9 +34,9 @@ type Store[H AnyHead] struct {
 	closeOnce  sync.Once
 	closeErr   error
 
-	reclaimMu sync.Mutex   // serializes Reclaim and LimitHistory
-	reclaimed reclaimState // of the last call that left nothing undone
-	measured  measurement[H]
+	reclaiming chan struct{} // serializes Reclaim and LimitHistory; a sync.Mutex would stop the fake clock of a test
+	reclaimed  reclaimState  // of the last call that left nothing undone
+	measured   measurement[H]
 
 	restoreMu sync.Mutex // serializes Restore
 	seq       uint64     // number of the database in use
@@ -47,7 +47,7 @@ type Store[H AnyHead] struct {
 // New returns a store without a database and without goroutines. Call Open or Inspect next.
 func New[H AnyHead](o Options, m Machine[H]) *Store[H] {
 	o.setDefaults()
-	s := &Store[H]{opt: o, machine: m, changed: make(chan struct{}, 1), closing: make(chan struct{})}
+	s := &Store[H]{opt: o, machine: m, changed: make(chan struct{}, 1), closing: make(chan struct{}), reclaiming: make(chan struct{}, 1)}
 	s.Engine = mvcc.New(mvcc.Config[H]{
 		WriteLock:     &s.WriteLock,
 		Encode:        s.encodeCheckpoint,
