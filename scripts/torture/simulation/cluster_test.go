@@ -224,6 +224,11 @@ func (s *servers) Members() (all []harness.Member) {
 // Heal also mends all links and disks, and waits until every voter votes in every group.
 func (s *servers) Heal(ctx context.Context) error {
 	s.mend()
+	defer func() { // last, because Dragonboat syncs under a mutex when it starts a replica, which would stop the clock
+		for _, m := range s.seats {
+			s.host(m).SlowDisk(m.Sync)
+		}
+	}()
 	s.start(slices.DeleteFunc(slices.Clone(s.seats), func(m *seat) bool { return m.server != nil })...)
 	s.startGateway()
 	return poll.For(harness.ConvergeTimeout, func() error {

@@ -86,12 +86,11 @@ func (s *servers) peers(seats ...*seat) (all []cluster.Peer) {
 	return all
 }
 
-// mend makes all disks and links as the shape has them.
+// mend ends the faults of disks and links, and gives the links the delays of the shape.
 func (s *servers) mend() {
 	s.world.Heal()
 	for _, m := range s.seats {
 		m.disk.Leave(m.DiskBytes)
-		s.host(m).SlowDisk(m.Sync)
 		for _, other := range s.seats {
 			s.host(m).SetLink(s.host(other), simtest.Link{Delay: s.shape.Delay(m.ID, other.ID)})
 		}
