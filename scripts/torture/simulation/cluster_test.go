@@ -40,6 +40,8 @@ type servers struct {
 	machines int    // so far
 	unseated int    // the number in nodes that no seat has, for a replacement
 
+	patience time.Duration // more time for Heal
+
 	gateway     *gateway.Gateway // nil while it is stopped
 	gatewayHost *simtest.Host
 
@@ -231,7 +233,7 @@ func (s *servers) Heal(ctx context.Context) error {
 	}()
 	s.start(slices.DeleteFunc(slices.Clone(s.seats), func(m *seat) bool { return m.server != nil })...)
 	s.startGateway()
-	return poll.For(harness.ConvergeTimeout, func() error {
+	return poll.For(harness.ConvergeTimeout+s.patience, func() error {
 		for _, m := range s.seats {
 			if err := s.whole(ctx, s.node(m)); err != nil {
 				return fmt.Errorf("%s: %w", m.Name, err)

@@ -100,8 +100,12 @@ func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailmen
 		for _, m := range sick {
 			n.inject(fault{name: slowSnapshot, inject: narrow}, m)
 		}
+		begin := time.Now()
 		time.Sleep(5 * time.Second)
 		clients.Overwrite(ctx, healthy[0], floodBytes)
+		// A receiver that was given up waits. Each pause is as long as all before it and the first together.
+		n.patience = time.Since(begin) + 30*time.Second
+		defer func() { n.patience = 0 }()
 	} else {
 		// A leader on a narrow link is a known exception (docs/reliability.md), and so is the member that may succeed it.
 		exempt := *onlyAilment == "" && slices.ContainsFunc(sick, n.leadsAny)
