@@ -105,7 +105,7 @@ func (c *common) resolve() error {
 // witan's v3 API, through which learners and users are added.
 func (c *common) resolveShape() {
 	switch {
-	case c.Members != 0 || c.Kind != procs.Witan || !c.V3:
+	case c.Members != 0 || c.Kind != procs.Witan || c.OtherBinary != "" || !c.V3:
 		c.shape = harness.PlainShape(cmp.Or(c.Members, 1), 0, 1)
 	case c.shape.Voters == 0:
 		c.shape = harness.DrawShape(c.Seed)

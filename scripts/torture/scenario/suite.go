@@ -24,6 +24,9 @@ func (c *common) inherit(suite *common, i int) error {
 	c.Seed, c.Dir = suite.Seed+uint64(i), filepath.Join(suite.Dir, strconv.Itoa(i))
 	c.Kind, c.binaryFlag, c.ServerFlags, c.Keep = suite.Kind, suite.binaryFlag, suite.ServerFlags, suite.Keep
 	c.Slack, c.Uses = suite.Slack, suite.Uses
+	if suite.OtherBinary != "" { // a suite of mixed versions draws no shapes
+		c.Members = max(c.Members, 1)
+	}
 	if c.v3Flag = suite.v3Flag; c.Members > 1 {
 		c.OtherBinary = suite.OtherBinary
 	}
