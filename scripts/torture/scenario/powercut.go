@@ -94,12 +94,17 @@ func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
 	}
 	run.Report.SetFigure("fsyncs of the last disks", float64(syncs))
 	r.clients.CheckIndexes(r.firstOp)
+	return r.checkV3(ctx)
+}
+
+func (r *powerCutRun) checkV3(ctx context.Context) error {
+	r.clients.AwaitRevocation(ctx) // the time between two cuts may be too short for one
 	return r.clients.CheckV3(ctx)
 }
 
 // start boots a new cluster on empty disks, and starts its v3 workload.
 func (r *powerCutRun) start(ctx context.Context, round int) error {
-	if err := r.clients.CheckV3(ctx); err != nil { // of the cluster before
+	if err := r.checkV3(ctx); err != nil { // of the cluster before
 		return err
 	}
 	r.Shutdown()

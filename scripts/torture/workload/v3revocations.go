@@ -115,6 +115,21 @@ func askAsVisitor(ctx context.Context, c *v3Client, r *history.Revocation) {
 	}
 }
 
+// AwaitRevocation lets the v3 workload of a run with users go on until a request has followed a revocation.
+func (d *Driver) AwaitRevocation(ctx context.Context) {
+	if d.v3 == nil || d.tokens == nil {
+		return
+	}
+	_ = d.Retry(ctx, harness.ConvergeTimeout, func(context.Context) (err error) { // checkRevocations reports a failure
+		d.v3.observe(func() {
+			if _, denied := check.Revocations(d.v3.revocations); denied == 0 {
+				err = errMissing
+			}
+		})
+		return err
+	})
+}
+
 // checkRevocations does nothing in a run without users.
 func (l *v3Load) checkRevocations() {
 	if l.driver.tokens == nil {
