@@ -8,7 +8,6 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
-	"github.com/lni/dragonboat/v4/statemachine"
 )
 
 // Host is a dragonboat.NodeHost on a member's raft log. It may be closed while it is in use.
@@ -123,14 +122,8 @@ func (h *Host) RequestLeaderTransfer(shard, target uint64) error {
 	return h.call(func() error { return h.raft.RequestLeaderTransfer(shard, target) })
 }
 
-// SyncPropose submits an entry and waits until it is applied locally. Like all Sync methods, it
+// SyncRequestSnapshot takes a snapshot of the local replica and returns its raft index. Like all Sync methods, it
 // needs a context with a deadline.
-func (h *Host) SyncPropose(ctx context.Context, s *client.Session, entry []byte) (r statemachine.Result, err error) {
-	err = h.wait(ctx, func(ctx context.Context) error { r, err = h.raft.SyncPropose(ctx, s, entry); return err })
-	return r, err
-}
-
-// SyncRequestSnapshot takes a snapshot of the local replica and returns its raft index.
 func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonboat.SnapshotOption) (index uint64, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error {
 		index, err = h.raft.SyncRequestSnapshot(ctx, shard, o)

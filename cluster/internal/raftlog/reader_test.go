@@ -75,7 +75,7 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 	propose := func(data string) {
 		var err error
 		poll.Until(t, "there is a leader", func() bool {
-			_, err = h.SyncPropose(ctx, h.GetNoOPSession(groupid.MetaShard), []byte(data))
+			_, err = h.raft.SyncPropose(ctx, h.GetNoOPSession(groupid.MetaShard), []byte(data))
 			return !errors.Is(err, dragonboat.ErrShardNotReady)
 		})
 		must(t, err)

@@ -77,7 +77,7 @@ func TestRestartOfAGroup(t *testing.T) {
 		var result sm.Result
 		var err error
 		poll.Until(t, "there is a leader", func() bool {
-			result, err = h.SyncPropose(ctx, h.GetNoOPSession(r.Shard), make([]byte, size))
+			result, err = h.raft.SyncPropose(ctx, h.GetNoOPSession(r.Shard), make([]byte, size))
 			return !errors.Is(err, dragonboat.ErrShardNotReady)
 		})
 		must(t, err)
