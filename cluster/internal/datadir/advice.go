@@ -12,7 +12,8 @@ import (
 
 // RejoinAdvice tells the operator how to replace a member whose data is unusable.
 const RejoinAdvice = "remove the member from the cluster (witanctl member remove ID), move its data directory aside, " +
-	"add it again (witanctl member add NAME URL) and start it with --initial-cluster-state=existing"
+	"add it again (witanctl member add NAME URL) and start it with --initial-cluster-state=existing " +
+	"(a member with a cluster key does all that by itself once its directory is moved aside)"
 
 // SalvageAdvice tells the operator how to get at the keys of a damaged directory.
 const SalvageAdvice = "run witan recover on the data directory, which changes nothing and says what can be saved, " +

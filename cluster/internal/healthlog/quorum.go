@@ -24,7 +24,8 @@ const (
 )
 
 // LostQuorumAdvice is what to do when members do not come back.
-const LostQuorumAdvice = "start the missing members; only if most members have lost their data for good, stop the others and run witan recover " +
+const LostQuorumAdvice = "start the missing members, each from the data directory that it last served from; " +
+	"only if most members have lost their data for good, stop the others and run witan recover " +
 	"on their data directories (or start one with --force-new-cluster), or restore a backup (witan restore)"
 
 // movedAdvice is what to do when too few members can be reached for a change of their peer URLs.
