@@ -84,3 +84,26 @@ func TestV3AuthWaitsForClusterVersion2(t *testing.T) {
 		}
 	})
 }
+
+func TestRemovedMemberOutlivesNoChangeOfUsers(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		n := c.Nodes[0]
+		c.JoinLearner(0)
+		enableV3Auth(t, n)
+		if _, err := c.Nodes[1].FlatAuth(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.RemoveMember(t.Context(), c.Nodes[1].Status().ID); err != nil {
+			t.Fatal(err)
+		}
+		want, err := n.ChangeFlatAuth(t.Context(), &v3auth.Command{Op: v3auth.OpAddUser, User: "other"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, current := c.Nodes[1].LocalFlatAuth(); current && got.Version < want.Version {
+			t.Error("the removed member still trusts its older users")
+		}
+	})
+}

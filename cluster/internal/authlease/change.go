@@ -116,7 +116,7 @@ func (l *Lease) change(ctx context.Context, c change) (before, after membership.
 	} else if enabling {
 		limit = l.timeout
 	}
-	unconfirmed, err := l.awaitConfirmations(ctx, after.Version(), limit)
+	unconfirmed, err := l.awaitConfirmations(ctx, after.Version(), limit, before.Enabled())
 	if err == nil && enabling && len(unconfirmed) > 0 {
 		err = c.conflict(fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
 			"when it starts. A member that runs and is cut off still serves its copy of the keys to everybody: reconnect it or stop it.",
@@ -150,13 +150,17 @@ func (l *Lease) commit(ctx context.Context, c change) (before, after membership.
 }
 
 // awaitConfirmations waits until all members have confirmed a version, or until limit has passed.
-// It returns the names of the members that have not confirmed it.
-func (l *Lease) awaitConfirmations(ctx context.Context, version uint64, limit time.Duration) ([]string, error) {
-	timeout := time.After(limit)
+// It returns the names of the members that have not confirmed it. leased says that members held leases before the change.
+func (l *Lease) awaitConfirmations(ctx context.Context, version uint64, limit time.Duration, leased bool) ([]string, error) {
+	timeout, leasesEnd := time.After(limit), time.Now().Add(duration+clockMargin)
 	for {
 		unconfirmed, changed := l.state.AuthUnconfirmed(version)
 		if len(unconfirmed) == 0 {
-			return nil, nil
+			// A member that was just removed confirms nothing, but may still serve under its lease.
+			if !leased || time.Since(l.state.LastDeparture()) > duration+clockMargin {
+				return nil, nil
+			}
+			timeout = time.After(time.Until(leasesEnd))
 		}
 		select {
 		case <-changed:

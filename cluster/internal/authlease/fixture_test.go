@@ -198,3 +198,5 @@ func (m *member) Changed() (changed <-chan struct{}) {
 func createRole(name string, patterns ...string) *auth.Command {
 	return &auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: patterns}}
 }
+
+func (*member) LastDeparture() time.Time { return time.Time{} }

@@ -32,6 +32,7 @@ const (
 type state interface {
 	Auth() membership.AuthTables
 	AuthUnconfirmed(version uint64) (names []string, changed <-chan struct{})
+	LastDeparture() time.Time
 	Record(member uint64) (membership.Record, bool)
 	Changed() <-chan struct{}
 }

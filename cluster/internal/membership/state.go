@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
@@ -30,6 +31,7 @@ type State struct {
 	bootstrapID  uint64
 	fresh        bool         // likewise; see noteFresh
 	replacements replacements // likewise
+	departure    time.Time    // see LastDeparture
 
 	auth atomic.Pointer[AuthTables] // table.auth(), for requests to read without mu
 }
@@ -184,7 +186,11 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	started, _ := s.table.count(0)
+	members := len(s.table.Members)
 	res := s.table.apply(cmd, e.Index)
+	if len(s.table.Members) < members {
+		s.departure = time.Now()
+	}
 	if cmd.Op == opPublish && res.status == done && started == 0 && s.bootstrapID == 0 {
 		s.bootstrapID = cmd.Nonce
 	}
@@ -194,6 +200,13 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 	}
 	s.notifyLocked()
 	return res.encode(), nil
+}
+
+// LastDeparture returns when this replica last saw a member leave the table. No result of a command depends on it.
+func (s *State) LastDeparture() time.Time {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.departure
 }
 
 // Lookup implements sm.IStateMachine. It is unused: readers call the methods of State.
@@ -230,6 +243,9 @@ func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan s
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if len(saved.Removed) > len(s.table.Removed) {
+		s.departure = time.Now()
+	}
 	s.table, s.fresh = saved.Table, false
 	s.replacements.learners = nil // the snapshot may cover their additions
 	s.notifyLocked()
