@@ -49,8 +49,11 @@ func setBackMajority(t *testing.T, lost func(*clustertest.Cluster)) *clustertest
 	return c
 }
 
-// differingPeers sums the metric witan_peer_data_differs.
-func differingPeers(t *testing.T, n *cluster.Node) (sum float64) {
+func differingPeers(t *testing.T, n *cluster.Node) float64 {
+	return sumGauge(t, n, "witan_peer_data_differs")
+}
+
+func sumGauge(t *testing.T, n *cluster.Node, name string) (sum float64) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(n.Metrics())
 	families, err := registry.Gather()
@@ -59,7 +62,7 @@ func differingPeers(t *testing.T, n *cluster.Node) (sum float64) {
 	}
 	for _, f := range families {
 		for _, m := range f.GetMetric() {
-			if f.GetName() == "witan_peer_data_differs" {
+			if f.GetName() == name {
 				sum += m.GetGauge().GetValue()
 			}
 		}

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -137,4 +138,32 @@ func waitFor(what string, done chan struct{}) func(string) {
 			once.Do(func() { close(done) })
 		}
 	}
+}
+
+// TestPeerUp checks the metric between followers too, which raft does not connect.
+func TestPeerUp(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		time.Sleep(20 * time.Second)
+		leader := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.Status().Meta.Leader == n.Status().ID })
+		a, b := (leader+1)%3, (leader+2)%3
+		expect := func(when string, ofLeader, ofFollower float64) {
+			t.Helper()
+			time.Sleep(10 * time.Second)
+			for range 10 {
+				time.Sleep(700 * time.Millisecond)
+				if l, f := sumGauge(t, c.Nodes[leader], "witan_peer_up"), sumGauge(t, c.Nodes[a], "witan_peer_up"); l != ofLeader || f != ofFollower {
+					t.Fatalf("%s: the leader has %v peers up, and a follower %v", when, l, f)
+				}
+			}
+		}
+		expect("healthy", 2, 2)
+		simtest.Partition([]*simtest.Host{c.Host(a)}, []*simtest.Host{c.Host(b)})
+		expect("the followers are apart", 2, 1)
+		simtest.Of(t).Heal()
+		expect("healed", 2, 2)
+		c.Stop(b)
+		expect("a follower has stopped", 1, 1)
+	})
 }

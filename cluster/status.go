@@ -143,7 +143,7 @@ func (n *Node) Metrics() prometheus.Collector {
 		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, V3: n.groups.V3, Transport: n.members.Transport,
 		Transfers: &n.groups.Transfers, Behind: n.groups.Behind,
 		Latencies: n.groups.Latency, Members: n.members.State, Position: n.groups.Host.Position, Disk: n.groups.DiskMetrics,
-		Differs: n.parts.Peers.Hashes.Differs, Ranks: n.members.Dialer.Ranks,
+		Differs: n.parts.Peers.Hashes.Differs, Reaches: n.parts.Monitor.Reaches, Ranks: n.members.Dialer.Ranks,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

@@ -25,7 +25,7 @@ const (
 	minGrace       = time.Second
 )
 
-// Monitor observes the cluster from one member. All fields are required.
+// Monitor observes the cluster from one member. All exported fields are required.
 type Monitor struct {
 	Meta            *replica.Replica
 	Replicas        func() []*replica.Replica // of all groups, the meta group first
@@ -40,6 +40,8 @@ type Monitor struct {
 	Directory       *membership.Directory
 	Flags           Flags
 	Restored        bool // the member holds a backup from which no cluster has run yet
+
+	contacts contacts
 }
 
 // Run logs until ctx ends.
@@ -47,6 +49,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { m.watchLeaders(ctx) })
 	wg.Go(func() { m.watchPeers(ctx) })
+	wg.Go(func() { m.watchContacts(ctx) })
 	wg.Go(func() { m.watchFlags(ctx) })
 	wg.Wait()
 }

@@ -85,6 +85,7 @@ type Source struct {
 	Transfers *catchup.Transfers
 	Behind    func(member uint64) (entries uint64) // after a snapshot
 	Differs   func(member uint64) bool
+	Reaches   func(member uint64) bool
 }
 
 // Disk describes the data directory. Sizes are in bytes.
@@ -143,9 +144,8 @@ func (m *Source) collectMembers(s samples) {
 			continue
 		}
 		s := s.with("peer", other.Name).with("peer_id", peer.Target(other.ID))
-		_, alive := m.Transport.Alive(other.ID)
 		appends, traffic := m.Transport.AppendsTo(other.ID), m.Transport.TrafficWith(other.ID)
-		s.flag("witan_peer_up", "Whether this member hears from the peer.", alive)
+		s.flag("witan_peer_up", "Whether this member hears from the peer.", m.Reaches(other.ID))
 		s.flag("witan_peer_data_differs", "Whether the last comparison found different data on the peer.", m.Differs(other.ID))
 		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)
 		s.counter("witan_peer_appends_failed_total", "Messages with log entries that could not be sent to the peer.", appends.Failed)

@@ -94,13 +94,13 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { s.appealToQuorum(ctx) })
 	s.wg.Go(func() { s.Peers.Hashes.Run(ctx) })
 	s.wg.Go(func() { s.runUpgrader(ctx) })
-	monitor := healthlog.Monitor{
+	s.Monitor = &healthlog.Monitor{
 		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport, FailedDials: s.failedDials,
 		Life: s.Life, Started: s.Started, ElectionTimeout: s.cfg.ElectionTimeout,
 		Waiting: s.waitingUnlessHeld, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
 		Flags: s.cfg.memberFlags(), Restored: s.id.Lineage != "" && !s.id.Published,
 	}
-	s.wg.Go(func() { monitor.Run(ctx) })
+	s.wg.Go(func() { s.Monitor.Run(ctx) })
 	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })
 	balancer := leadership.Balancer{
 		Main: s.Groups.MainReplica, Groups: replicas, Spread: s.Groups.BalancedReplicas, Members: s.Members, Ranks: s.cfg.Dialer.Ranks,

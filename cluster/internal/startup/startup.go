@@ -72,6 +72,7 @@ type Parts struct {
 	Auth     *authlease.Lease
 	Upgrader *upgrade.Upgrader
 	Mover    *leadership.Mover
+	Monitor  *healthlog.Monitor
 	Peers    *peerhandler.Handler
 
 	dir    datadir.Claimed
