@@ -190,6 +190,20 @@ func TestTrafficAndSlowLogNameUsers(t *testing.T) {
 				t.Error(line)
 			}
 		}
+		for _, step := range []struct{ pause, sync time.Duration }{{time.Minute, 10 * time.Millisecond}, {0, 100 * time.Millisecond}} {
+			time.Sleep(step.pause)
+			c.Host(0).SlowDisk(step.sync)
+			for range 9 {
+				apitest.Request(t, address, "PUT", "/v2/keys/a/b?value=1", "", root)
+				apitest.Request(t, address, "PUT", "/v3/keys//a/b", "1", root)
+			}
+			if len(lines) < 2 || len(lines) > 6 { // a request can wait for a few syncs
+				t.Errorf("%+v: %d lines for 18 requests that are equally slow", step, len(lines))
+			}
+			for len(lines) > 0 {
+				<-lines
+			}
+		}
 	})
 }
 

@@ -32,3 +32,21 @@ func TestCounter(t *testing.T) {
 		}
 	})
 }
+
+func TestSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s Slow
+		for i, step := range []struct {
+			pause, took time.Duration
+			omitted     uint
+			log         bool
+		}{
+			{0, 300, 0, true}, {0, 599, 0, false}, {0, 300, 0, false}, {0, 600, 2, true}, {period - 1, 600, 0, false}, {1, 300, 1, true},
+		} {
+			<-time.After(step.pause) // on the fake clock
+			if omitted, log := s.Add(step.took); omitted != step.omitted || log != step.log {
+				t.Errorf("step %d: %d, %v", i, omitted, log)
+			}
+		}
+	})
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/loglimit"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/usage"
 	"github.com/witan-kv/witan/store"
@@ -27,11 +28,12 @@ type Meter struct {
 	slow  time.Duration // 0 means no warnings
 	epoch time.Time     // a time since then needs only the monotonic clock
 	log   zerolog.Logger
+	lines loglimit.Slow
 }
 
-// NewMeter returns a Meter that warns of requests above slow, at most ten times in ten seconds.
+// NewMeter returns a Meter that warns of requests above slow.
 func NewMeter(slow time.Duration, log zerolog.Logger) *Meter {
-	return &Meter{slow: slow, epoch: time.Now(), log: log.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second})}
+	return &Meter{slow: slow, epoch: time.Now(), log: log}
 }
 
 // Calls returns a handler that measures the gRPC calls to next.
@@ -87,11 +89,13 @@ func (m *Meter) count(q *sampling.Request, began time.Time, timed bool) {
 }
 
 func (m *Meter) logIfSlow(r *http.Request, operation string, began time.Duration) {
-	if took := time.Since(m.epoch) - began; took > m.slow && !awaitsIndex(r) {
-		m.log.Warn().Func(func(e *zerolog.Event) {
-			e.Str("method", operation).Str("client", r.RemoteAddr).Str("address", access.AddressOf(r)).Str("user", access.UserOf(r.Context())).
-				Str("prefix", sampling.LogPrefix(keyOf(r))).Stringer("took", took)
-		}).Msg("a v2 request was slow")
+	took := time.Since(m.epoch) - began
+	if took <= m.slow || awaitsIndex(r) {
+		return
+	}
+	if omitted, log := m.lines.Add(took); log {
+		m.log.Warn().Str("method", operation).Str("client", r.RemoteAddr).Str("address", access.AddressOf(r)).Str("user", access.UserOf(r.Context())).
+			Str("prefix", sampling.LogPrefix(keyOf(r))).Stringer("took", took).Uint("omitted", omitted).Msg("a v2 request was slow")
 	}
 }
 

@@ -9,18 +9,20 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/loglimit"
 	"github.com/witan-kv/witan/internal/sampling"
 )
 
-// slowLog warns of slow calls, at most ten times in ten seconds: an overloaded member has only such calls.
+// slowLog warns of slow calls.
 type slowLog struct {
 	limit time.Duration // 0 means no warnings
 	epoch time.Time     // a time since then needs only the monotonic clock, which is cheaper
 	log   zerolog.Logger
+	lines *loglimit.Slow
 }
 
 func newSlowLog(c *Config) slowLog {
-	return slowLog{c.SlowCall, time.Now(), c.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second})}
+	return slowLog{c.SlowCall, time.Now(), c.Logger, new(loglimit.Slow)}
 }
 
 // now returns the start of a call, for check.
@@ -32,11 +34,11 @@ func (l *slowLog) check(ctx context.Context, began time.Duration, method, user s
 	if l.limit == 0 || took <= l.limit || route.OfCall(method).Waits != route.Never {
 		return
 	}
-	l.log.Warn().Func(func(e *zerolog.Event) { // only a line that is written pays for the sizes
-		e.Str("method", method).Str("client", clientOf(ctx)).Str("address", access.AddressOf(access.RequestOf(ctx))).
-			Str("user", user).Str("prefix", sampling.LogPrefix(keyOf(req))).
-			Stringer("took", took).Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp))
-	}).Msg("a v3 request was slow")
+	if omitted, log := l.lines.Add(took); log {
+		l.log.Warn().Str("method", method).Str("client", clientOf(ctx)).Str("address", access.AddressOf(access.RequestOf(ctx))).
+			Str("user", user).Str("prefix", sampling.LogPrefix(keyOf(req))).Stringer("took", took).
+			Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp)).Uint("omitted", omitted).Msg("a v3 request was slow")
+	}
 }
 
 func messageBytes(message any) int {
