@@ -1,7 +1,7 @@
 # Makes etcd.service from witan.service. It is no alias, because an etcd.conf that
 # etcd has left behind must not change the settings of witan.service.
 /^After=/a\
-# A removed etcd may have left this unit enabled. It must not take witan.service's place at boot.\
+# This unit must not take witan.service's place at boot.\
 AssertPathIsSymbolicLink=!/etc/systemd/system/multi-user.target.wants/witan.service
 s,/etc/witan/witan.conf,/etc/etcd/etcd.conf,
 s,/usr/bin/witan,/usr/bin/etcd,

@@ -5,8 +5,16 @@
 set -e
 
 # On an upgrade dpkg passes "configure" and the old version, and rpm the number of installed versions.
-case "$1:${2:+old}" in
-configure:old | [2-9]:*)
+case "$1" in
+configure) old=${2:-} ;;
+[2-9]) old=$(rpm --query --queryformat '%{VERSION}\n' witan 2>/dev/null | sort -V | head -n 1) ;;
+*) old= ;;
+esac
+
+# Only releases before 0.4.0 have a lower cluster version. A package before 0.5.0 may be numbered 0.0.0~TIME.COMMIT.
+case "$old" in
+*.79228f9*) ;; # 0.4.0
+0.[0-3].*)
   cat <<'END'
 witan: WARNING: once all members have restarted with this release, the cluster's version
 witan: rises, and releases before 0.4.0 refuse the data for good. A single member does so
@@ -19,13 +27,16 @@ END
   ;;
 esac
 
+[ -n "$old" ] || cat <<'END'
+witan: For a cluster with TLS and users, the next step is 'witan init', BEFORE the first start:
+witan: see /usr/share/doc/witan/operations.md.
+witan: To try one member that only this machine can reach: systemctl enable --now witan
+END
+
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || true
 if systemctl --quiet is-active witan.service; then
   echo "witan: the old version still runs. On one member at a time: systemctl restart witan"
 elif [ "$(readlink /usr/bin/etcd)" = witan ] && systemctl --quiet is-active etcd.service; then
   echo "witan: the old version still runs. On one member at a time: systemctl restart etcd"
-else
-  echo "witan: edit /etc/witan/witan.conf, then: systemctl enable --now witan"
-  echo "witan: for TLS and users, begin with 'witan init': see /usr/share/doc/witan/operations.md"
 fi

@@ -28,6 +28,7 @@ contents:
   - {src: deployments/packages/etcd.conf, dst: /etc/etcd/etcd.conf, type: config|noreplace, file_info: {mode: 0600}}
 
 scripts:
+  preinstall: deployments/packages/etcd-preinstall.sh
   postinstall: deployments/packages/etcd-postinstall.sh
   preremove: deployments/packages/etcd-preremove.sh
   postremove: deployments/packages/postremove.sh

@@ -112,7 +112,7 @@ func (s *system) awaitNotification(t *testing.T, want string) {
 }
 
 func (s *system) install(t *testing.T) {
-	s.sh(t, "dpkg --install /packages/old/witan_*.deb")
+	wantText(t, s.sh(t, "dpkg --install /packages/old/witan_*.deb"), "the next step is 'witan init'")
 	s.start(t, unitFile)
 	s.writes.add(t, defaultURL)
 }
@@ -158,7 +158,12 @@ func (s *system) installLinks(t *testing.T) {
 	if strings.Contains(s.sh(t, "dpkg --status etcd-client || true"), "install ok installed") {
 		wantText(t, s.sh(t, "! "+install), "witan-etcd conflicts with etcd")
 	}
-	s.sh(t, "dpkg --remove --force-depends etcd etcd-server etcd-client; "+install)
+	const (
+		link   = "/etc/systemd/system/multi-user.target.wants/etcd.service"
+		enable = "mkdir -p $(dirname " + link + "); ln -sf /lib/systemd/system/etcd.service " + link + "; "
+	)
+	wantText(t, s.sh(t, enable+"dpkg --remove --force-depends etcd etcd-server etcd-client; "+install+"; test ! -L "+link), "DISABLED")
+	s.sh(t, enable+install+"; test -L "+link) // an upgrade leaves what the operator has enabled
 	wantText(t, s.sh(t, "etcd --version; etcdctl --timeout=1m --total-timeout=1m get /key0"), "Witan Version", "key0")
 	wantText(t, s.sh(t, "etcdutl version; zcat /usr/share/man/man1/etcdutl.1.gz"), "etcdutl version: 3.", ".SS snapshot")
 }

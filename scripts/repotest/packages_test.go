@@ -10,11 +10,19 @@ import (
 	"github.com/witan-kv/witan/internal/formats"
 )
 
-// The message of the packages names the setting for each release to which a member can go back.
+// The message of the packages names the setting for each release to which a member can go back. It appears only
+// if the cluster's version can rise.
 func TestPackagesWarnOfTheWayBack(t *testing.T) {
-	for args, upgrade := range map[string]bool{"configure 1.0-1": true, "2": true, "configure": false, "1": false, "abort-upgrade 1.0-1": false} {
-		// The script must not reach this machine's systemd.
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", "systemctl() { :; }; set -- "+args+"; . ../../deployments/packages/postinstall.sh").Output()
+	// The word after rpm's number is the installed version.
+	for args, upgrade := range map[string]bool{
+		"configure 0.3.0-1": true, "configure 0.0.0~1.48faa22-1": true, "2 0.2.0": true,
+		"configure 0.0.0~2.79228f90-1": false, "configure 0.5.0-1": false, "configure 0.10.0-1": false, "2 0.4.0": false,
+		"configure " + formats.OldestRelease(formats.Cluster): false, "configure " + formats.OldestRelease(formats.Cluster-1): true,
+		"configure": false, "1": false, "abort-upgrade 0.3.0-1": false,
+	} {
+		// The script must not reach this machine's systemd or rpm.
+		script := "set -- " + args + `; was=$2; systemctl() { :; }; rpm() { echo 9.0.0; echo "$was"; }; . ../../deployments/packages/postinstall.sh`
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", script).Output()
 		if err != nil || strings.Contains(string(out), "WARNING") != upgrade {
 			t.Errorf("%s: %v: %s", args, err, out)
 		}
