@@ -279,3 +279,23 @@ func TestMemberThatLagsElsewhereGetsNoLead(t *testing.T) {
 		}
 	})
 }
+
+// Its heartbeats prevent an election, while clients of all members time out.
+func TestVerySlowLeaderStepsAsideSoon(t *testing.T) {
+	t.Parallel()
+	for _, sync := range []time.Duration{400 * time.Millisecond, 669 * time.Millisecond, 950 * time.Millisecond} {
+		t.Run(sync.String(), func(t *testing.T) {
+			runRanked(t, 2, [3]leadrank.Priority{1, 0, 0}, func(t *testing.T, c *rankedCluster) {
+				never := func(int) bool { return false }
+				c.awaitLeader(0)
+				c.write(20*time.Second, never)
+				defer simtest.Of(t).Heal()
+				c.Host(0).SlowDisk(sync)
+				mustDo(t, c.Nodes[1], withTTL("/keeps-the-disk-busy", 600, false))
+				c.write(8*time.Second, never)
+				c.expectAside(0)
+				c.expectMoves(`"moved":false`, 0)
+			})
+		})
+	}
+}

@@ -34,6 +34,9 @@ func TestSlowness(t *testing.T) {
 		want  int    // the second in which it is found slow
 	}{
 		{"turns slow", []disk{during(0, 100, ms, 200*ms), fast, fast}, 114},
+		{"turns very slow", []disk{during(0, 100, ms, 600*ms), fast, fast}, 103},
+		{"all turn very slow", []disk{during(0, 100, ms, 300*ms), during(0, 102, ms, 200*ms), during(0, 102, ms, 200*ms)}, -1},
+		{"three bad seconds", []disk{during(50, 53, 600*ms, ms), fast, fast}, -1},
 		{"two of five", []disk{slow, slow, fast, fast, fast}, 10},
 		{"two of three", []disk{slow, slow, fast}, -1},
 		{"all slow", []disk{slow, slow, slow}, -1},

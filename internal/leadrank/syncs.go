@@ -14,6 +14,11 @@ const (
 	// A disk is much slower than another if it takes slowFactor times as long, plus slowMargin.
 	slowFactor = 3
 	slowMargin = 20 * time.Millisecond
+
+	// A request waits for several syncs of its leader, so from severeSync on clients time out. Such a leader cannot
+	// wait for the window to fill: severeSeconds seconds in a row are evidence enough.
+	severeSync    = 250 * time.Millisecond
+	severeSeconds = 4
 )
 
 // syncTimes are the lower and upper quartile of a member's recent syncs. They are 0 if there were none.
@@ -40,19 +45,29 @@ func (w *window) add(second int64, took time.Duration) {
 	slot.sum += took
 }
 
-// times returns the quartiles of the seconds' means.
+// times returns the quartiles of the seconds' means, or higher figures while syncs are severe. The upper figure
+// rises at once and the lower only after severeSeconds, so of disks that turn slow together none looks slower.
 func (w *window) times(now int64) (s syncTimes, steady bool) {
 	means, first, last := make([]time.Duration, 0, windowSeconds), now, int64(0)
-	for _, slot := range w {
-		if slot.count > 0 && now-slot.second < windowSeconds {
+	for second := max(now-windowSeconds+1, 0); second <= now; second++ {
+		if slot := w[second%windowSeconds]; slot.count > 0 && slot.second == second {
 			means = append(means, max(slot.sum/time.Duration(slot.count), 1))
-			first, last = min(first, slot.second), max(last, slot.second)
+			first, last = min(first, second), second
 		}
 	}
 	n := len(means)
 	if n == 0 {
 		return s, false
 	}
+	latest := means[max(n-severeSeconds, 0):]
+	best, worst := slices.Min(latest), slices.Max(latest)
+	if len(latest) == severeSeconds && best >= severeSync {
+		return syncTimes{best, worst}, true
+	}
+	newest := means[n-1]
 	slices.Sort(means)
-	return syncTimes{means[n/4], means[n-1-n/4]}, n >= minSeconds && last-first >= minSpan
+	if s = (syncTimes{means[n/4], means[n-1-n/4]}); newest >= severeSync/slowFactor {
+		s.high = max(s.high, newest)
+	}
+	return s, n >= minSeconds && last-first >= minSpan
 }

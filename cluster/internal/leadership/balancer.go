@@ -25,6 +25,9 @@ const (
 	retryAfter = 10
 )
 
+// transferSyncs is for how many of the leader's own syncs a transfer can wait. That time is not the target's fault.
+const transferSyncs = 6
+
 // Balancer keeps the leaders on the voters of the highest rank, and spreads them evenly among those. Each
 // member runs a Balancer, which only gives groups away. All exported fields are required.
 type Balancer struct {
@@ -122,7 +125,7 @@ func (b *Balancer) successor(ctx context.Context, candidates []uint64, groups ..
 
 // give transfers groups, and reports whether all have moved.
 func (b *Balancer) give(ctx context.Context, target uint64, groups ...*replica.Replica) bool {
-	attempt, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
+	attempt, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout+transferSyncs*b.Ranks.RecentSync())
 	defer cancel()
 	err := transferAll(attempt, groups, target)
 	if errors.Is(err, context.DeadlineExceeded) {
