@@ -25,8 +25,10 @@ const (
 	frameSnapshot = 'S' // a part of a store's snapshot; an empty frame ends the snapshot
 	frameEntry    = 'E' // time (8), group (1), raft index (8), hash (8), the log entry
 	frameUsers    = 'U' // time (8), Users in JSON
+	framePack     = 'P' // other frames, compressed; see pack.go
 	frameEnd      = 'Z' // last, and empty
 
+	frameHead     = 5 // kind and length
 	frameBuffer   = 64 << 10
 	maxFrameBytes = 1 << 30
 )
@@ -36,48 +38,70 @@ var ErrDamaged = errors.New("the file is damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// frameWriter writes one file. After an error all further calls return that error.
+// frameWriter writes one file. It keeps its first error, so finish reports any failure.
 type frameWriter struct {
-	w   *bufio.Writer
-	sum uint32
+	w    *bufio.Writer
+	sum  uint32
+	pack []byte // the frames that are not written yet
 }
 
 func newFrameWriter(w io.Writer, n Name) *frameWriter {
 	f := &frameWriter{w: bufio.NewWriterSize(w, frameBuffer)}
 	n.Encrypted = false // a file stays valid after age -d
 	_, _ = f.w.WriteString(formats.Archive + "\n")
-	_ = f.frame(frameName, nil, []byte(n.String()))
+	f.writeFrame(frameName, []byte(n.String()))
 	return f
 }
 
-// frame writes a frame whose payload is head and then body.
+// frame adds a frame whose payload is head and then body.
 func (f *frameWriter) frame(kind byte, head, body []byte) error {
-	f.write(binary.LittleEndian.AppendUint32(append(f.w.AvailableBuffer(), kind), uint32(len(head)+len(body))))
-	_ = f.checksum()
-	f.write(head)
-	f.write(body)
-	return f.checksum()
+	f.pack = append(append(appendHead(f.pack, kind, len(head)+len(body)), head...), body...)
+	if len(f.pack) < fullPackBytes {
+		return nil
+	}
+	f.writePack()
+	return f.w.Flush()
 }
 
-func (f *frameWriter) write(p []byte) {
+func appendHead(b []byte, kind byte, size int) []byte {
+	return binary.LittleEndian.AppendUint32(append(b, kind), uint32(size))
+}
+
+func (f *frameWriter) writePack() {
+	pack := f.pack
+	if f.pack = pack[:0]; len(pack) >= minPackBytes {
+		compress(pack, func(compressed []byte) { f.writeFrame(framePack, compressed) })
+		return
+	}
+	for len(pack) > 0 {
+		kind, payload, rest, _ := cutFrame(pack) // frame has encoded it
+		f.writeFrame(kind, payload)
+		pack = rest
+	}
+}
+
+func (f *frameWriter) writeFrame(kind byte, payload []byte) {
+	f.writeChecked(appendHead(f.w.AvailableBuffer(), kind, len(payload)))
+	f.writeChecked(payload)
+}
+
+func (f *frameWriter) writeChecked(p []byte) {
 	f.sum = crc32.Update(f.sum, castagnoli, p)
 	_, _ = f.w.Write(p)
-}
-
-func (f *frameWriter) checksum() error {
-	_, err := f.w.Write(binary.LittleEndian.AppendUint32(f.w.AvailableBuffer(), f.sum))
-	return err
+	_, _ = f.w.Write(binary.LittleEndian.AppendUint32(f.w.AvailableBuffer(), f.sum))
 }
 
 func (f *frameWriter) finish() error {
-	_ = f.frame(frameEnd, nil, nil)
+	f.writePack()
+	f.writeFrame(frameEnd, nil)
 	return f.w.Flush()
 }
 
 // frameReader reads one file.
 type frameReader struct {
-	r   *bufio.Reader
-	sum uint32
+	r    *bufio.Reader
+	sum  uint32
+	pack []byte // the frames of the last pack that are not read yet
 }
 
 // newFrameReader checks the format of a file, and that it was written under the name n.
@@ -87,7 +111,7 @@ func newFrameReader(r io.Reader, n Name) (*frameReader, error) {
 	if err := f.fill(line); err != nil {
 		return nil, err
 	}
-	if format := strings.TrimSuffix(string(line), "\n"); format != formats.Archive {
+	if format := strings.TrimSuffix(string(line), "\n"); format != formats.Archive && format != formats.ArchivePlain {
 		if strings.HasPrefix(format, "witan-archive/") {
 			return nil, strictjson.NotUnderstood(fmt.Errorf("the format %q is unknown", format))
 		}
@@ -102,7 +126,20 @@ func newFrameReader(r io.Reader, n Name) (*frameReader, error) {
 
 // next returns a verified frame. The caller may keep the payload.
 func (f *frameReader) next() (kind byte, payload []byte, err error) {
-	head, err := f.checked(5)
+	if len(f.pack) == 0 {
+		if kind, payload, err = f.readFrame(); err != nil || kind != framePack {
+			return kind, payload, err
+		}
+		if f.pack, err = decompress(payload); err != nil {
+			return 0, nil, err
+		}
+	}
+	kind, payload, f.pack, err = cutFrame(f.pack)
+	return kind, payload, err
+}
+
+func (f *frameReader) readFrame() (kind byte, payload []byte, err error) {
+	head, err := f.checked(frameHead)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"reflect"
 	"strings"
@@ -32,12 +33,17 @@ func TestParseName(t *testing.T) {
 }
 
 func TestEveryDamageIsDetected(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { testEveryDamage(t, "s") })
+	t.Run("compressed", func(t *testing.T) { testEveryDamage(t, strings.Repeat("s", minPackBytes)) })
+}
+
+func testEveryDamage(t *testing.T, s string) {
 	at := time.Unix(1e9, 5).UTC()
 	name := Name{Seq: 1, Encrypted: true}
-	records := []Record{{Time: at, Group: 64, RaftIndex: 7, Hash: 1 << 63, Entry: []byte("entry")}, {Time: at, Users: &Users{V2: []byte("v2"), Unified: true}}}
+	records := []Record{{Time: at, Group: 64, RaftIndex: 7, Hash: 1 << 63, Entry: []byte(s)}, {Time: at, Users: &Users{V2: []byte("v2"), Unified: true}}}
 	var piece, base bytes.Buffer
 	if err := errors.Join(WritePiece(&piece, name, records), WriteBase(&base, name, BaseHeader{Stores: make([]Store, 2)}, func(group int, w io.Writer) error {
-		_, err := io.WriteString(w, strings.Repeat("s", group+1))
+		_, err := io.WriteString(w, strings.Repeat(s, group+1))
 		return err
 	})); err != nil {
 		t.Fatal(err)
@@ -48,7 +54,7 @@ func TestEveryDamageIsDetected(t *testing.T) {
 		read func([]byte, Name) (any, error)
 	}{
 		{piece.Bytes(), records, func(b []byte, n Name) (any, error) { return ReadPiece(bytes.NewReader(b), n) }},
-		{base.Bytes(), "s,ss,", func(b []byte, n Name) (any, error) {
+		{base.Bytes(), s + "," + s + s + ",", func(b []byte, n Name) (any, error) {
 			var all string
 			_, err := ReadBase(bytes.NewReader(b), n, func(_ Store, r io.Reader) error {
 				snapshot, _ := io.ReadAll(r)
@@ -78,6 +84,37 @@ func TestEveryDamageIsDetected(t *testing.T) {
 	}
 }
 
+func TestPieceOfSeveralPacks(t *testing.T) {
+	var records []Record
+	for i := range uint64(3 * fullPackBytes / 1000) {
+		records = append(records, Record{Time: time.Unix(1e9, 0).UTC(), RaftIndex: i, Entry: fmt.Appendf(nil, "%1000d", i)})
+	}
+	records[7].Entry = make([]byte, 2*fullPackBytes)
+	var file bytes.Buffer
+	if err := WritePiece(&file, Name{}, records); err != nil || file.Len() > fullPackBytes/10 {
+		t.Errorf("%d bytes, %v", file.Len(), err)
+	}
+	if got, err := ReadPiece(&file, Name{}); err != nil || !reflect.DeepEqual(got, records) {
+		t.Errorf("read %d of %d records, or others: %v", len(got), len(records), err)
+	}
+}
+
+func TestMalformedPack(t *testing.T) {
+	wantDamaged := func(payload []byte) {
+		var file bytes.Buffer
+		w := newFrameWriter(&file, Name{})
+		w.writeFrame(framePack, payload)
+		_ = w.finish()
+		if _, err := ReadPiece(&file, Name{}); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%q: %v", payload, err)
+		}
+	}
+	wantDamaged([]byte("not zstd"))
+	for _, pack := range [][]byte{nil, {frameEntry}, appendHead(nil, frameEntry, 1), appendHead(nil, frameEnd, 0), appendHead(nil, framePack, 0)} {
+		compress(pack, wantDamaged)
+	}
+}
+
 // The input is one frame, and gets right checksums: random bytes would never pass them.
 func FuzzPiece(f *testing.F) {
 	f.Add(byte(frameEntry), make([]byte, entryHead+1))
@@ -93,7 +130,7 @@ func FuzzPiece(f *testing.F) {
 			return
 		}
 		var again bytes.Buffer
-		if err := WritePiece(&again, Name{}, records); err != nil || len(records) != 1 {
+		if err := WritePiece(&again, Name{}, records); err != nil || len(records) != 1 && kind != framePack {
 			t.Fatalf("%d records, %v", len(records), err)
 		}
 		if kind == frameEntry && !bytes.Equal(again.Bytes(), file.Bytes()) { // JSON has several spellings

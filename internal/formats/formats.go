@@ -97,8 +97,9 @@ const (
 	// ClusterKey is the first byte in the PEM block of cluster.key.
 	ClusterKey = 1
 
-	// Archive is the first line of the bases and pieces of a continuous backup.
-	Archive = "witan-archive/1"
+	// Archive is the first line of the bases and pieces of a continuous backup. ArchivePlain is only read.
+	Archive      = "witan-archive/2"
+	ArchivePlain = "witan-archive/1"
 )
 
 // Format is one version of something that is stored or sent.
@@ -117,6 +118,7 @@ const (
 	third  = "0.3.0"
 	fourth = "0.4.0"
 	fifth  = "0.5.0"
+	sixth  = "0.6.0"
 )
 
 // All lists the formats in the order in which they came.
@@ -154,13 +156,16 @@ var All = []Format{
 	{"raft entry", EntryBlob, fourth, ClusterContinuity, "a reference to a blob file, in the place of large data"},
 
 	{"cluster key", ClusterKey, fifth, ClusterContinuity, "the CAs for peers and clients, and their predecessors during a rotation"},
-	{"archive", Archive, fifth, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
+	{"archive", ArchivePlain, fifth, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
+
+	{"archive", Archive, sixth, ClusterContinuity, "compression with zstd"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
+// The archive does not count, because no member reads it.
 func OldestRelease(cluster int) (release string) {
 	for _, f := range All {
-		if f.Cluster <= cluster {
+		if f.Cluster <= cluster && f.Version != Archive {
 			release = f.Release
 		}
 	}

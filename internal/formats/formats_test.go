@@ -54,4 +54,7 @@ func TestOldestRelease(t *testing.T) {
 	if got := OldestRelease(ClusterInitial); got != "0.2.0" {
 		t.Errorf("a member at version 1 can go back to %s", got)
 	}
+	if got := OldestRelease(ClusterContinuity); got != "0.5.0" {
+		t.Errorf("a member at version 3 can go back to %s", got)
+	}
 }
