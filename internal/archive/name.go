@@ -40,6 +40,9 @@ func (c Chain) pieceFolder(seq uint64) string {
 	return fmt.Sprintf("%s%07d/", c.Folder(), seq/piecesPerFolder)
 }
 
+// piecePrefix returns the beginning of the path of the piece with a sequence number. It ends with that number.
+func (c Chain) piecePrefix(seq uint64) string { return fmt.Sprintf("%s%010d", c.pieceFolder(seq), seq) }
+
 // Name is what the path of a base or a piece says. Its times are whole milliseconds in UTC.
 type Name struct {
 	Chain

@@ -3,9 +3,19 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"slices"
+	"syscall"
 	"time"
+)
+
+const (
+	// A stretch is brief if it is shorter than the interval divided by briefDivisor: a quarter of an hour in a day.
+	briefDivisor = 96
+	// While saves or removals fail, retention runs after pauses, which double until the next base.
+	minPrunePause = 15 * time.Second
+	maxPrunePause = 15 * time.Minute
 )
 
 // stretch is a base with the pieces up to the next base, or to the end of its chain.
@@ -23,106 +33,119 @@ func retained(all []stretch, keep int, interval time.Duration) []stretch {
 		intervals += min(float64(all[first].length)/float64(interval), 1)
 	}
 	kept := slices.Clone(all[first:])
-	// Each start adds a base. Beyond 2 × keep + 4 the shortest stretches go, except for the newest two.
+	// Each start adds a base, so beyond 2 × keep + 4 the oldest go. Brief stretches go first, or a crash loop would
+	// displace a week within minutes. The newest keep + 2 always stay.
 	for len(kept)-keep-4 > keep {
-		shortest := 0
-		for i := 1; i < len(kept)-2; i++ {
-			if kept[i].base.Chain != kept[i-1].base.Chain && kept[i].length < kept[shortest].length {
-				shortest = i
+		drop := 0
+		for i, s := range kept[:len(kept)-keep-2] {
+			if s.length < interval/briefDivisor && (i == 0 || s.base.Chain != kept[i-1].base.Chain) {
+				drop = i
+				break
 			}
 		}
-		kept = slices.Delete(kept, shortest, shortest+1)
+		kept = slices.Delete(kept, drop, drop+1)
 	}
 	return kept
 }
 
-// runRetention removes old files after each base, until ctx ends.
+// runRetention removes old files until ctx ends: after each base, and when a save fails, since the target may be full.
 func (w *Writer) runRetention(ctx context.Context) {
-	for {
+	var (
+		kept   []stretch
+		paused <-chan time.Time
+	)
+	for pause, failed := minPrunePause, w.failed; ; {
+		due := w.Status().RetentionFails
 		select {
 		case <-w.based:
+			pause, failed, due = minPrunePause, w.failed, true
+		case <-failed:
+			failed = nil // until the pause ends
+		case <-paused:
+			if failed = w.failed; !due {
+				continue
+			}
 		case <-ctx.Done():
 			return
 		}
-		w.mu.Lock()
-		newest := w.newestBase
-		w.mu.Unlock()
-		if err := w.prune(ctx, newest.Chain); err != nil && ctx.Err() == nil {
-			w.countFailure()
-			w.cfg.Log.Error().Err(err).Msg("old files of the archive could not be removed")
+		err := w.prune(ctx, &kept)
+		if ctx.Err() != nil {
+			return
 		}
+		if due { // or else the target may be down, which the failed save has reported
+			w.reportRetention(err)
+		}
+		paused, pause = time.After(pause), min(2*pause, maxPrunePause)
 	}
 }
 
-// prune applies the retention to own and to the chains before it. Later chains may still wait for their bases.
-func (w *Writer) prune(ctx context.Context, own Chain) error {
-	chains, err := listChains(ctx, w.cfg.Target, own)
+// reportRetention logs only the first failure of a run.
+func (w *Writer) reportRetention(err error) {
+	w.mu.Lock()
+	before := w.retentionFails
+	if w.retentionFails = err != nil; err != nil {
+		w.failures++
+	}
+	w.mu.Unlock()
+	if err != nil && !before {
+		w.cfg.Log.Error().Err(err).Msg("old files of the archive could not be removed")
+	}
+}
+
+// prune applies the retention to the newest chain and those before it. kept has the stretches that the last call has left.
+func (w *Writer) prune(ctx context.Context, kept *[]stretch) error {
+	w.mu.Lock()
+	own, inUse, problem := w.newestChain, w.newestBase, errors.Join(w.problems[:]...)
+	w.mu.Unlock()
+	if own.Number == 0 {
+		return nil
+	}
+	chains, err := outlineChains(ctx, w.cfg.Target, own)
 	if err != nil {
 		return err
 	}
-	chains = slices.DeleteFunc(chains, func(c Chain) bool { return c != own && c.Number >= own.Number })
 	var all []stretch
 	for _, c := range chains {
-		more, err := listStretches(ctx, w.cfg.Target, c)
-		if err != nil || c == own && len(more) == 0 { // the listing does not show the new base
-			return err
-		}
-		all = append(all, more...)
+		all = append(all, c.stretches...)
 	}
-	kept := retained(all, w.cfg.Keep, w.cfg.Interval)
+	w.checkBases(*kept, all)
+	if *kept = nil; len(all) == 0 {
+		return nil
+	}
+	// On a full disk the newest stretch cannot grow to its length, so the oldest would never become surplus.
+	if newest := &all[len(all)-1]; newest.length > 0 && (errors.Is(problem, syscall.ENOSPC) || errors.Is(problem, syscall.EDQUOT)) {
+		newest.length = w.cfg.Interval
+	}
+	*kept = retained(all, w.cfg.Keep, w.cfg.Interval)
+	r := remover{target: w.cfg.Target}
 	for _, c := range chains {
 		firstKept := uint64(math.MaxUint64)
-		if i := slices.IndexFunc(kept, func(s stretch) bool { return s.base.Chain == c }); i >= 0 {
-			firstKept = kept[i].base.Seq
+		if i := slices.IndexFunc(*kept, func(s stretch) bool { return s.base.Chain == c.Chain }); i >= 0 {
+			firstKept = (*kept)[i].base.Seq
+		} else if c.Chain == own {
+			continue // it waits for its base
 		}
-		err = cmp.Or(err, removeBefore(ctx, w.cfg.Target, c, c.Folder(), firstKept))
+		if c.Chain == inUse.Chain { // the save of a later base may have failed after all data had arrived
+			firstKept = min(firstKept, inUse.Seq)
+		}
+		err = cmp.Or(err, r.removeBefore(ctx, c, firstKept))
+	}
+	if r.bases+r.pieces > 0 {
+		w.cfg.Log.Info().Int("bases", r.bases).Int("pieces", r.pieces).Time("oldestKept", (*kept)[0].base.To).Msg("old files of the archive were removed")
 	}
 	return err
 }
 
-// listChains returns the chains with the member, cluster and founding of like, oldest first.
-func listChains(ctx context.Context, t Target, like Chain) (chains []Chain, _ error) {
-	_, folders, err := listFolder(ctx, t, like.parent())
-	for _, folder := range folders {
-		if c, ok := parseChain(folder); ok {
-			chains = append(chains, c)
-		}
+// checkBases reports the bases that retention has kept, and something else has removed.
+func (w *Writer) checkBases(kept, found []stretch) {
+	gone := slices.DeleteFunc(slices.Clone(kept), func(k stretch) bool {
+		return slices.ContainsFunc(found, func(s stretch) bool { return s.base == k.base })
+	})
+	if len(gone) == 0 {
+		return
 	}
-	slices.SortStableFunc(chains, func(a, b Chain) int { return cmp.Compare(a.Number, b.Number) })
-	return chains, err
-}
-
-// listStretches lists only the last pieces of a chain, however long it is.
-func listStretches(ctx context.Context, t Target, c Chain) ([]stretch, error) {
-	bases, folders, err := listFolder(ctx, t, c.Folder())
-	var pieces []Name
-	for i := len(folders) - 1; i >= 0 && len(pieces) == 0 && err == nil; i-- {
-		pieces, _, err = listFolder(ctx, t, folders[i])
-	}
-	var end time.Time
-	if len(pieces) > 0 {
-		end = pieces[len(pieces)-1].To
-	}
-	stretches := make([]stretch, len(bases))
-	for i, base := range slices.Backward(bases) {
-		stretches[i], end = stretch{base, max(end.Sub(base.To), 0)}, base.To
-	}
-	return stretches, err
-}
-
-// removeBefore removes the files below a folder of c whose Seq is less than seq. It begins with the
-// bases and stops at an error, so that no base is left without its pieces.
-func removeBefore(ctx context.Context, t Target, c Chain, folder string, seq uint64) error {
-	files, folders, err := listFolder(ctx, t, folder)
-	for _, n := range files {
-		if err == nil && n.Seq < seq {
-			err = cmp.Or(t.Remove(ctx, n.String()), ctx.Err())
-		}
-	}
-	for _, sub := range folders {
-		if err == nil && sub <= c.pieceFolder(seq) {
-			err = removeBefore(ctx, t, c, sub, seq)
-		}
-	}
-	return err
+	w.cfg.Log.Warn().Int("count", len(gone)).Str("oldest", w.cfg.Target.Path(gone[0].base.String())).Msg("bases of the archive have disappeared")
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.lastLoss = time.Now()
 }

@@ -75,7 +75,7 @@ func (w *Writer) startBase(ctx context.Context, b *pinnedBase, first *sealedPiec
 			w.noBaseTill = time.Now().Add(w.basePause)
 			return
 		}
-		c.base, c.pinnedAt, w.newestBase, w.basePause = name, b.at, name, 0
+		c.base, c.basePiece, c.pinnedAt, w.newestBase, w.basePause = name, first.name, b.at, name, 0
 		w.publishLocked(c)
 		w.based.Wake()
 	})
@@ -105,15 +105,13 @@ func (w *Writer) saveBase(ctx context.Context, name Name, b *pinnedBase, pieceSa
 		return context.Cause(ctx)
 	}
 	// This comes first, or each start of a crash loop would leave half a base. A failure must not prevent the new base.
-	_ = w.cfg.Target.RemoveUnfinished(ctx, name.parent(), func(path string) bool {
+	cleanup, endCleanup := context.WithTimeout(ctx, requestTimeout)
+	defer endCleanup()
+	_ = w.cfg.Target.RemoveUnfinished(cleanup, name.parent(), func(path string) bool {
 		n, ok := ParseName(path)
 		return ok && (n.Number < name.Number || n.Base && n.Chain == name.Chain)
 	})
-	err := w.save(ctx, name, func(file io.Writer) error {
-		_, err := io.Copy(file, content)
-		return err
-	})
-	if err != nil {
+	if err := w.save(ctx, name, content); err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	return nil

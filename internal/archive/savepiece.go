@@ -2,10 +2,11 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/internal/pipe"
 )
 
 const (
@@ -13,10 +14,7 @@ const (
 	requestTimeout = 15 * time.Second
 	slowestRate    = 64 << 10
 	retryPause     = time.Second
-	checkEvery     = idleSealEvery / 2
 )
-
-var errFileGone = errors.New("the newest base, or a piece after it, has disappeared from the target")
 
 // savePieces saves the queue in order, until ctx ends, or lastSealed is closed and the queue is empty.
 func (w *Writer) savePieces(ctx context.Context, lastSealed <-chan struct{}) {
@@ -52,7 +50,9 @@ func (w *Writer) oldestPiece() *sealedPiece {
 func (w *Writer) savePiece(ctx context.Context, p *sealedPiece) (saved bool) {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(p.bytes/slowestRate)*time.Second)
-		err := w.save(attempt, p.name, func(file io.Writer) error { return WritePiece(file, p.name, p.records) })
+		content := pipe.From(func(out io.Writer) error { return WritePiece(out, p.name, p.records) })
+		err := w.save(attempt, p.name, content)
+		content.Close()
 		cancel()
 		if ctx.Err() != nil {
 			return false
@@ -77,37 +77,4 @@ func (w *Writer) savePiece(ctx context.Context, p *sealedPiece) (saved bool) {
 	w.publishLocked(p.chain)
 	close(p.saved)
 	return true
-}
-
-func (w *Writer) save(ctx context.Context, n Name, write func(io.Writer) error) error {
-	return w.cfg.Target.Save(ctx, n.String(), func(file io.Writer) error { return w.cfg.Recipients.Encrypt(file, write) })
-}
-
-// checkFiles ends a chain whose base was removed, as by a bucket's lifecycle rule, or a piece from there up to last.
-// Further pieces would be useless. Each call lists the next folder of pieces, so that its cost is bounded.
-func (w *Writer) checkFiles(ctx context.Context, c *openChain, last uint64) {
-	w.mu.Lock()
-	base, from := c.base, max(c.checked+1, c.base.Seq)
-	to := min(last, (from/piecesPerFolder+1)*piecesPerFolder-1)
-	if c.checked = to; to == last {
-		c.checked = 0
-	}
-	w.mu.Unlock()
-	if base.Seq == 0 || from > to {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	bases, errBases := w.cfg.Target.List(ctx, base.String())
-	pieces, _, err := listFolder(ctx, w.cfg.Target, base.pieceFolder(from))
-	pieces = slices.DeleteFunc(pieces, func(n Name) bool { return n.Seq < from || n.Seq > to })
-	if err != nil || errBases != nil || slices.Contains(bases, base.String()) && uint64(len(pieces)) > to-from {
-		return
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.newestBase == base { // or else retention may have removed it
-		c.tap.Break(errFileGone)
-		c.base, w.safe, w.end = Name{}, w.clock.start, time.Time{}
-	}
 }

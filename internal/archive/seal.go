@@ -8,13 +8,15 @@ type openChain struct {
 	feed Feed
 
 	// Only the rounds use these.
-	next      Name      // of the piece that is being filled
-	pending   batch     // its records
-	confirmed time.Time // all that was committed before it has been collected
-	sealedAt  time.Time
+	next        Name      // of the piece that is being filled
+	pending     batch     // its records
+	confirmed   time.Time // all that was committed before it has been collected
+	collectedAt time.Time // next.To by the monotonic clock
+	sealedAt    time.Time
 
 	// Guarded by Writer.mu.
 	base      Name // the newest that is saved; its Seq is 0 if there is none
+	basePiece Name // the piece during which it was pinned
 	pinnedAt  time.Time
 	checked   uint64    // the last piece that checkFiles has looked for in its present pass
 	safe, end time.Time // of the saved pieces; they count once there is a base
@@ -44,6 +46,9 @@ func (w *Writer) collect(check quorumCheck) error {
 	if !c.isCurrent(check) && !c.next.Behind {
 		w.seal()
 		c.next.Behind = len(b.records) > 0 // if nothing has happened, the member has missed nothing
+		if c.next.Behind {
+			w.beginGap(c)
+		}
 	}
 	if !check.ok && len(b.records) == 0 {
 		return broken
@@ -56,6 +61,7 @@ func (w *Writer) collect(check quorumCheck) error {
 	c.pending.bytes += b.bytes
 	c.pending.urgent = c.pending.urgent || b.urgent
 	c.next.To = laterOf(w.clock.at(until), earliest).Add(time.Millisecond - 1).Truncate(time.Millisecond)
+	c.collectedAt = until
 	if broken == nil { // a broken Tap lacks the last records
 		c.next.Progress = progress
 	}
@@ -64,7 +70,9 @@ func (w *Writer) collect(check quorumCheck) error {
 	}
 	if c.next.Behind && (check.ok || c.pending.urgent) {
 		w.seal()
-		c.next.Behind = !check.ok
+		if c.next.Behind = !check.ok; check.ok {
+			w.noteCaughtUp()
+		}
 	}
 	return broken
 }

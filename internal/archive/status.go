@@ -2,7 +2,6 @@ package archive
 
 import (
 	"cmp"
-	"errors"
 	"time"
 )
 
@@ -17,6 +16,14 @@ type Status struct {
 	Failures uint64
 	// Error says why the last attempt to save a piece or a base has failed, or is "". It may name the target.
 	Error string
+	// Gaps counts the gaps that have ended. The time before the Writer's first chain is no gap.
+	Gaps uint64
+	// RecentGaps is the length of all gaps that have ended in the last hour.
+	RecentGaps time.Duration
+	// LastLoss is when the Writer last found that something else had removed its files, or zero.
+	LastLoss time.Time
+	// RetentionFails says that the last attempt to remove old files has failed.
+	RetentionFails bool
 }
 
 // activity is a part of a Writer's work that can fail by itself.
@@ -32,7 +39,12 @@ const (
 func (w *Writer) Status() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := Status{Age: time.Since(w.safe), End: w.end, Failures: w.failures}
+	s := Status{Age: time.Since(w.safe), End: w.end, Failures: w.failures, Gaps: w.gaps, LastLoss: w.lastLoss, RetentionFails: w.retentionFails}
+	for _, gap := range w.recentGaps {
+		if !isOldGap(gap) {
+			s.RecentGaps += gap.To.Sub(gap.From)
+		}
+	}
 	if err := cmp.Or(w.problems[:]...); err != nil {
 		s.Error = err.Error()
 	}
@@ -45,25 +57,13 @@ func (w *Writer) report(a activity, err error) {
 	before := w.problems[a]
 	if w.problems[a] = err; err != nil {
 		w.failures++
+		w.failed.Wake()
 	}
 	w.mu.Unlock()
 	if err != nil && before == nil {
 		w.cfg.Log.Error().Err(err).Bool("base", a == savingBase).Msg("the archive cannot be written")
 	} else if err == nil && before != nil {
 		w.cfg.Log.Info().Bool("base", a == savingBase).Msg("the archive is written again")
-	}
-}
-
-func (w *Writer) countFailure() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.failures++
-}
-
-func (w *Writer) noteGap(cause error) {
-	w.cfg.Log.Warn().AnErr("reason", cause).Msg("the archive has a gap, and continues with a new base")
-	if errors.Is(cause, errOverflow) || errors.Is(cause, errFileGone) {
-		w.countFailure()
 	}
 }
 

@@ -14,6 +14,8 @@ type Target interface {
 	Save(ctx context.Context, name string, write func(io.Writer) error) error
 	// Get opens a file as it is stored. The error is fs.ErrNotExist if there is none.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// Stat returns nil if a file exists. It costs less than a listing.
+	Stat(ctx context.Context, name string) error
 	// List returns the names that begin with prefix, without entering further folders. Those end in a slash.
 	List(ctx context.Context, prefix string) ([]string, error)
 	Remove(ctx context.Context, name string) error

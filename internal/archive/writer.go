@@ -33,8 +33,10 @@ var errClockJump = errors.New("the clock was set")
 
 // WriterConfig holds the settings of a Writer.
 type WriterConfig struct {
-	Member     Member
-	Target     Target
+	Member Member
+	Target Target
+	// Directory says that Target is a file system: its listings are free, and two saves of a name must not overlap.
+	Directory  bool
 	Interval   time.Duration // between two bases; must be positive
 	Keep       int           // the archive reaches back Keep × Interval; must be positive
 	Recipients agefile.Recipients
@@ -44,31 +46,40 @@ type WriterConfig struct {
 // Writer keeps the archive of one member. One goroutine seals pieces in rounds. Three others save
 // pieces, save a base, and remove old files, so that none of these waits for another.
 type Writer struct {
-	cfg                 WriterConfig
-	held                atomic.Int64 // see Tap
-	full, sealed, based wakeup.Signal
-	saving              sync.WaitGroup
+	cfg           WriterConfig
+	held          atomic.Int64 // see Tap
+	full, sealed  wakeup.Signal
+	based, failed wakeup.Signal // start the retention
+	lastUpload    atomic.Int64  // the duration of the last small upload
+	listCredit    atomic.Int64  // the bytes that checkFiles may list
+	saving        sync.WaitGroup
 
 	// Only the rounds use these.
 	clock      clusterClock
 	chain      *openChain // nil between two chains
 	lastNumber uint64
+	gapFrom    time.Time // when the open gap began; zero if there is none
 
-	mu         sync.Mutex // only a Tap's lock is taken under it
-	queue      []*sealedPiece
-	savingBase bool
-	basePause  time.Duration // after the last base, if it failed
-	noBaseTill time.Time
-	newestBase Name
-	safe, end  time.Time // see Status.Age and Status.End
-	failures   uint64
-	problems   [activities]error
+	mu             sync.Mutex // only a Tap's lock is taken under it
+	queue          []*sealedPiece
+	savingBase     bool
+	basePause      time.Duration // after the last base, if it failed
+	noBaseTill     time.Time
+	newestChain    Chain
+	newestBase     Name
+	safe, end      time.Time // see Status.Age and Status.End
+	failures       uint64
+	problems       [activities]error
+	gaps           uint64
+	recentGaps     []Span // by the monotonic clock
+	lastLoss       time.Time
+	retentionFails bool
 }
 
 // NewWriter returns a Writer that Run starts.
 func NewWriter(c WriterConfig) *Writer {
 	now := time.Now()
-	return &Writer{cfg: c, full: wakeup.New(), sealed: wakeup.New(), based: wakeup.New(), clock: clusterClock{start: now}, safe: now}
+	return &Writer{cfg: c, full: wakeup.New(), sealed: wakeup.New(), based: wakeup.New(), failed: wakeup.New(), clock: clusterClock{start: now}, safe: now}
 }
 
 // Run archives until ctx ends, and then saves what is left. It gives up after a few seconds, even if a
@@ -98,13 +109,17 @@ func (w *Writer) Run(ctx context.Context) {
 
 func (w *Writer) runRounds(ctx, uploads context.Context) {
 	for ctx.Err() == nil {
-		check := w.catchUp(ctx, catchUpTimeout)
+		next, timeout := beat.Next(roundEvery), catchUpTimeout // no pause follows a slow round
+		if w.chain != nil {
+			timeout = max(timeout, MaxLag-time.Since(w.chain.confirmed)) // until then, a response avoids a gap
+		}
+		check := w.catchUp(ctx, timeout)
 		if ctx.Err() != nil {
 			break
 		}
 		w.round(ctx, uploads, check)
 		select {
-		case <-beat.Next(roundEvery):
+		case <-next:
 		case <-w.full:
 		case <-ctx.Done():
 		}
@@ -157,7 +172,7 @@ func (w *Writer) round(ctx, uploads context.Context, check quorumCheck) {
 	}
 	if broken != nil {
 		w.endChain()
-		w.noteGap(broken)
+		w.noteBreak(c, broken)
 	} else if !c.pending.urgent {
 		w.noteIdle(c)
 	}
@@ -190,9 +205,13 @@ func (w *Writer) beginChain(ctx context.Context, check quorumCheck) bool {
 	now := w.clock.at(time.Now()).Truncate(time.Millisecond)
 	tap := &Tap{held: &w.held, full: w.full}
 	w.chain = &openChain{
-		tap: tap, feed: w.cfg.Member.Follow(tap), confirmed: check.began,
+		tap: tap, feed: w.cfg.Member.Follow(tap), confirmed: check.began, collectedAt: check.ended,
 		next: Name{Chain: id, Seq: 1, From: now, To: now, Encrypted: len(w.cfg.Recipients) > 0},
 	}
+	w.endGap()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.newestChain = id
 	return true
 }
 

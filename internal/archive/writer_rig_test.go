@@ -20,12 +20,14 @@ import (
 // writerRig runs a Writer on a member whose state is the number of entries that it has applied.
 type writerRig struct {
 	*Writer
-	t        *testing.T
-	target   archivetest.Target
-	founding string
-	stop     func()
+	t         *testing.T
+	target    archivetest.Target
+	founding  string
+	stop      func()
+	configure func(*WriterConfig) // may be nil
 
 	cutOff atomic.Bool
+	delay  atomic.Int64 // of CatchUp
 	skew   atomic.Int64 // of the member's clock
 	peers  atomic.Pointer[[]time.Duration]
 	pinned atomic.Int64
@@ -51,7 +53,11 @@ func withWriterRig(t *testing.T, test func(*testing.T, *writerRig)) {
 }
 
 func (r *writerRig) start(interval time.Duration) {
-	r.Writer = NewWriter(WriterConfig{Member: r, Target: &r.target, Interval: interval, Keep: 2, Log: zerolog.Nop()})
+	c := WriterConfig{Member: r, Target: &r.target, Interval: interval, Keep: 2, Log: zerolog.Nop()}
+	if r.configure != nil {
+		r.configure(&c)
+	}
+	r.Writer = NewWriter(c)
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Run(ctx) })
@@ -89,7 +95,7 @@ func (r *writerRig) Sync() uint64         { return 0 }
 func (r *writerRig) Close()               { r.Follow(nil) }
 
 func (r *writerRig) CatchUp(ctx context.Context) error {
-	if !r.apply(nil, false) {
+	if respondAfter(ctx, time.Duration(r.delay.Load())) == nil && !r.apply(nil, false) {
 		<-ctx.Done()
 	}
 	return ctx.Err()
@@ -201,4 +207,54 @@ func (r *writerRig) wantState(n Name, at time.Time, state uint64) {
 	if state > committed(at) || !n.Behind && state < committed(at.Add(-MaxLag-time.Millisecond)) {
 		r.t.Fatalf("%v has %d entries at %v, and the cluster had %d", n, state, at, committed(at))
 	}
+}
+
+func respondAfter(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// meteredTarget counts the bytes of a bucket's traffic, and has faults for single kinds of requests.
+type meteredTarget struct {
+	Target
+	beforeSave              func(ctx context.Context, name string) error // may be nil
+	noRemove                atomic.Bool
+	saves, uploaded, listed atomic.Int64
+}
+
+// meter gives the next start a meteredTarget.
+func (r *writerRig) meter(keep int) *meteredTarget {
+	m := &meteredTarget{Target: &r.target}
+	r.configure = func(c *WriterConfig) { c.Target, c.Keep = m, keep }
+	return m
+}
+
+func (m *meteredTarget) Save(ctx context.Context, name string, write func(io.Writer) error) error {
+	if m.saves.Add(1); m.beforeSave != nil {
+		if err := m.beforeSave(ctx, name); err != nil {
+			return err
+		}
+	}
+	return m.Target.Save(ctx, name, func(w io.Writer) error { return write(io.MultiWriter(w, m)) })
+}
+
+func (m *meteredTarget) Write(p []byte) (int, error) {
+	m.uploaded.Add(int64(len(p)))
+	return len(p), nil
+}
+
+func (m *meteredTarget) List(ctx context.Context, prefix string) ([]string, error) {
+	names, err := m.Target.List(ctx, prefix)
+	m.listed.Add(int64(1+len(names)) * 400)
+	return names, err
+}
+
+func (m *meteredTarget) Remove(ctx context.Context, name string) error {
+	if m.noRemove.Load() {
+		return rejectRequest(ctx, name)
+	}
+	return m.Target.Remove(ctx, name)
 }

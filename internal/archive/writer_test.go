@@ -49,7 +49,7 @@ func TestWriterOutlastsItsTarget(t *testing.T) {
 			}
 			r.target.SetFault(nil)
 			r.write(20*time.Second, 1, true)
-			if s, bases := r.Status(), r.finish(); s.Age > promisedAge || s.Error != "" || len(bases) != tt.bases {
+			if s, bases := r.Status(), r.finish(); s.Age > promisedAge || s.Error != "" || s.RetentionFails || len(bases) != tt.bases {
 				t.Errorf("%s: afterwards %+v with %v", tt.name, s, bases)
 			}
 		})
@@ -104,7 +104,7 @@ func TestWipedTargetGetsNewBase(t *testing.T) {
 			r.must(r.target.Remove(t.Context(), n.String()))
 		}
 		time.Sleep(2 * time.Minute)
-		if bases := r.finish(); len(bases) != 1 || r.Status().Failures != 1 {
+		if bases := r.finish(); len(bases) != 1 || r.Status().Failures != 1 || r.Status().LastLoss.IsZero() {
 			t.Errorf("%v, %+v", bases, r.Status())
 		}
 	})
@@ -115,6 +115,7 @@ func TestLostPieceGetsNewBase(t *testing.T) {
 		t.Skip("it saves a thousand pieces")
 	}
 	withWriterRig(t, func(t *testing.T, r *writerRig) {
+		r.configure = func(c *WriterConfig) { c.Directory = true }
 		r.start(100 * time.Hour)
 		r.write((piecesPerFolder+50)*5*time.Second, 1, true)
 		if s := r.Status(); s.Failures != 0 {

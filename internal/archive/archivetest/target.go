@@ -56,6 +56,12 @@ func (t *Target) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(b.([]byte))), nil
 }
 
+// Stat implements archive.Target.
+func (t *Target) Stat(ctx context.Context, name string) error {
+	_, err := t.Get(ctx, name)
+	return err
+}
+
 // List implements archive.Target.
 func (t *Target) List(ctx context.Context, prefix string) (names []string, _ error) {
 	if err := t.begin(ctx, prefix); err != nil {

@@ -29,6 +29,12 @@ func (d Dir) Path(name string) string { return filepath.Join(d.Root, name) }
 // Get implements Target.
 func (d Dir) Get(_ context.Context, name string) (io.ReadCloser, error) { return os.Open(d.Path(name)) }
 
+// Stat implements Target.
+func (d Dir) Stat(_ context.Context, name string) error {
+	_, err := os.Stat(d.Path(name))
+	return err
+}
+
 // Remove implements Target. It also removes the folders that become empty.
 func (d Dir) Remove(_ context.Context, name string) error {
 	err := os.Remove(d.Path(name))

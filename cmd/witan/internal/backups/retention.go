@@ -155,11 +155,13 @@ func splitLost(all []stored, present stored) (rotating, lost []stored) {
 	return rotating, lost
 }
 
-// surplus returns the backups to delete so that keep remain, with made, the one just saved, among
-// them. Those that splitLost returns as lost do not count.
-func surplus(all []stored, made stored, keep int) (remove, lost []stored) {
-	oldestFirst(all, made.created)
-	remove, lost = splitLost(all, made)
-	remove = slices.DeleteFunc(remove, func(b stored) bool { return b.name == made.name })
-	return remove[:max(len(remove)-(keep-1), 0)], lost
+// surplus returns the backups to delete so that keep remain. present is the cluster's state, and has a name if it was
+// just saved: that backup then is among those that remain. Those that splitLost returns as lost do not count.
+func surplus(all []stored, present stored, keep int) (remove, lost []stored) {
+	oldestFirst(all, present.created)
+	remove, lost = splitLost(all, present)
+	if i := slices.IndexFunc(remove, func(b stored) bool { return b.name == present.name }); i >= 0 {
+		remove, keep = slices.Delete(remove, i, i+1), keep-1
+	}
+	return remove[:max(len(remove)-keep, 0)], lost
 }

@@ -1,8 +1,10 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/url"
 	"strconv"
@@ -19,6 +21,8 @@ import (
 
 // retryInterval is the longest wait after a failed backup.
 const retryInterval = time.Minute
+
+var errListing = errors.New("list the backups")
 
 // Target stores backups by name. Dir and s3.Location implement it.
 type Target = archive.Target
@@ -61,19 +65,25 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 
 // Run makes a backup whenever the newest one is older than the interval, until ctx ends. Backups of
 // earlier runs count, so frequent restarts do not prevent backups. Failures are logged and retried.
+// Retention does not wait for a new backup, for which the target may have no room.
 func (s *Scheduler) Run(ctx context.Context) {
 	var wait time.Duration
+	var present stored                                     // the cluster as it was last seen; zero before that
 	if source, err := s.node.OpenBackup(ctx); err == nil { // else the backup reports the error
-		present := stored{index: source.Info().Index, revision: source.Info().Revision}
+		present = stored{index: source.Info().Index, revision: source.Info().Revision, created: source.Info().Time}
 		source.Close()
 		wait = s.due(ctx, present, time.Now())
 	}
-	for {
-		timer := time.NewTimer(wait)
+	for next, saved := time.After(wait), false; ; {
+		var pruneAgain <-chan time.Time
+		if !present.created.IsZero() && !s.tryPrune(ctx, present, saved) {
+			pruneAgain = time.After(retryInterval)
+		}
 		select {
-		case <-timer.C:
+		case <-next:
+		case <-pruneAgain:
+			continue
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 		made, err := s.save(ctx)
@@ -84,15 +94,25 @@ func (s *Scheduler) Run(ctx context.Context) {
 			s.metrics.failures.Add(1)
 			wait = min(s.interval, retryInterval)
 			s.log.Error().Err(err).Stringer("retry", wait).Msg("a scheduled backup has failed")
-			continue
+		default:
+			s.metrics.setNewest(time.Now())
+			wait = s.interval
+			s.log.Info().Str("file", s.target.Path(made.name)).Msg("a scheduled backup was made")
 		}
-		s.metrics.setNewest(time.Now())
-		s.log.Info().Str("file", s.target.Path(made.name)).Msg("a scheduled backup was made")
-		if err := s.prune(ctx, made); err != nil && ctx.Err() == nil {
-			s.log.Error().Err(err).Msg("old backups could not be removed")
-		}
-		wait = s.interval
+		present, next, saved = cmp.Or(made, present), time.After(wait), err == nil
 	}
+}
+
+// tryPrune records the outcome of prune. It logs only the first failure of a run.
+func (s *Scheduler) tryPrune(ctx context.Context, present stored, saved bool) (ok bool) {
+	err := s.prune(ctx, present)
+	if !saved && errors.Is(err, errListing) {
+		return false // the target may be down, which the backup reports
+	}
+	if failedBefore := s.metrics.retentionFails.Swap(err != nil); err != nil && !failedBefore && ctx.Err() == nil {
+		s.log.Error().Err(err).Msg("old backups could not be removed")
+	}
+	return err == nil
 }
 
 // due returns how long to wait before the first backup. A backup that is dated in the future does
@@ -128,16 +148,20 @@ func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 	return parseNames(s.prefix, names), err
 }
 
-// prune removes old backups after made was saved.
-func (s *Scheduler) prune(ctx context.Context, made stored) error {
+// prune removes old backups. See surplus for present.
+func (s *Scheduler) prune(ctx context.Context, present stored) error {
 	all, err := s.list(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errListing, err)
 	}
-	remove, lost := surplus(ownBackups(all, s.origin, made, s.keep), made, s.keep)
-	s.keepLost(ctx, lost, made)
+	remove, lost := surplus(ownBackups(all, s.origin, present, s.keep), present, s.keep)
+	s.keepLost(ctx, lost, present)
 	for _, b := range remove {
-		err = errors.Join(err, s.target.Remove(ctx, b.name))
+		if failure := s.target.Remove(ctx, b.name); failure != nil {
+			err = errors.Join(err, failure)
+		} else {
+			s.log.Info().Str("file", s.target.Path(b.name)).Msg("an old backup was removed")
+		}
 	}
 	return err
 }
@@ -159,7 +183,7 @@ func (s *Scheduler) mayOwn(name string) bool {
 	return len(parsed) == 1 && parsed[0].mayBeOf(s.origin)
 }
 
-// save makes a backup.
+// save makes a backup. If only storing it fails, the result still describes that backup.
 func (s *Scheduler) save(ctx context.Context) (stored, error) {
 	if err := s.target.RemoveUnfinished(ctx, s.prefix, s.mayOwn); err != nil {
 		return stored{}, err

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -107,6 +108,39 @@ func TestSurplus(t *testing.T) {
 		remove, ahead := surplus(append(parse(t, now, tt.others), made), made, tt.keep)
 		if !slices.Equal(remove, parse(t, now, tt.remove)) || !slices.Equal(ahead, parse(t, now, tt.ahead)) {
 			t.Errorf("%s: removes %v and reports %v, want %q and %q", tt.name, remove, ahead, tt.remove, tt.ahead)
+		}
+	}
+}
+
+func TestSurplusWithoutNewBackup(t *testing.T) {
+	now := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
+	for found, want := range map[string]string{"": "", "7@-1": "", "7@-2 500@-1": "", "6@-3 7@-2 8@-1": "6@-3 7@-2"} {
+		if remove, _ := surplus(parse(t, now, found), newStored(prefix, 9, 1, now), 1); !slices.Equal(remove, parse(t, now, want)) {
+			t.Errorf("of %q it removes %v, want %q", found, remove, want)
+		}
+	}
+}
+
+// appendOnly is a target that removes nothing.
+type appendOnly struct{ Dir }
+
+func (appendOnly) Remove(context.Context, string) error { return os.ErrPermission }
+
+func TestFailingRetention(t *testing.T) {
+	dir, all := Dir{Root: t.TempDir()}, parse(t, time.Now(), "7@-2 8@-1")
+	for _, b := range all {
+		if err := os.WriteFile(dir.Path(b.name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, unlistable := Scheduler{prefix: prefix, keep: 1}, Dir{Root: dir.Path(all[1].name)}
+	for i, tt := range []struct {
+		target       Target
+		saved, fails bool
+	}{{unlistable, false, false}, {appendOnly{dir}, false, true}, {dir, false, false}, {unlistable, true, true}} {
+		s.target = tt.target
+		if s.tryPrune(t.Context(), all[1], tt.saved); s.metrics.retentionFails.Load() != tt.fails {
+			t.Errorf("step %d: failing is %v", i, !tt.fails)
 		}
 	}
 }

@@ -29,6 +29,14 @@ func (l *Location) List(ctx context.Context, prefix string) ([]string, error) {
 	return names, l.wrap("list", context.Cause(ctx))
 }
 
+// Stat returns nil if the object with the given name below l exists.
+func (l *Location) Stat(ctx context.Context, name string) error {
+	ctx, cancel := withRequestTimeout(ctx)
+	defer cancel()
+	_, err := l.client.StatObject(ctx, l.bucket, l.key(name), minio.StatObjectOptions{})
+	return l.wrap("look for "+name+" in", err)
+}
+
 // Remove deletes the object with the given name below l.
 func (l *Location) Remove(ctx context.Context, name string) error {
 	ctx, cancel := withRequestTimeout(ctx)
