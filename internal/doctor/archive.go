@@ -10,6 +10,15 @@ import (
 // for an upload that succeeds at its second try.
 const maxArchiveAge = 30 * time.Second
 
+const (
+	// Gaps of more than maxGapSeconds in an hour get a warning, as in the alert WitanArchiveGaps. Those up to
+	// minGapSeconds are within the precision of a moment.
+	minGapSeconds = 5
+	maxGapSeconds = 30
+	// lossMemory is how long lost files are reported.
+	lossMemory = 24 * time.Hour
+)
+
 // Archive is the state of a member's continuous backup. It comes from /metrics, which anyone may read, so it has
 // neither the archive's location nor the text of an error.
 type Archive struct {
@@ -39,8 +48,32 @@ func (m *Member) ArchiveSummary() string {
 	return fmt.Sprintf("%s has an archive that is %v old", m.label(), time.Duration(m.Archive.AgeSeconds)*time.Second)
 }
 
-// checkArchive reports a late archive with its cause.
+// checkArchive reports what a member's archive lacks, and a failing retention of the archive or of backups.
 func (f *Findings) checkArchive(m *Member) {
+	f.checkArchiveAge(m)
+	if gaps := m.metrics["witan_archive_recent_gap_seconds"]; gaps > minGapSeconds {
+		level := Note
+		if gaps > maxGapSeconds {
+			level = Warning
+		}
+		f.add(level, fmt.Sprintf("%s has left gaps of %v in its archive in the last hour", m.label(), time.Duration(gaps)*time.Second),
+			"Only another member's archive can restore those moments. Its log has the times and reasons. Check its CPU, disk and network.")
+	}
+	if age, known := m.metrics["witan_archive_last_loss_age_seconds"]; known && age < lossMemory.Seconds() {
+		f.add(Warning, fmt.Sprintf("%s found %v ago that files of its archive have disappeared", m.label(), time.Duration(age)*time.Second),
+			"Look for a lifecycle rule or a clean-up job. To see what can still be restored, run witan verify on its --backup-dir or --backup-to.")
+	}
+	const allowRemoval = "Its log has the error. Allow it to list and delete in --backup-dir or --backup-to; it tries again within 15 minutes."
+	if m.metrics["witan_archive_retention_failing"] > 0 {
+		f.add(Warning, m.label()+" cannot remove old files of its archive", allowRemoval)
+	}
+	if m.metrics["witan_backup_retention_failing"] > 0 {
+		f.add(Warning, m.label()+" cannot remove old backups", allowRemoval)
+	}
+}
+
+// checkArchiveAge reports a late archive with its cause.
+func (f *Findings) checkArchiveAge(m *Member) {
 	switch a := m.Archive; {
 	case a == nil || !a.Late:
 	case a.failing:

@@ -32,3 +32,24 @@ func TestArchive(t *testing.T) {
 		}
 	}
 }
+
+func TestArchiveGapsLossesAndRetention(t *testing.T) {
+	for scrape, want := range map[string]string{
+		"witan_archive_recent_gap_seconds 2":        "[]",
+		"witan_archive_recent_gap_seconds 8":        fmt.Sprint(Note) + " a has left gaps of 8s",
+		"witan_archive_recent_gap_seconds 75.2":     fmt.Sprint(Warning) + " a has left gaps of 1m15s",
+		"witan_archive_last_loss_age_seconds +Inf":  "[]",
+		"witan_archive_last_loss_age_seconds 90000": "[]",
+		"witan_archive_last_loss_age_seconds 60":    "a found 1m0s ago that files",
+		"witan_archive_retention_failing 1":         "cannot remove old files",
+		"witan_backup_retention_failing 1":          "cannot remove old backups",
+	} {
+		var m Member
+		var found Findings
+		m.Name = "a"
+		m.readMetrics(scrape)
+		if found.checkArchive(&m); !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: found %v, want %q", scrape, found, want)
+		}
+	}
+}
