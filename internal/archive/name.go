@@ -23,7 +23,7 @@ type Chain struct {
 	Member    string
 	ClusterID uint64
 	Founding  string // in hex; "" if the member does not know it
-	Number    uint64 // orders the chains of a member and founding, whatever the clock does
+	Number    uint64 // orders the chains of a member and founding within one target, whatever the clock does
 	Nonce     uint64 // random, so that a clone of the member writes other files
 }
 
