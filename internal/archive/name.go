@@ -23,7 +23,7 @@ type Chain struct {
 	Member    string
 	ClusterID uint64
 	Founding  string // in hex; "" if the member does not know it
-	Number    uint64 // orders the chains of a member and founding, whatever the clock does
+	Number    uint64 // orders the chains of a member and founding within one target, whatever the clock does
 	Nonce     uint64 // random, so that a clone of the member writes other files
 }
 
@@ -39,6 +39,9 @@ func (c Chain) Folder() string { return fmt.Sprintf("%s%06d-%016x/", c.parent(),
 func (c Chain) pieceFolder(seq uint64) string {
 	return fmt.Sprintf("%s%07d/", c.Folder(), seq/piecesPerFolder)
 }
+
+// piecePrefix returns the beginning of the path of the piece with a sequence number. It ends with that number.
+func (c Chain) piecePrefix(seq uint64) string { return fmt.Sprintf("%s%010d", c.pieceFolder(seq), seq) }
 
 // Name is what the path of a base or a piece says. Its times are whole milliseconds in UTC.
 type Name struct {
