@@ -26,6 +26,9 @@ const (
 	lowWaterBase     = 128 << 20 // bytes for the raft log and snapshots in progress
 	lowWaterPerGroup = 32 << 20  // bytes for a store's memtables and their tables
 
+	// Backups leave the member a tenth of the inodes, and at most spareInodes.
+	spareInodes = 10000
+
 	reserveDivisor  = 2 // the reserve is the low-water mark divided by this
 	criticalDivisor = 4 // and so is the free space below which the member stops
 
@@ -78,17 +81,36 @@ func (s *DiskSpace) Low() bool { return s.low.Load() }
 // PercentFree returns the free space of the last check, in percent of the low-water mark and at most 100.
 func (s *DiskSpace) PercentFree() int { return int(s.percent.Load()) }
 
-// CheckBackupDir returns an error if the disk of dir has less than twice the low-water mark free.
+// CheckBackupDir returns an error if the disk of dir has less than twice the low-water mark free, or if
+// it holds the data directory and has few inodes left. That error wraps ENOSPC.
 func (s *DiskSpace) CheckBackupDir(dir string) error {
 	free, size, err := FreeSpace(dir)
 	if err != nil {
 		return err
 	}
 	if need := 2 * LowWater(s.groups, size); free < need {
-		return fmt.Errorf("cluster: %d bytes are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", free, dir, need)
+		return backupSpaceError{dir, "bytes", free, need}
+	}
+	var disk unix.Statfs_t
+	var backups, data unix.Stat_t
+	if unix.Statfs(dir, &disk) == nil && unix.Stat(dir, &backups) == nil && unix.Stat(s.lock.dir, &data) == nil && backups.Dev == data.Dev {
+		if need := min(disk.Files/10, spareInodes); disk.Ffree < need { // without a limit, Files is 0
+			return backupSpaceError{dir, "inodes", disk.Ffree, need}
+		}
 	}
 	return nil
 }
+
+type backupSpaceError struct {
+	dir, unit  string
+	free, need uint64
+}
+
+func (e backupSpaceError) Error() string {
+	return fmt.Sprintf("cluster: %d %s are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", e.free, e.unit, e.dir, e.need)
+}
+
+func (backupSpaceError) Unwrap() error { return unix.ENOSPC }
 
 // Run calls Check periodically. It returns the first error, or nil when ctx ends.
 func (s *DiskSpace) Run(ctx context.Context) error {

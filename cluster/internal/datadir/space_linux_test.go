@@ -51,6 +51,24 @@ func fillDisk(t *testing.T, dir string, free uint64) {
 	}
 }
 
+func TestBackupsLeaveInodes(t *testing.T) {
+	dir := smallDisk(t, "size=16m,nr_inodes=100")
+	lock, err := LockDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	s, name := NewDiskSpace(lock, 1, nil, zerolog.Nop()), "f"
+	for ; s.CheckBackupDir(dir) == nil; name += "f" {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := s.CheckBackupDir(dir); !errors.Is(err, unix.ENOSPC) || !strings.Contains(err.Error(), " 9 inodes are free") {
+		t.Error(err)
+	}
+}
+
 func TestSpace(t *testing.T) {
 	const size = 16 << 20 // so the mark is at 4 MiB, the reserve has 2, and 1 is critical
 	dir := smallDisk(t, "size=16m")
