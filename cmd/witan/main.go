@@ -4,12 +4,14 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	_ "time/tzdata" // for moment.LoadLocal
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 	"github.com/witan-kv/witan/internal/buildinfo"
+	"github.com/witan-kv/witan/internal/moment"
 )
 
 // The linker can set both; see the Makefile.
@@ -19,6 +21,7 @@ var (
 )
 
 func main() {
+	moment.LoadLocal()
 	commit = buildinfo.Commit(commit)
 	timerslack.Widen()
 	captureGRPCLog()

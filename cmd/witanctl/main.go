@@ -15,8 +15,10 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+	_ "time/tzdata" // for moment.LoadLocal
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/moment"
 )
 
 //go:generate go run . markdown ../../docs/cli.md
@@ -30,6 +32,7 @@ func programName(path string) string {
 }
 
 func main() {
+	moment.LoadLocal()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	app := &cli.App{CalledAs: programName(os.Args[0]), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	code := app.Run(ctx, newRoot(app), os.Args[1:])

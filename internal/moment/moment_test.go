@@ -1,6 +1,7 @@
 package moment
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -17,19 +18,26 @@ func TestParse(t *testing.T) {
 		"2026-12-29T14:02:00Z": {
 			"2026-12-29T14:02:00Z", "2026-12-29t14:02z", "2026-12-29 15:02", " 2026-12-29 14:02:00 UTC ", "14:02Z", "9:02-05",
 			"2026-12-29T19:32:00+05:30", "2026-12-29T19:32:00 05:30", "2026-12-29 19:32:00 +0530", "2026-12-29 19:32:00  0530",
-			"9h28m", "9h 28m ago", "568 minutes ago", "-568m",
+			"9h28m", "9h 28m ago", "568 minutes ago", "-568m", "yesterday 15:02", "Today 14:02Z", "@1798552920",
+			"Tue Dec 29 14:02:00 UTC 2026", "Tue Dec 29 03:02:00 PM CET 2026", "Tue 29 Dec 2026 03:02:00 PM CET", "Tue 29 Dec 14:02:00 GMT 2026",
+			"Tue Dec 29 13:02:00 -01 2026", "Tue, 29 Dec 2026 19:32:00 +0530", "Tue Dec 29 15:02:00 2026",
 		},
-		"2026-12-29T14:02:00.000000001Z": {"2026-12-29T15:02:00.000000001", "14:02:00,000000001Z"},
+		"2026-12-29T14:02:00.000000001Z": {"2026-12-29T15:02:00.000000001", "14:02:00,000000001Z", "@1798552920.000000001"},
 		"2026-12-29T23:10:00Z":           {"0:10", "00:10:00"},
 		"2026-12-28T11:30:00Z":           {"1.5d", "1d12h"},
-		"2026-10-25T00:30:00Z":           {"2026-10-25 02:30+02:00"},
+		"2026-10-25T00:30:00Z":           {"2026-10-25 02:30+02:00", "Sun Oct 25 02:30:00 CEST 2026"},
+		"2026-12-29T23:30:00Z":           {"now"},
+		"2026-12-01T23:00:00Z":           {"2026-12-02", "Wed Dec  2 12:00:00 AM CET 2026"},
+		"1800-01-01T00:00:00Z":           {"1800-01-01 00:00Z"},
 		"2026-10-25T02:00:00Z":           {"2026-10-25 03:00"},
 
 		"set back: use 2026-10-25T02:30:00+02:00 or 2026-10-25T02:30:00+01:00":    {"2026-10-25 02:30"},
 		"set forward: use 2026-03-29T03:30:00+02:00 or 2026-03-29T01:30:00+01:00": {"2026-03-29 02:30"},
 
-		"is not a time":  {"", "0", "1402", "-5", "10M", "1h30", "m", " ago", "2026-12-29", "14:02 CST", "2:02 pm", "999999d"},
-		"does not exist": {"24:00", "2026-02-30 10:00", "14:02+25:00"},
+		"is not a time":       {"", "0", "1402", "-5", "10M", "1h30", "m", " ago", "yesterday", "@", "Mon Dec 29 14:02:00 UTC 2026", "2:02 pm", "999999d"},
+		"is CET; in place of": {"14:02 CST", "Tue Dec 29 14:02:00 CEST 2026"},
+		"too large":           {"@1798552920000"},
+		"does not exist":      {"2026-02-30", "24:00", "2026-02-30 10:00", "14:02+25:00"},
 	} {
 		for _, text := range texts {
 			at, err := Parse(text, now, berlin)
@@ -41,6 +49,27 @@ func TestParse(t *testing.T) {
 			}
 			if !strings.Contains(got, want) {
 				t.Errorf("Parse(%q) = %s, want %s", text, got, want)
+			}
+		}
+	}
+}
+
+func TestLoadLocal(t *testing.T) {
+	defer func(zone *time.Location) { time.Local = zone }(time.Local)
+	for tz, want := range map[string]string{
+		"Atlantic/Azores": "14:02:00-01:00", ":Asia/Tokyo": "14:02:00+09:00", "": "14:02:00Z", "UTC0": "14:02:00Z",
+		"Europe/Berln": "no known zone", "UTC+3": "no known zone", "/no/file": "no known zone",
+	} {
+		t.Setenv("TZ", tz)
+		time.Local = time.UTC // as Go leaves it without zone files
+		LoadLocal()
+		at, err := Parse("2026-12-29 14:02", time.Now(), time.Local)
+		if got := fmt.Sprint(Format(at, at.Location()), err); !strings.Contains(got, want) {
+			t.Errorf("TZ=%s: %s, want %s", tz, got, want)
+		}
+		for _, text := range []string{"10m", "@1", "14:02Z"} {
+			if _, err := Parse(text, time.Now(), time.Local); err != nil {
+				t.Errorf("TZ=%s: %v", tz, err)
 			}
 		}
 	}

@@ -31,7 +31,7 @@ type History struct {
 
 // Query asks for the state at a time.
 type Query struct {
-	At      time.Time
+	At      time.Time // errors use its zone
 	Now     time.Time // by the clock of the member that is asked
 	Started time.Time // when that member was started
 }
@@ -62,13 +62,13 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 			return found, err
 		}
 	}
-	utc := func(t time.Time) string { return moment.Format(t.Truncate(time.Millisecond), time.UTC) }
+	format := func(t time.Time) string { return moment.Format(t.Truncate(time.Millisecond), q.At.Location()) }
 	problem, available := "before the history", "the oldest changes have no times"
 	if future {
 		problem = "in the future"
 	}
 	if !begin.IsZero() {
-		available = fmt.Sprintf("times from %s to %s are available", utc(begin), utc(q.Now))
+		available = fmt.Sprintf("times from %s to %s are available", format(begin), format(q.Now))
 	}
 	if h.Whole {
 		index = h.First - 1 // it can be read, even if its time is unknown
@@ -76,7 +76,7 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 	if unit != "" && index != 0 {
 		available += fmt.Sprintf("; the history begins at %s %d", unit, index)
 	}
-	return 0, &RangeError{Future: future, begin: begin, text: fmt.Sprintf("%s is %s: %s", utc(q.At), problem, available)}
+	return 0, &RangeError{Future: future, begin: begin, text: fmt.Sprintf("%s is %s: %s", format(q.At), problem, available)}
 }
 
 // Begin returns the earliest time at which the state is known, and its index. The time is zero if there is none.

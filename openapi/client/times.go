@@ -28,7 +28,7 @@ func optionalTime(t time.Time) *string {
 	if t.IsZero() {
 		return nil
 	}
-	return new(moment.Format(t, time.UTC))
+	return new(moment.Format(t, t.Location()))
 }
 
 // ignoredTime reports whether a generated request has atTime, and the response does not confirm it.

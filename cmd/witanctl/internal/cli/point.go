@@ -35,6 +35,8 @@ func (p *Point[N]) Set(text string) error {
 		*p = Point[N]{Number: N(n)}
 	} else if n, err := strconv.ParseInt(text, 0, 64); err == nil && N(n) <= 0 {
 		*p = Point[N]{Number: N(n)}
+	} else if text == "now" { // by the cluster's clock
+		*p = Point[N]{}
 	} else {
 		return p.SetTime(text)
 	}
@@ -87,7 +89,7 @@ func (a *App) V3Times(c *clientv3.Client) V3Times { return V3Times{c, a.Connecti
 
 // IndexAt implements IndexFinder.
 func (t V3Times) IndexAt(ctx context.Context, key string, at time.Time) (uint64, error) {
-	answer, err := t.ask(ctx, key, 0, moment.RevisionAtKey, moment.Format(at, time.UTC))
+	answer, err := t.ask(ctx, key, 0, moment.RevisionAtKey, moment.Format(at, at.Location()))
 	if err != nil {
 		return 0, err
 	}
