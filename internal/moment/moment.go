@@ -90,6 +90,12 @@ func Parse(text string, now time.Time, zone *time.Location) (time.Time, error) {
 	return inZone(wall, zone, m[5])
 }
 
+// IsAge reports whether Parse counts text back from the present.
+func IsAge(text string) bool {
+	_, ok := parseAge(strings.TrimSpace(text))
+	return ok
+}
+
 // parseAge reads a sum of numbers with units.
 func parseAge(text string) (age time.Duration, ok bool) {
 	text = strings.TrimPrefix(strings.TrimSuffix(text, " ago"), "-")

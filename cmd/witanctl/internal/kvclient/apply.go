@@ -65,25 +65,41 @@ type batchLimits struct {
 	fit func(changes []Change, maxOps int) int
 }
 
-// Apply makes the changes in order, in as few batches as it can. It calls progress after each
-// batch, and returns how many changes are known to be made. If they need several batches, it first
-// checks that the server's limits and the user's roles allow all of them.
-func Apply(ctx context.Context, s Client, changes iter.Seq[Change], progress func(done int)) (done int, err error) {
-	checked := false
+// ApplyOptions are the options of Apply. Each may be nil.
+type ApplyOptions struct {
+	// MaySkip says whether the other changes are made after this one has met ErrChanged.
+	MaySkip func(Change) bool
+	// BeforeSplit is called before the first write, if the changes take several batches.
+	BeforeSplit func() error
+	// Progress is called after each batch.
+	Progress func(done int)
+}
+
+// Apply makes the changes in order, in as few batches as it can, and returns how many are known to be made.
+// If they need several batches, it first checks that the server's limits and the user's roles allow all of them.
+// If it reaches the end but has skipped some, the error is a *SkippedError.
+func Apply(ctx context.Context, s Client, changes iter.Seq[Change], o ApplyOptions) (done int, err error) {
+	checked, sender := false, skipper{client: s, maySkip: o.MaySkip, changed: map[string]bool{}}
 	err = inBatches(changes, s.limits(), func(batch []Change, last bool) error {
 		if !checked && !last {
-			if err := s.check(ctx, changes); err != nil {
+			err := s.check(ctx, changes)
+			if err == nil && o.BeforeSplit != nil {
+				err = o.BeforeSplit()
+			}
+			if err != nil {
 				return err
 			}
 			checked = true
 		}
-		if err := s.send(ctx, batch); err != nil {
-			return err
+		made, err := sender.send(ctx, batch)
+		if done += made; err == nil && o.Progress != nil {
+			o.Progress(done)
 		}
-		done += len(batch)
-		progress(done)
-		return nil
+		return err
 	})
+	if err == nil && len(sender.skipped.Keys) > 0 {
+		err = &sender.skipped
+	}
 	return done, err
 }
 

@@ -24,6 +24,8 @@ type Client interface {
 	Close() error
 	cli.IndexFinder
 
+	// ClusterID returns the id of the cluster, or "" if the endpoint does not tell it.
+	ClusterID(ctx context.Context) (string, error)
 	// Get returns one node as it is now, or nil.
 	Get(ctx context.Context, key string) (*treefile.Node, error)
 	// Walk visits the nodes at and below root as they are at one index, in bounded memory. It returns
@@ -120,6 +122,11 @@ func IsDenied(err error) bool {
 // IsFuture reports whether err says that the cluster has not reached an index.
 func IsFuture(err error) bool {
 	return errors.Is(err, client.ErrInvalidIndex) || errors.Is(err, rpctypes.ErrFutureRev)
+}
+
+// IsCompacted reports whether err says that an index or a time is before the history.
+func IsCompacted(err error) bool {
+	return errors.Is(err, client.ErrHistoryCleared) || cli.V3Code(err) == codes.OutOfRange && !IsFuture(err)
 }
 
 // IsTemporary reports whether the same request may succeed later.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"net/http"
 	"path"
 	"time"
 
@@ -20,6 +21,18 @@ func V2(c *client.Client) Client { return v2{c} }
 func (v2) Layout() treefile.Layout { return treefile.V2 }
 
 func (v2) Close() error { return nil }
+
+func (s v2) ClusterID(ctx context.Context) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/v2/keys/?limit=1", nil)
+	if err != nil {
+		return "", err
+	}
+	resp, err := s.client.Do(req)
+	if err != nil {
+		return "", err
+	}
+	return resp.Header.Get("X-Etcd-Cluster-Id"), resp.Body.Close()
+}
 
 func (s v2) Get(ctx context.Context, key string) (*treefile.Node, error) {
 	r, err := s.client.Get(ctx, key, &client.GetOptions{Quorum: true, Base64: true})

@@ -131,9 +131,9 @@ func explain(err error, key string) error {
 		return nil
 	case errors.Is(err, client.ErrKeyNotFound) && strings.Contains(key, "\ufffd"):
 		return fmt.Errorf("%s: %w; if its name is not UTF-8, only 'witanctl rm' with the exact bytes reaches it", key, err)
-	case errors.Is(err, client.ErrCompareFailed), errors.Is(err, client.ErrKeyExists),
+	case errors.Is(err, client.ErrCompareFailed), errors.Is(err, client.ErrKeyExists), errors.Is(err, client.ErrNotFile),
 		errors.Is(err, client.ErrKeyNotFound), errors.Is(err, client.ErrDirNotEmpty):
-		return fmt.Errorf("%s %w: %w", key, ErrChanged, err)
+		return conflictError{fmt.Errorf("%s %w: %w", key, ErrChanged, err), key}
 	}
 	return fmt.Errorf("%.200s: %w", key, err)
 }

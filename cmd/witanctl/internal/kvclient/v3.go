@@ -53,6 +53,18 @@ func (s *v3) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*c
 	return s.pages.Get(ctx, key, opts...)
 }
 
+func (s *v3) ClusterID(ctx context.Context) (string, error) {
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	switch r, err := s.client.MemberList(ctx); {
+	case err == nil:
+		return fmt.Sprintf("%x", r.Header.GetClusterId()), nil
+	case IsTemporary(err):
+		return "", err
+	}
+	return "", nil
+}
+
 func (s *v3) Get(ctx context.Context, key string) (*treefile.Node, error) {
 	r, err := s.get(ctx, key)
 	if err != nil || len(r.Kvs) == 0 {

@@ -40,6 +40,7 @@ func TestV3(t *testing.T) {
 	run := func(name string, test func(fixture)) { t.Run(name, func(t *testing.T) { test(fixture{s, t, c}) }) }
 	run("pages", fixture.testPages)
 	run("conflicts", fixture.testConflicts)
+	run("skips", fixture.testSkips)
 	run("largest value", fixture.testLargestValue)
 	run("leases", fixture.testLeases)
 	run("compaction", fixture.testCompaction)
@@ -54,7 +55,7 @@ func TestV3(t *testing.T) {
 }
 
 func (f fixture) apply(changes ...Change) (int, error) {
-	return Apply(f.Context(), f.Client, slices.Values(changes), func(int) {})
+	return Apply(f.Context(), f.Client, slices.Values(changes), ApplyOptions{})
 }
 
 func additions(prefix string, count int, value string) (changes []Change) {
@@ -108,6 +109,20 @@ func (f fixture) testConflicts() {
 		if done != 0 || !errors.Is(err, ErrChanged) || !strings.HasPrefix(err.Error(), c.Key()) || len(f.read("c", WalkOptions{})) != 2 {
 			f.Errorf("%s: %d changes made, error %v", c.Key(), done, err)
 		}
+	}
+}
+
+// More conflicts than a batch may meet, and an ended lease, for which the server names no key.
+func (f fixture) testSkips() {
+	changes := additions("s/", 40, "ours")
+	changes[39].New.Lease = 404
+	for i := range 2 * maxResends {
+		f.put(changes[2*i].Key(), "theirs")
+	}
+	done, err := Apply(f.Context(), f.Client, slices.Values(changes), ApplyOptions{MaySkip: func(Change) bool { return true }})
+	ours := slices.DeleteFunc(f.read("s", WalkOptions{}), func(n treefile.Node) bool { return n.Value != "ours" })
+	if skipped, ok := errors.AsType[*SkippedError](err); !ok || done != 39-2*maxResends || len(ours) != done || len(skipped.Keys) != 40-done {
+		f.Errorf("%d changes made, %d stored, error %#v", done, len(ours), err)
 	}
 }
 

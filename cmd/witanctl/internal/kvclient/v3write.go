@@ -113,16 +113,21 @@ func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) er
 
 // findChanged returns ErrChanged for the first key that is not as its change expects.
 func (s *v3) findChanged(ctx context.Context, changes []Change) error {
-	for _, c := range changes {
-		same, err := s.txn(ctx, []clientv3.Cmp{hasRevision(c.Key(), c.modRevision())})
-		if err != nil {
-			return err
-		}
-		if !same {
-			return fmt.Errorf("%s %w", cli.Printable(c.Key()), ErrChanged)
-		}
+	conditions := make([]clientv3.Cmp, len(changes))
+	for i, c := range changes {
+		conditions[i] = hasRevision(c.Key(), c.modRevision())
 	}
-	return nil
+	if same, err := s.txn(ctx, conditions); err != nil || same {
+		return err
+	}
+	if key := changes[0].Key(); len(changes) == 1 {
+		return conflictError{fmt.Errorf("%s %w", cli.Printable(key), ErrChanged), key}
+	}
+	half := len(changes) / 2
+	if err := s.findChanged(ctx, changes[:half]); err != nil {
+		return err
+	}
+	return s.findChanged(ctx, changes[half:])
 }
 
 // putAlone writes a value that fits into a put but not into a transaction. A put has no condition, so

@@ -25,7 +25,7 @@ func must[T any](v T, err error) T {
 func TestApply(t *testing.T) {
 	m := witantest.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
-	ctx, quiet := t.Context(), func(int) {}
+	ctx, quiet := t.Context(), kvclient.ApplyOptions{}
 	changesTo := func(document string) iter.Seq[kvclient.Change] {
 		return must(Compare(ctx, kvclient.V2(c), must(treefile.Parse(strings.NewReader(document), treefile.Options{})).Tree, true)).InOrder()
 	}
@@ -44,6 +44,20 @@ func TestApply(t *testing.T) {
 		}
 	})
 
+	t.Run("changed keys are skipped with what depends on them", func(t *testing.T) {
+		must(kvclient.Apply(ctx, kvclient.V2(c), changesTo("a: {busy: 1, calm: 1, kind: 1, dir: {j: 1, k: 1}}"), quiet))
+		const wanted = "a: {busy: 2, calm: 2, kind: {k: 2}}"
+		changes := changesTo(wanted)
+		for _, key := range []string{"/a/busy", "/a/kind", "/a/dir/k"} {
+			must(c.Set(ctx, key, "theirs", nil))
+		}
+		done, err := kvclient.Apply(ctx, kvclient.V2(c), changes, kvclient.ApplyOptions{MaySkip: func(kvclient.Change) bool { return true }})
+		skipped, ok := errors.AsType[*kvclient.SkippedError](err)
+		if !ok || done != 2 || fmt.Sprint(skipped.Keys) != "[/a/kind /a/busy /a/kind /a/kind/k /a/dir/k /a/dir]" || Count(changesTo(wanted)) != 6 {
+			t.Errorf("%d changes made, error %#v", done, err)
+		}
+	})
+
 	t.Run("batches are split by size and group, and resumed", func(t *testing.T) {
 		document := "a: " + strings.Repeat("x", 5000) + "\n" // replaces a directory, and fits into no batch
 		for i := range 60 {
@@ -52,7 +66,7 @@ func TestApply(t *testing.T) {
 		interrupted, cancel := context.WithCancel(ctx)
 		defer cancel()
 		all := changesTo(document)
-		done, err := kvclient.Apply(interrupted, kvclient.V2(c), all, func(int) { cancel() })
+		done, err := kvclient.Apply(interrupted, kvclient.V2(c), all, kvclient.ApplyOptions{Progress: func(int) { cancel() }})
 		rest := changesTo(document)
 		if err == nil || done == 0 || done+Count(rest) != Count(all) {
 			t.Fatalf("%d of %d changes made, %d left, error %v", done, Count(all), Count(rest), err)
@@ -81,11 +95,11 @@ func TestApplySplitsALargeReplacement(t *testing.T) {
 	}
 	large := tree(20, strings.Repeat("x", 1e6))
 	for _, wanted := range []*treefile.Tree{tree(20, "small"), tree(0, "")} {
-		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(large), func(int) {}))
+		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(large), kvclient.ApplyOptions{}))
 		if err := kvclient.ApplyAtomically(t.Context(), kvclient.V2(c), changesTo(wanted)); !errors.Is(err, kvclient.ErrTooLarge) {
 			t.Errorf("as one batch: %v", err)
 		}
-		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(wanted), func(int) {}))
+		must(kvclient.Apply(t.Context(), kvclient.V2(c), changesTo(wanted), kvclient.ApplyOptions{}))
 		if left := Count(changesTo(wanted)); left > 0 {
 			t.Errorf("%d changes are left", left)
 		}

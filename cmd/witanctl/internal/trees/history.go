@@ -3,7 +3,6 @@ package trees
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"slices"
 	"strconv"
@@ -108,57 +107,6 @@ func diffCommand(app *cli.App) *cobra.Command {
 			return printChanges(ctx, app, plan.Replace(states[0], states[1]).ByKey())
 		}),
 	}
-}
-
-func rollbackCommand(app *cli.App) *cobra.Command {
-	r := review{app: app, prune: true, renumber: true}
-	var expiring bool
-	cmd := &cobra.Command{
-		Use:   "rollback KEY WHEN",
-		Short: "Revert a key or a directory to its state at a time or an index",
-		Long: `Revert a key, or a directory with everything below it, to its state at a time or
-right after an index. Keys that were added since are removed. The changes are
-shown and made as by load. They are new writes, so they can be rolled back too.
-In v3 too, /app means that key and the keys below /app/, and not /apple.
-
-` + whenHelp + `
-
-Going back by time leaves locks and other expiring keys alone: all that have or had
-a TTL or a lease, or a directory with a TTL above them. An index, or --expiring,
-reverts them too. A key whose lease has ended then expires again at once.`,
-		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run /app 14:02\n  witanctl rollback /app/db/host 41",
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
-			if args[0] == "" { // an unset shell variable must not mean "everything"
-				return cli.Usagef("key required")
-			}
-			at, err := parsePoint(app, args[1])
-			if err != nil {
-				return err
-			}
-			r.leaveExpiring = at.Time != nil && !expiring
-			wanted, err := readAt(ctx, app, s, args[0], &at)
-			if err != nil {
-				return err
-			}
-			if wanted.Len() == 0 {
-				index := args[1]
-				if at.Time != nil {
-					index = strconv.FormatUint(at.Number, 10)
-				}
-				where := wanted.Root
-				if below := treefile.Below(where); app.V3() && below != where { // the user may have meant any prefix
-					where += " or below " + below
-				}
-				return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", where, app.IndexName(), index, app.Program(), cli.ShellQuote(wanted.Root))
-			}
-			return r.run(ctx, s, wanted)
-		}),
-	}
-	r.bind(cmd)
-	cmd.Flags().BoolVar(&expiring, "expiring", false, "with a time, also revive and remove locks and other expiring keys")
-	return cmd
 }
 
 // parsePoint reads an argument that is a time, an index or "now".

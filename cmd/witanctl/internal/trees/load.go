@@ -64,7 +64,8 @@ is, before anything is written, one that the server's limits or your roles do
 not allow.
 
 The changes are shown first, and on a terminal you are asked. A key that is
-modified after that is not overwritten: load stops. After a stop or an
+modified after that is not overwritten: load names it, makes the other changes,
+and fails. With --if-unchanged it stops there. After a failure or an
 interruption the same command makes the remaining changes. TTLs restart.
 
 A file of either API loads into the other. In v2, a key that is not a clean path,
@@ -153,7 +154,7 @@ func importCommand(app *cli.App) *cobra.Command {
 			if !app.JSON() {
 				fmt.Fprintf(app.Stdout, "starting to import snapshot %s with %d clients\n", app.Name(file), clients)
 			}
-			if err := apply(ctx, app, s, changes.InOrder()); err != nil {
+			if err := apply(ctx, app, s, changes.InOrder(), anyChange); err != nil {
 				return err
 			}
 			return app.Result(map[string]int{"nodes": snapshot.Tree.Len()}, "finished importing %d keys", snapshot.Tree.Len())

@@ -22,6 +22,9 @@ type review struct {
 	leaveExpiring             bool
 	renumber                  bool // queues and topics may be changed so that they work
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
+
+	// write makes the confirmed changes, in place of apply.
+	write func(context.Context, kvclient.Client, iter.Seq[kvclient.Change]) error
 }
 
 func (r *review) bind(cmd *cobra.Command) {
@@ -66,7 +69,12 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	if !r.yes && !r.app.Confirm(ctx, "Make "+count+"?") {
 		return cli.Plainf("Nothing was changed.")
 	}
-	if err := apply(ctx, r.app, s, p.InOrder()); err != nil {
+	if r.write != nil {
+		err = r.write(ctx, s, p.InOrder())
+	} else {
+		err = apply(ctx, r.app, s, p.InOrder(), func(kvclient.Change) bool { return !r.ifUnchanged })
+	}
+	if err != nil {
 		return err
 	}
 	r.app.Warnf("Made %s.", count)
@@ -93,21 +101,4 @@ func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefil
 		}
 	}
 	return p, nil
-}
-
-// apply is kvclient.Apply with a progress line. Its error says how far it came, and advises another
-// run only if that can end differently.
-func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
-	progress, total := app.Progress(), plan.Count(changes)
-	defer progress.Clear()
-	done, err := kvclient.Apply(ctx, s, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
-	switch {
-	case err == nil:
-		return nil
-	case ctx.Err() != nil, errors.Is(err, kvclient.ErrChanged), kvclient.IsTemporary(err):
-		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(total, "change"))
-	case done == 0:
-		return fmt.Errorf("%w; nothing was changed", err)
-	}
-	return fmt.Errorf("%w; stopped after %d of %s", err, done, cli.Count(total, "change"))
 }

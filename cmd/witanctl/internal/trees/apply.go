@@ -1,0 +1,53 @@
+package trees
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+)
+
+func anyChange(kvclient.Change) bool { return true }
+
+// apply is applyAndReport for a command that means the same when it is repeated.
+func apply(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], maySkip func(kvclient.Change) bool) error {
+	_, err := applyAndReport(ctx, app, s, changes, kvclient.ApplyOptions{MaySkip: maySkip})
+	if err != nil && worthRepeating(ctx, err) {
+		return fmt.Errorf("%w; run the command again for the rest", err)
+	}
+	return err
+}
+
+// worthRepeating reports whether another run can end differently.
+func worthRepeating(ctx context.Context, err error) bool {
+	return ctx.Err() != nil || errors.Is(err, kvclient.ErrChanged) || kvclient.IsTemporary(err)
+}
+
+// applyAndReport is kvclient.Apply with a progress line. It names the skipped keys, and its error says how far it came.
+func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], o kvclient.ApplyOptions) (done int, err error) {
+	progress, total, notify := app.Progress(), plan.Count(changes), o.Progress
+	o.Progress = func(done int) {
+		if notify != nil {
+			notify(done)
+		}
+		progress.Updatef("%d of %d changes", done, total)
+	}
+	done, err = kvclient.Apply(ctx, s, changes, o)
+	progress.Clear()
+	switch skipped, ended := errors.AsType[*kvclient.SkippedError](err); {
+	case err == nil:
+		return done, nil
+	case ended:
+		for _, key := range skipped.Keys {
+			app.Warnf("Skipped %s", cli.Printable(key))
+		}
+		return done, fmt.Errorf("%w; made %d of %s, and skipped %d", err, done, cli.Count(total, "change"), len(skipped.Keys))
+	case done == 0 && !worthRepeating(ctx, err):
+		return done, fmt.Errorf("%w; nothing was changed", err)
+	}
+	return done, fmt.Errorf("%w; stopped after %d of %s", err, done, cli.Count(total, "change"))
+}
