@@ -1,4 +1,4 @@
-# Builds witan from source. The image has two static binaries, their licenses, links with etcd's names, and nothing else.
+# Builds witan from source. The image has two static binaries, their licenses, links with etcd's names, CA certificates, and nothing else.
 # From the root of the repository: docker build --file deployments/Dockerfile .
 ARG GO_IMAGE=golang:1.26
 
@@ -6,6 +6,9 @@ FROM ${GO_IMAGE} AS build
 ARG GOPROXY
 ENV CGO_ENABLED=0
 WORKDIR /volume
+# COPY keeps the mode of a directory only inside the one that it copies.
+RUN ["install", "-d", "-m", "1777", "/rootfs/tmp"]
+RUN ["install", "-D", "-m", "0644", "/etc/ssl/certs/ca-certificates.crt", "/rootfs/etc/ssl/certs/ca-certificates.crt"]
 WORKDIR /src
 COPY . .
 RUN ["go", "run", "./scripts/notices", "/NOTICES.txt"]
@@ -14,6 +17,7 @@ RUN ["go", "build", "-trimpath", "-pgo=cmd/witan/default.pgo", "-tags=grpcnotrac
 
 FROM scratch
 
+COPY --from=build /rootfs/ /
 # Empty directories for the data and the cluster key: a new volume takes its owner from them.
 COPY --from=build --chown=65532:65532 /volume /var/lib/witan
 COPY --from=build --chown=65532:65532 /volume /etc/witan
@@ -27,7 +31,8 @@ ENV ETCD_DATA_DIR=/var/lib/witan/data \
     ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
 
 USER 65532:65532
-VOLUME /var/lib/witan
+# As a volume, /tmp is writable in a read-only container too.
+VOLUME /var/lib/witan /tmp
 EXPOSE 2379 2380
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s CMD ["/usr/local/bin/witan", "health"]
 ENTRYPOINT ["/usr/local/bin/witan"]

@@ -3,6 +3,8 @@
 ARCH     ?= $(shell go env GOARCH)
 IMAGE    ?= witan:latest
 PACKAGES ?= bin/packages
+# The image's CA certificates: those of Debian, Fedora, openSUSE or macOS.
+CA_FILE  ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem))
 
 PLATFORMS := bin/linux-amd64 bin/linux-arm64 bin/darwin-arm64
 
@@ -17,6 +19,9 @@ demo-down: ## remove the containers, volumes, network and image of make demo
 .PHONY: image
 image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	mkdir -p $</volume
+	install -d -m 1777 $</rootfs/tmp
+	install -d -m 0755 $</rootfs/etc $</rootfs/etc/ssl $</rootfs/etc/ssl/certs
+	install -m 0644 "$(or $(CA_FILE),$(error no CA certificates found; name their file with CA_FILE))" $</rootfs/etc/ssl/certs/ca-certificates.crt
 	cp -RPf deployments/links $</
 	chmod 0755 $</*
 	$(QUICK) go run ./scripts/notices $</NOTICES.txt $(<F)
