@@ -23,7 +23,7 @@ func (v2) Layout() treefile.Layout { return treefile.V2 }
 func (v2) Close() error { return nil }
 
 func (s v2) ClusterID(ctx context.Context) (string, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/v2/keys/?limit=1", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/v2/members", nil)
 	if err != nil {
 		return "", err
 	}
