@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -8,15 +9,18 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 // The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.
@@ -25,10 +29,15 @@ const (
 	replayHeap   = 144 << 20
 )
 
+// nearChange is how soon after --at a change is pointed out. witanctl history prints when a write was accepted,
+// rounded down, and the archive has the later time at which it was applied.
+const nearChange = time.Second
+
 // archiveSource has the flags that the commands on an archive share.
 type archiveSource struct {
 	from, founding string
 	identityFiles  []string
+	zone           *time.Location // of the time that was asked for, and so of errors; nil is the local zone
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
@@ -37,9 +46,15 @@ func (a *archiveSource) addFlags(set *flag.FlagSet) {
 	set.Func("identity", "", appendTo(&a.identityFiles))
 }
 
+// withRetries lets a command outlast a short outage of a bucket.
+func withRetries(ctx context.Context, stderr io.Writer) context.Context {
+	return s3.WithRetries(ctx, func(warning string) { printWarnings(stderr, []string{warning}) })
+}
+
 // read opens the archive and calls use. Replays keep their stores below the directory scratch.
-func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writer, use func(*archive.Reader) error) error {
-	target, err := backups.ArchiveTarget(a.from)
+func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writer, use func(context.Context, *archive.Reader) error) error {
+	ctx = withRetries(ctx, stderr)
+	target, err := backups.ArchiveTarget(ctx, a.from)
 	if err != nil {
 		return err
 	}
@@ -49,27 +64,80 @@ func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writ
 	}
 	stores := offline.Config{DataDir: scratch, MemoryLimit: replayMemory, Logger: newLogger(stderr, "error")}
 	r := archive.Reader{
-		Target: target, Load: stores.LoadBase, Identities: identities, Founding: a.founding, Zone: time.Local,
+		Target: target, Load: stores.LoadBase, Identities: identities, Founding: a.founding, Zone: cmp.Or(a.zone, time.Local),
 		Warn: func(warning string) { printWarnings(stderr, []string{warning}) },
 	}
+	defer memlimit.Find(0).LimitHeapFrom(replayHeap)()
+	defer showProgress(stderr, r.Activity)()
 	if err := r.Open(ctx); err != nil {
 		return err
 	}
-	defer memlimit.Find(0).LimitHeapFrom(replayHeap)()
-	return use(&r)
+	return use(ctx, &r)
+}
+
+// showProgress prints the activity of a long command if it has changed: after 3 seconds, and later twice a minute.
+func showProgress(stderr io.Writer, activity func() string) (stop func()) {
+	done := make(chan struct{})
+	var printer sync.WaitGroup
+	printer.Go(func() {
+		for shown, pause := "", 3*time.Second; ; pause = min(pause+time.Second, 30*time.Second) {
+			select {
+			case <-done:
+				return
+			case <-time.After(pause):
+			}
+			if text := activity(); text != shown {
+				shown = text
+				fmt.Fprintln(stderr, text)
+			}
+		}
+	})
+	return func() {
+		close(done)
+		printer.Wait()
+	}
 }
 
 // replay writes the backup of a moment to w, and says which moment that is.
-func (a *archiveSource) replay(ctx context.Context, at time.Time, scratch string, w, stdout, stderr io.Writer) (got archive.Replayed, err error) {
-	err = a.read(ctx, scratch, stderr, func(r *archive.Reader) error {
-		got, err = r.Replay(ctx, at, w)
+func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch string, w, stdout, stderr io.Writer) (got archive.Replayed, err error) {
+	a.zone = at.Location()
+	err = a.read(ctx, scratch, stderr, func(ctx context.Context, r *archive.Reader) error {
+		if !at.age && !at.before && !at.Equal(archive.Latest) {
+			r.LookAhead = nearChange
+		}
+		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
+			printWarnings(stderr, a.newerBackup(ctx, r.Target, &got))
+		}
 		return err
 	})
+	if c := got.Next; c != nil {
+		fmt.Fprintf(stderr, "the result lacks a change just after that moment: %s %s at %s\n"+
+			"witanctl history dates a change slightly earlier than the archive does; witan changes lists the times for --at\n",
+			c.Action, shell.Printable(c.Key), moment.Format(c.Time, a.zone))
+	}
+	if err != nil && at.age {
+		err = errors.Join(err, fmt.Errorf("an age moves with the clock; this attempt was for --at %s", moment.Format(at.Time, a.zone)))
+	}
 	if err == nil {
 		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %s\n",
 			moment.Format(got.At, time.Local), got.Entries, got.Member, got.History)
 	}
 	return got, err
+}
+
+// newerBackup returns a warning if scheduled backups have gone on after the archive. The replay does not take
+// such a backup by itself, because the other members are restored with the moment that it prints.
+func (a *archiveSource) newerBackup(ctx context.Context, target archive.Target, got *archive.Replayed) []string {
+	names, err := target.List(ctx, "")
+	switch name, sameFounding := backups.NewerThan(got, names); {
+	case err != nil:
+		return []string{"cannot look for a newer backup beside the archive: " + err.Error()}
+	case sameFounding:
+		return []string{"a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: " + shell.Quote(target.Path(name))}
+	case name != "" && a.founding == "":
+		return []string{"a backup of another history is newer than the archive; see what it holds with: witan verify " + shell.Quote(target.Path(name))}
+	}
+	return nil
 }
 
 // scratchDir returns the place for the stores of a replay that has no result. /tmp is often in memory.
@@ -92,17 +160,31 @@ func (m *momentFlags) addFlags(set *flag.FlagSet) {
 
 func (m *momentFlags) given() bool { return m.at != "" || m.before != "" }
 
-func (m *momentFlags) parse(now time.Time) (time.Time, error) {
+// askedMoment is a moment in the zone of the question, and how it was given.
+type askedMoment struct {
+	time.Time
+	before, age bool
+}
+
+func (m *momentFlags) parse(now time.Time) (askedMoment, error) {
 	switch {
 	case m.at != "" && m.before != "":
-		return now, &config.UsageError{Err: errors.New("give --at or --before, not both")}
+		return askedMoment{}, &config.UsageError{Err: errors.New("give --at or --before, not both")}
 	case m.before != "":
 		t, err := parseMoment("before", m.before, now)
-		return t.Add(-time.Nanosecond), err
+		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: isAge(m.before, now)}, err
 	case strings.EqualFold(m.at, "latest"):
-		return archive.Latest, nil
+		return askedMoment{Time: archive.Latest.Local()}, nil
 	}
-	return parseMoment("at", m.at, now)
+	t, err := parseMoment("at", m.at, now)
+	return askedMoment{Time: t, age: isAge(m.at, now)}, err
+}
+
+// isAge reports whether text names another moment a second later.
+func isAge(text string, now time.Time) bool {
+	t, err := parseMoment("", text, now)
+	later, _ := parseMoment("", text, now.Add(time.Second))
+	return err == nil && !later.Equal(t)
 }
 
 func parseMoment(flagName, text string, now time.Time) (time.Time, error) {

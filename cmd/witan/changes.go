@@ -101,16 +101,21 @@ func (c *changesCommand) run(ctx context.Context, stdout, stderr io.Writer) erro
 	if err != nil {
 		return err
 	}
+	if c.since != "" {
+		c.source.zone = within.From.Location()
+	} else if !within.To.Equal(archive.Latest) {
+		c.source.zone = within.To.Location()
+	}
 	// With `| head`, SIGPIPE would end the process before it has removed its stores.
 	pipeClosed := make(chan os.Signal, 1)
 	signal.Notify(pipeClosed, syscall.SIGPIPE)
 	defer signal.Stop(pipeClosed)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	err = c.source.read(ctx, scratchDir(), stderr, func(r *archive.Reader) error {
+	err = c.source.read(ctx, scratchDir(), stderr, func(ctx context.Context, r *archive.Reader) error {
 		defer func() { // a change of the last seconds may not be saved yet
 			if within.To.After(r.End()) && ctx.Err() == nil {
-				fmt.Fprintf(stderr, "the archive ends at %s\n", moment.Format(r.End(), time.Local))
+				fmt.Fprintf(stderr, "the archive ends at %s\n", moment.Format(r.End(), r.Zone))
 			}
 		}()
 		return r.Changes(ctx, within, c.prefix, func(change archive.Change) {

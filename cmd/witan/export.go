@@ -121,7 +121,7 @@ func exportFrom(ctx context.Context, from string, identityFiles []string, salvag
 	if salvage {
 		return offline.Exported{}, fmt.Errorf("--salvage: %s is not a data directory", sourceName(from))
 	}
-	in, err := backups.Open(ctx, from, identityFiles...)
+	in, err := backups.Open(withRetries(ctx, stderr), from, identityFiles...)
 	if err != nil {
 		return offline.Exported{}, err
 	}

@@ -17,6 +17,7 @@ import (
 
 // open returns the backup to restore.
 func (r *restoration) open(ctx context.Context, cfg *offline.Config, report, stderr io.Writer) (io.ReadCloser, error) {
+	ctx = withRetries(ctx, stderr)
 	if r.moment.given() {
 		return r.openMoment(ctx, cfg, report, stderr)
 	}
@@ -33,13 +34,13 @@ func (r *restoration) open(ctx context.Context, cfg *offline.Config, report, std
 // openMoment replays the archive into a file on the disk of the data directory. The file has no name,
 // because that directory may be the only writable place, and must be empty for the restore.
 func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, report, stderr io.Writer) (io.ReadCloser, error) {
-	now, several := time.Now(), len(cfg.InitialCluster) > 1
-	at, err := r.moment.parse(now)
+	several := len(cfg.InitialCluster) > 1
+	at, err := r.moment.parse(time.Now())
 	if err != nil {
 		return nil, err
 	}
-	if later, _ := r.moment.parse(now.Add(time.Second)); several && !later.Equal(at) {
-		return nil, fmt.Errorf("an age would be another moment for each member; give all of them --at %s", moment.Format(at, time.Local))
+	if several && at.age {
+		return nil, fmt.Errorf("an age would be another moment for each member; give all of them --at %s", moment.Format(at.Time, time.Local))
 	}
 	if isDataDir(cfg.DataDir) { // offline.Restore would say so only after the replay
 		return nil, fmt.Errorf("the data directory %s is not empty; name another one, or move away what is in it", cfg.DataDir)

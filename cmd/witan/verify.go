@@ -18,9 +18,10 @@ import (
 
 const verifyHelp = `witan verify checks a backup, an archive, a snapshot of etcd, or a stopped member's data directory.
 
-usage: witan verify [--identity FILE] PATH
+usage: witan verify [--identity FILE] [--max-age AGE] PATH
 
   --identity   a file with the private key for a backup that is encrypted with age; may be repeated
+  --max-age    fail if an archive or a backup is older than this, such as 5m or 2d
 
 It reads everything there is, says what it found, and ends with status 1 if
 something is wrong. A backup can be an s3:// URL, or - for standard input.
@@ -28,12 +29,24 @@ The keys of a snapshot of etcd are sorted in $TMPDIR, and a read-only
 directory is copied there.
 
 An archive is the --backup-dir or --backup-to of a member with --backup-continuous.
-It is replayed in $TMPDIR or /var/tmp, and the spans that can be restored are printed.
+It is replayed in $TMPDIR or /var/tmp, and the spans that can be restored are printed,
+with the age of their end. An idle member adds to its archive once a minute.
 `
+
+// verifyCommand is what `witan verify` is asked to do.
+type verifyCommand struct {
+	path          string
+	identityFiles []string
+	maxAge        time.Duration // 0 accepts any age
+	started       time.Time     // ages count up to it, because reading may take long
+}
+
+var errHasNoAge = errors.New("--max-age needs an archive or a backup of witan")
 
 // runVerify is `witan verify`.
 func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	path, identityFiles, err := verifyArgs(args)
+	c := verifyCommand{started: time.Now()}
+	err := c.parse(args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, verifyHelp)
 		return exitOK
@@ -41,50 +54,85 @@ func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	if err != nil {
 		return reportError(stderr, &config.UsageError{Err: err})
 	}
-	if err := verify(ctx, path, stdout, stderr, identityFiles...); err != nil {
+	if err := c.run(withRetries(ctx, stderr), stdout, stderr); err != nil {
 		return reportError(stderr, err)
 	}
 	fmt.Fprintln(stdout, "nothing is wrong with it")
 	return exitOK
 }
 
-// verifyArgs reads the command line. Unlike with package flag, the path may come first, and may begin with a dash.
-func verifyArgs(args []string) (path string, identityFiles []string, _ error) {
+// parse reads the command line. Unlike with package flag, the path may come first, and may begin with a dash.
+func (c *verifyCommand) parse(args []string) error {
+	flags := flag.NewFlagSet("verify", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	flags.Func("identity", "", appendTo(&c.identityFiles))
+	flags.Func("max-age", "", c.setMaxAge)
 	var paths []string
-	for ; len(args) > 0; args = args[1:] {
-		switch name, value, inline := strings.Cut(args[0], "="); {
+	for len(args) > 0 {
+		name, _, inline := strings.Cut(args[0], "=")
+		words := 1
+		switch {
 		case isHelpFlag(args[0]):
-			return "", nil, flag.ErrHelp
-		case name != "--identity" && name != "-identity":
+			return flag.ErrHelp
+		case !strings.HasPrefix(name, "-") || flags.Lookup(strings.TrimPrefix(name[1:], "-")) == nil:
 			paths = append(paths, args[0])
-		case inline:
-			identityFiles = append(identityFiles, value)
-		case len(args) == 1:
-			return "", nil, errors.New("flag needs an argument: -identity")
 		default:
-			args = args[1:]
-			identityFiles = append(identityFiles, args[0])
+			if !inline {
+				words = min(2, len(args))
+			}
+			if err := flags.Parse(args[:words]); err != nil {
+				return err
+			}
 		}
+		args = args[words:]
 	}
 	if len(paths) != 1 {
-		return "", nil, errors.New("verify needs the path of a backup or of a data directory")
+		return errors.New("verify needs the path of a backup or of a data directory")
 	}
-	return paths[0], identityFiles, nil
+	c.path = paths[0]
+	return nil
 }
 
-func verify(ctx context.Context, path string, stdout, stderr io.Writer, identityFiles ...string) error {
+func (c *verifyCommand) setMaxAge(text string) error {
+	oldest, _ := parseMoment("", text, c.started)
+	if c.maxAge = c.started.Sub(oldest).Truncate(time.Millisecond); !isAge(text, c.started) || c.maxAge <= 0 {
+		return errors.New("write an age above zero, such as 5m or 2d")
+	}
+	return nil
+}
+
+// checkAge applies --max-age. A date far in the future fails too, or it would pass until then.
+func (c *verifyCommand) checkAge(what string, age time.Duration) error {
+	if c.maxAge == 0 || age.Abs() <= c.maxAge {
+		return nil
+	}
+	return fmt.Errorf("%s %s, and --max-age is %v", what, formatAge(age), c.maxAge)
+}
+
+func formatAge(age time.Duration) string {
+	if age < -archive.MaxLag { // a member goes on saving during the listing
+		return fmt.Sprint(-age.Round(time.Second), " ahead of this machine's clock")
+	}
+	return fmt.Sprint(max(age, 0).Round(time.Second), " ago")
+}
+
+func (c *verifyCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	path, identityFiles := c.path, c.identityFiles
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		if err := config.RejectEtcdData(path); err != nil {
 			return err
 		}
 		if !isDataDir(path) && backups.HasArchive(ctx, path) {
-			return verifyArchive(ctx, path, identityFiles, stdout, stderr)
+			return c.verifyArchive(ctx, stdout, stderr)
+		}
+		if c.maxAge > 0 {
+			return fmt.Errorf("%w, and %s holds no archive", errHasNoAge, path)
 		}
 		return verifyDir(path, stdout, stderr)
 	}
 	f, err := backups.Open(ctx, path, identityFiles...)
 	if err != nil && backups.HasArchive(ctx, path) {
-		return verifyArchive(ctx, path, identityFiles, stdout, stderr)
+		return c.verifyArchive(ctx, stdout, stderr)
 	} else if err != nil {
 		return err
 	}
@@ -92,25 +140,33 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer, identity
 	if len(identityFiles) > 0 && !backups.WasEncrypted(f) { // or success would seem to prove the key
 		printWarnings(stderr, []string{sourceName(path) + " is not encrypted, so --identity is not used"})
 	}
-	return verifyBackup(ctx, f, path, stdout)
+	return c.verifyBackup(ctx, f, stdout)
 }
 
-func verifyArchive(ctx context.Context, path string, identityFiles []string, stdout, stderr io.Writer) error {
-	source := archiveSource{from: path, identityFiles: identityFiles}
-	return source.read(ctx, scratchDir(), stderr, func(r *archive.Reader) error {
+func (c *verifyCommand) verifyArchive(ctx context.Context, stdout, stderr io.Writer) error {
+	source := archiveSource{from: c.path, identityFiles: c.identityFiles}
+	return source.read(ctx, scratchDir(), stderr, func(ctx context.Context, r *archive.Reader) error {
 		fmt.Fprintf(stdout, "%s: a continuous backup\n", r.Target.Path(""))
-		return r.Verify(ctx, stdout)
+		if err := r.Verify(ctx, stdout); err != nil {
+			return err
+		}
+		age, ok := r.Age(c.started)
+		if !ok {
+			return errors.New("no moment of the archive can be restored")
+		}
+		fmt.Fprintln(stdout, "the archive ends", formatAge(age))
+		return c.checkAge("the archive ends", age)
 	})
 }
 
-func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Writer) error {
+func (c *verifyCommand) verifyBackup(ctx context.Context, r io.Reader, stdout io.Writer) error {
 	found, err := offline.VerifyBackupContext(ctx, r)
 	if found.Etcd != nil {
-		printEtcdSnapshot(stdout, path, found.Etcd)
+		printEtcdSnapshot(stdout, c.path, found.Etcd)
 	}
 	if found.ClusterID != 0 {
 		fmt.Fprintf(stdout, "%s: backup of cluster %x at index %d, %s; groups: %d, version: %s\n",
-			sourceName(path), found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
+			sourceName(c.path), found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
 		fmt.Fprintf(stdout, "nodes read: %d\n", found.Nodes)
 	}
 	if found.FlatUsed() {
@@ -119,7 +175,13 @@ func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Write
 	printUsers(stdout, "read", found.TreeUsers, found.FlatUsers, found.Unified)
 	printDetached(stdout, found.Etcd)
 	printNoQuorum(stdout, &found.Info)
-	return err
+	switch {
+	case err != nil:
+		return err
+	case found.Etcd != nil && c.maxAge > 0:
+		return fmt.Errorf("%w; a snapshot of etcd has no date", errHasNoAge)
+	}
+	return c.checkAge("the backup was made", c.started.Sub(found.Time))
 }
 
 func verifyDir(dir string, stdout, stderr io.Writer) error {

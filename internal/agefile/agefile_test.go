@@ -177,16 +177,16 @@ func TestFilesThatCannotBeDecrypted(t *testing.T) {
 		"no identity":         {file, nil, ErrNoIdentity},
 		"another identity":    {file, files(t, agePair().private), errWrongIdentity},
 		"a passphrase":        {encrypt(t, Recipients{passphrase}), identity, errPassphrase},
-		"cut in the header":   {file[:60], identity, errDamaged},
-		"cut after the nonce": {file[:payload], identity, errDamaged},
-		"cut after a chunk":   {file[:payload+64<<10+16], identity, errDamaged},
-		"cut at the end":      {file[:len(file)-1], identity, errDamaged},
-		"cut armor":           {[]byte(armored(file)[:100_000]), identity, errDamaged},
-		"altered MAC":         {altered(payload - 30), identity, errDamaged},
-		"altered first chunk": {altered(payload), identity, errDamaged},
-		"altered last chunk":  {altered(len(file) - 1), identity, errDamaged},
-		"something follows":   {append(slices.Clone(file), '\n'), identity, errDamaged},
-		"the writer failed":   {abandoned.Bytes(), identity, errDamaged},
+		"cut in the header":   {file[:60], identity, ErrDamaged},
+		"cut after the nonce": {file[:payload], identity, ErrDamaged},
+		"cut after a chunk":   {file[:payload+64<<10+16], identity, ErrDamaged},
+		"cut at the end":      {file[:len(file)-1], identity, ErrDamaged},
+		"cut armor":           {[]byte(armored(file)[:100_000]), identity, ErrDamaged},
+		"altered MAC":         {altered(payload - 30), identity, ErrDamaged},
+		"altered first chunk": {altered(payload), identity, ErrDamaged},
+		"altered last chunk":  {altered(len(file) - 1), identity, ErrDamaged},
+		"something follows":   {append(slices.Clone(file), '\n'), identity, ErrDamaged},
+		"the writer failed":   {abandoned.Bytes(), identity, ErrDamaged},
 	} {
 		if _, err := decrypt(bytes.NewReader(tt.file), tt.identities); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, err, tt.want)
@@ -198,7 +198,7 @@ func TestFilesThatCannotBeDecrypted(t *testing.T) {
 		}
 	}
 	// A caller that peeks at the first bytes would lose this error.
-	if _, _, err := Decrypt(bytes.NewReader(altered(payload)), identity); !errors.Is(err, errDamaged) {
+	if _, _, err := Decrypt(bytes.NewReader(altered(payload)), identity); !errors.Is(err, ErrDamaged) {
 		t.Errorf("before the first read: %v", err)
 	}
 }

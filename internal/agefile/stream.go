@@ -25,8 +25,8 @@ var (
 	ErrNoIdentity    = errors.New("the file is encrypted with age; name the file of its private key with --identity")
 	errWrongIdentity = errors.New("no --identity fits the file: it is encrypted to other keys, or its header was altered")
 	errPassphrase    = errors.New("the file is encrypted with a passphrase, not to a key; pipe it from age -d")
-	// errDamaged stands for both causes because a chunk that is cut fails its authentication like an altered one.
-	errDamaged = errors.New("the encrypted file is cut off or was altered")
+	// ErrDamaged stands for both causes because a chunk that is cut fails its authentication like an altered one.
+	ErrDamaged = errors.New("the encrypted file is cut off or was altered")
 )
 
 // Suffix returns what is added to the name of a file that Encrypt writes.
@@ -120,7 +120,7 @@ func (s *source) explain(err error) error {
 	case s.failure != nil:
 		return s.failure
 	case !ok:
-		return errDamaged
+		return ErrDamaged
 	case slices.Contains(mismatch.StanzaTypes, "scrypt"):
 		return errPassphrase
 	}

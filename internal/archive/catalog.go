@@ -2,10 +2,9 @@ package archive
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -27,50 +26,44 @@ func mergeSpans(spans []Span) (merged []Span) {
 	return merged
 }
 
+// listedPiece is the Name of a piece without its chain, in a third of the memory and without pointers.
+type listedPiece struct {
+	seq, progress      uint64
+	fromMilli, toMilli int64
+	behind, encrypted  bool
+}
+
+func (p listedPiece) from() time.Time { return time.UnixMilli(p.fromMilli).UTC() }
+func (p listedPiece) to() time.Time   { return time.UnixMilli(p.toMilli).UTC() }
+
 // chainFiles is the listing of one chain. It has at least one file.
 type chainFiles struct {
 	Chain
-	bases, pieces []Name         // by Seq
-	extent        Span           // of all files, usable or not
-	progress      uint64         // the highest of those files
-	history       int            // from 1 if the founding was set back, or else 0
-	bad           map[Name]error // the files that a replay has found unusable
+	bases    []Name        // by Seq
+	pieces   []listedPiece // likewise
+	unlisted []string      // the folders before pieces, sorted
+	extent   Span          // of all listed files, usable or not
+	progress uint64        // the highest of those files
+	history  int           // from 1 if the founding was set back, or else 0
+
+	badBases, badPieces map[uint64]error // the files that a replay has found unusable, by Seq
 }
 
-// readCatalog lists the chains below a folder, in the order in which a replay prefers them: by member, and
-// then the newest first. Members give an entry slightly different times, so all commands must choose alike.
-func readCatalog(ctx context.Context, t Target, folder string) ([]*chainFiles, error) {
-	names, err := Walk(ctx, t, folder)
-	chains := map[Chain]*chainFiles{}
-	for _, n := range names {
-		c := chains[n.Chain]
-		if c == nil {
-			c = &chainFiles{Chain: n.Chain, extent: Span{n.From, n.To}, bad: map[Name]error{}}
-			chains[n.Chain] = c
+func (c *chainFiles) nameOf(p listedPiece) Name {
+	return Name{Chain: c.Chain, Seq: p.seq, From: p.from(), To: p.to(), Progress: p.progress, Behind: p.behind, Encrypted: p.encrypted}
+}
+
+// summarize sets c.extent and c.progress. Neither time nor progress decreases within a chain.
+func (c *chainFiles) summarize() {
+	files := slices.Clone(c.bases)
+	if len(c.pieces) > 0 {
+		files = append(files, c.nameOf(c.pieces[0]), c.nameOf(c.pieces[len(c.pieces)-1]))
+	}
+	for i, n := range files {
+		if i == 0 || n.From.Before(c.extent.From) {
+			c.extent.From = n.From
 		}
-		c.add(n)
-	}
-	return slices.SortedFunc(maps.Values(chains), func(a, b *chainFiles) int {
-		return cmp.Or(cmp.Compare(a.Member, b.Member), cmp.Compare(b.Number, a.Number), cmp.Compare(a.Nonce, b.Nonce))
-	}), err
-}
-
-// add takes the files in the order of their paths.
-func (c *chainFiles) add(n Name) {
-	n.Chain = c.Chain // its own strings would keep each path in memory
-	list := &c.pieces
-	if n.Base {
-		list = &c.bases
-	}
-	if len(*list) > 0 && (*list)[len(*list)-1].Seq == n.Seq {
-		return // age -d has left a decrypted copy, which sorts first
-	}
-	*list, c.progress = append(*list, n), max(c.progress, n.Progress)
-	if n.From.Before(c.extent.From) {
-		c.extent.From = n.From
-	}
-	if n.To.After(c.extent.To) {
-		c.extent.To = n.To
+		c.extent.To, c.progress = laterOf(c.extent.To, n.To), max(c.progress, n.Progress)
 	}
 }
 
@@ -78,49 +71,58 @@ func (c *chainFiles) add(n Name) {
 type replayRun struct {
 	chain  *chainFiles
 	base   Name
-	pieces []Name
+	pieces []listedPiece
 	fault  error // why the run ends before its chain, or nil
 }
 
-// runs returns a run for each base, the newest first.
+// runs returns a run for each base whose pieces are listed, the newest first.
 func (c *chainFiles) runs() (runs []replayRun) {
 	for _, base := range slices.Backward(c.bases) {
-		runs = append(runs, c.runFrom(base))
+		if c.isListedFrom(base) {
+			runs = append(runs, c.runFrom(base))
+		}
 	}
 	return runs
 }
 
 func (c *chainFiles) runFrom(base Name) replayRun {
-	first, _ := slices.BinarySearchFunc(c.pieces, base.Seq, func(n Name, seq uint64) int { return cmp.Compare(n.Seq, seq) })
-	rest := c.pieces[first:]
-	run := replayRun{chain: c, base: base, fault: c.bad[base]}
-	last := c.bases[len(c.bases)-1].Seq // a base is saved after its piece
-	for i := 0; run.fault == nil && (i < len(rest) || base.Seq+uint64(i) <= last); i++ {
-		if seq := base.Seq + uint64(i); i == len(rest) || rest[i].Seq != seq {
-			run.fault = fmt.Errorf("%s%010d-*.piece: %w", c.pieceFolder(seq), seq, errMissing)
-		} else if run.fault = c.bad[rest[i]]; run.fault == nil {
-			run.pieces = rest[:i+1]
+	run := replayRun{chain: c, base: base, fault: c.badBases[base.Seq]}
+	if run.fault != nil {
+		return run
+	}
+	rest := c.pieces[sort.Search(len(c.pieces), func(i int) bool { return c.pieces[i].seq >= base.Seq }):]
+	whole := sort.Search(len(rest), func(i int) bool { return rest[i].seq != base.Seq+uint64(i) })
+	end := base.Seq + uint64(whole)
+	if whole < len(rest) || end <= c.bases[len(c.bases)-1].Seq { // a base is saved after its piece
+		run.fault = fmt.Errorf("%s%010d-*.piece: %w", c.pieceFolder(end), end, errMissing)
+	}
+	for seq, err := range c.badPieces {
+		if base.Seq <= seq && seq < end {
+			end, run.fault = seq, err
 		}
 	}
+	run.pieces = rest[:end-base.Seq]
 	return run
+}
+
+// upTo returns the first piece, and all others with records up to t.
+func (run replayRun) upTo(t time.Time) []listedPiece {
+	return run.pieces[:sort.Search(len(run.pieces), func(i int) bool { return i > 0 && !run.pieces[i].from().Before(t) })]
 }
 
 // reaches reports whether the run has all records of its chain up to t, and its base no later ones.
 func (run replayRun) reaches(t time.Time) bool {
-	return len(run.pieces) > 0 && Span{run.base.To, run.pieces[len(run.pieces)-1].To}.has(t)
+	return len(run.pieces) > 0 && Span{run.base.To, run.pieces[len(run.pieces)-1].to()}.has(t)
 }
 
 // spans returns the moments at which the run shows the state of the cluster.
 func (run replayRun) spans() (spans []Span) {
+	from := run.base.To
 	for i, p := range run.pieces {
-		switch {
-		case p.Behind:
-		case i == 0:
-			spans = append(spans, Span{p.To, p.To})
-		case run.pieces[i-1].Behind:
-			spans = append(spans, Span{p.From, p.To})
-		default:
-			spans[len(spans)-1].To = p.To
+		if p.behind {
+			from = p.to()
+		} else if i+1 == len(run.pieces) || run.pieces[i+1].behind {
+			spans = append(spans, Span{from, p.to()})
 		}
 	}
 	return spans
@@ -168,7 +170,7 @@ func (f founding) choices() []runSpan {
 	return append(settled, all...)
 }
 
-// chainTip is the newest chain of a member, and the last moment at which the member was not behind.
+// chainTip is the furthest chain of a member, and the last moment at which the member was not behind.
 type chainTip struct {
 	*chainFiles
 	current time.Time
@@ -178,8 +180,7 @@ type chainTip struct {
 // wrong, and a member that is cut off goes on saving pieces.
 func (f founding) tips() (tips []chainTip) {
 	for _, c := range f {
-		// Clones of a member can have chains of one number.
-		if last := len(tips) - 1; last < 0 || tips[last].Member != c.Member || tips[last].Number == c.Number {
+		if last := len(tips) - 1; last < 0 || tips[last].Member != c.Member {
 			tips = append(tips, chainTip{chainFiles: c})
 		}
 		if tip := &tips[len(tips)-1]; tip.current.IsZero() {
@@ -194,12 +195,12 @@ func (f founding) tips() (tips []chainTip) {
 
 // lastCurrent returns the end of the last piece that is not known to be behind, or the zero time.
 func (c *chainFiles) lastCurrent() time.Time {
-	if len(c.pieces) == 0 || c.pieces[len(c.pieces)-1].To.Before(c.extent.To) {
+	if len(c.pieces) == 0 || c.pieces[len(c.pieces)-1].to().Before(c.extent.To) {
 		return c.extent.To // of a base whose piece is missing
 	}
 	for _, p := range slices.Backward(c.pieces) {
-		if !p.Behind {
-			return p.To
+		if !p.behind {
+			return p.to()
 		}
 	}
 	return time.Time{}

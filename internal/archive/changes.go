@@ -26,6 +26,9 @@ type Change struct {
 // Each moment is read from the chain that Replay takes for it. So a replay to just before a change lacks the change.
 func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit func(Change)) error {
 	f, err := r.chooseFounding(within)
+	if err == nil {
+		err = r.listSince(ctx, f, within.From)
+	}
 	if err != nil {
 		return err
 	}
@@ -57,6 +60,9 @@ func (r *Reader) Changes(ctx context.Context, within Span, prefix string, visit 
 			}
 			lost = append(lost, slices.DeleteFunc(f.runs(), func(run replayRun) bool { return run.base.To.After(last) || run.chain.extent.To.Before(at) })...)
 		} else if err := r.play(ctx, *run, last, apply, nil); errors.Is(err, errBadFile) {
+			if err := r.listAll(ctx, f); err != nil {
+				return err
+			}
 			continue
 		} else if err != nil {
 			return err
@@ -100,7 +106,7 @@ func (f founding) leg(at, end time.Time) (*replayRun, time.Time) {
 	}
 	for _, run := range f.runs() { // pieces that are behind serve where no member has better ones
 		if chosen.run == nil && run.reaches(at) {
-			chosen = runSpan{Span{at, run.pieces[len(run.pieces)-1].To}, &run}
+			chosen = runSpan{Span{at, run.pieces[len(run.pieces)-1].to()}, &run}
 		}
 	}
 	if chosen.run != nil && chosen.To.Before(end) {

@@ -45,7 +45,7 @@ func (f founding) splitAtSetBacks() []founding {
 	}
 	var before, after founding
 	for _, c := range f {
-		if c.endsBefore(first) {
+		if c.precedes(first) {
 			before = append(before, c)
 		} else {
 			after = append(after, c)
@@ -54,10 +54,18 @@ func (f founding) splitAtSetBacks() []founding {
 	return append(before.splitAtSetBacks(), after.splitAtSetBacks()...)
 }
 
-// wasSetBack reports whether c begins without changes that the previous chain of its member has.
+// wasSetBack reports whether c begins without changes that an earlier chain of its member has.
+//
+// Two chains that cover the same progress prove it. If c lies wholly below the earlier chain, a wrong clock looks the same.
+// A lower Number then speaks for the clock's fault, and outOfOrder warns. Numbers prove nothing more, because they
+// begin again in an emptied target, and a copy may hold the chains from before and after.
 func (f founding) wasSetBack(c *chainFiles) bool {
-	previous := slices.IndexFunc(f, func(p *chainFiles) bool { return p.Member == c.Member && p.Number < c.Number && len(p.bases) > 0 })
-	return previous >= 0 && len(c.bases) > 0 && c.bases[0].Progress < f[previous].progress
+	return len(c.bases) > 0 && slices.ContainsFunc(f, func(p *chainFiles) bool {
+		if p.Member != c.Member || len(p.bases) == 0 || !p.precedes(c) || c.bases[0].Progress >= p.progress {
+			return false
+		}
+		return c.progress > p.bases[0].Progress || c.Number >= p.Number
+	})
 }
 
 // outOfOrder returns two chains of which the later has less progress, or nil. Between different members, the names of
@@ -73,10 +81,10 @@ func (f founding) outOfOrder() (earlier, later *chainFiles) {
 	return nil, nil
 }
 
-// endsBefore trusts clocks only between different members.
-func (c *chainFiles) endsBefore(other *chainFiles) bool {
+// precedes reports whether c is the earlier chain. A member writes one chain at a time, even if their times overlap.
+func (c *chainFiles) precedes(other *chainFiles) bool {
 	if c.Member == other.Member {
-		return c.Number < other.Number
+		return c.extent.From.Before(other.extent.From)
 	}
 	return c.extent.To.Before(other.extent.From)
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/witan-kv/witan/internal/agefile"
@@ -32,7 +33,7 @@ type State interface {
 }
 
 // Reader replays the archive in a target, which it never changes. Set Target and Load, and call Open.
-// It is not safe for concurrent use.
+// Only Activity is safe for concurrent use.
 type Reader struct {
 	Target     Target
 	Load       func(ctx context.Context, base Name, content io.Reader) (State, error)
@@ -40,21 +41,33 @@ type Reader struct {
 	Founding   string         // the beginning of CLUSTER_FOUNDING or of FOUNDING; "" selects all
 	Zone       *time.Location // of the times in messages; nil means UTC
 	Warn       func(string)   // may be nil
+	LookAhead  time.Duration  // see Replayed.Next
 
 	foundings []founding
+	activity  atomic.Value // a string
 }
 
-// Open lists the archive. The Reader does not see the files that a member adds later.
+// Activity says what the Reader is doing, and how far it is.
+func (r *Reader) Activity() string {
+	text, _ := r.activity.Load().(string)
+	return text
+}
+
+func (r *Reader) setActivity(format string, args ...any) {
+	r.activity.Store(fmt.Sprintf(format, args...))
+}
+
+// Open lists the end of each chain. The Reader does not see the files that a member adds later.
 func (r *Reader) Open(ctx context.Context) error {
-	chains, err := readCatalog(ctx, r.Target, Root)
+	chains, err := r.readCatalog(ctx)
 	if err == nil && slices.ContainsFunc(founding(chains).runs(), func(run replayRun) bool { return run.fault != nil }) {
-		chains, err = readCatalog(ctx, r.Target, Root) // a listing is not atomic, and a member may be adding or removing files
+		chains, err = r.readCatalog(ctx) // a listing is not atomic, and a member may be adding or removing files
 	}
 	if err != nil {
 		return err
 	}
 	if len(chains) == 0 {
-		return fmt.Errorf("found no archive in %s; name the --backup-dir or --backup-to of a member with --backup-continuous", r.Target.Path(Root))
+		return fmt.Errorf("found no archive in %s; name the --backup-dir or --backup-to of a member with --backup-continuous, or a copy of its folder %s", r.Target.Path(""), Root)
 	}
 	all := splitFoundings(chains)
 	r.foundings = slices.DeleteFunc(slices.Clone(all), func(f founding) bool {
@@ -72,7 +85,7 @@ func (r *Reader) Open(ctx context.Context) error {
 	return nil
 }
 
-// Spans returns the moments that can be restored, unless a file that was not read yet is damaged.
+// Spans returns the listed moments that can be restored, unless a file that was not read yet is damaged.
 func (r *Reader) Spans() (spans []Span) {
 	for _, f := range r.foundings {
 		spans = append(spans, f.spans()...)
@@ -107,7 +120,7 @@ func (r *Reader) listFoundings(all []founding) string {
 	var b strings.Builder
 	for _, f := range all {
 		extent := f.extent()
-		if spans := f.spans(); len(spans) > 0 { // the first piece begins before its base
+		if spans := f.spans(); len(spans) > 0 && f.isListed() { // the first piece begins before its base
 			extent.From = spans[0].From
 		}
 		fmt.Fprintf(&b, "\n  --founding %s   %s, saved by %q", f.id(), r.formatSpan(extent), f.members())
@@ -115,7 +128,7 @@ func (r *Reader) listFoundings(all []founding) string {
 	return b.String()
 }
 
-// faults describes why runs end early, once for each file. With a file it names the last moment before it.
+// faults describes why runs end early, once for each file. With a lost file it names the last moment before it.
 func (r *Reader) faults(runs []replayRun) (faults []error) {
 	position := map[string]int{}
 	for _, run := range runs {
@@ -127,7 +140,7 @@ func (r *Reader) faults(runs []replayRun) (faults []error) {
 			i, faults = len(faults), append(faults, run.fault)
 			position[run.fault.Error()] = i
 		}
-		if spans := run.spans(); len(spans) > 0 {
+		if spans := run.spans(); len(spans) > 0 && isLost(run.fault) {
 			faults[i] = fmt.Errorf("%w; the last moment before it is %s", run.fault, r.format(spans[len(spans)-1].To))
 		}
 	}
@@ -138,6 +151,8 @@ func (r *Reader) faults(runs []replayRun) (faults []error) {
 func (r *Reader) unavailable(f founding, at time.Time) error {
 	spans := f.spans()
 	switch next := slices.IndexFunc(spans, func(s Span) bool { return s.From.After(at) }); {
+	case slices.ContainsFunc(f.runs(), func(run replayRun) bool { return run.fault != nil && !isLost(run.fault) }):
+		return errNotRead
 	case len(spans) == 0:
 		return errors.New("no moment of the archive can be restored")
 	case at.Equal(Latest):

@@ -8,8 +8,11 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/witan-kv/witan/internal/archive/archivetest"
@@ -55,7 +58,7 @@ func loadCounter(_ context.Context, base Name, r io.Reader) (State, error) {
 func drawChain(t *testing.T, target Target, drawing string) {
 	t.Helper()
 	head, pieces, _ := strings.Cut(drawing, "|")
-	n := Name{Chain: Chain{ClusterID: 0xc}}
+	n := Name{Chain: Chain{ClusterID: 0xc, Nonce: uint64(len(pieces))}}
 	if _, err := fmt.Sscan(head, &n.Member, &n.Founding, &n.Number); err != nil {
 		t.Fatal(err)
 	}
@@ -127,6 +130,11 @@ func readDrawn(t *testing.T, target Target, command string) string {
 	return regexp.MustCompile(`1970-01-01T00:00:0?(\d+)Z`).ReplaceAllString(strings.Join(strings.Fields(out.String()), " "), "@$1")
 }
 
+// matchesDots reports whether got equals want, in which … stands for any text.
+func matchesDots(want, got string) bool {
+	return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") + "$").MatchString(got)
+}
+
 func TestReaderChoosesFiles(t *testing.T) {
 	for _, c := range []struct{ chains, command, want string }{
 		{"a f 1|B..B..", "at 15", "a:4-15"},
@@ -141,7 +149,7 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B._..", "at latest", "FAILED …0003-*.piece: the file is missing; the last moment before it is @8 …--at @8"},
 		{"a f 1|B.x", "at latest", "FAILED …--at @8"},
 		{"a f 1|B.?", "at latest", "FAILED …missing…--at @8"},
-		{"a f 1|B.n", "at latest", "FAILED …witan-archive/9…or a later one…"},
+		{"a f 1|B.n", "at latest", "FAILED …witan-archive/9…or a later one…the same moment again"},
 		{"a f 1|B._B.", "at latest", "[…missing…] a:16-20"},
 		{"a f 1|B..b.", "at 18", "[….base: the file is damaged…] a:4-18"},
 		{"a f 1|b.", "at latest", "FAILED …no moment…"},
@@ -171,6 +179,17 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several histories…"},
 		{"a f 1|Bx.,b e 1|B..", "at 8 f", "FAILED …damaged…"},
 		{"a f 1|B..", "at 8 d", `FAILED the archive has no founding "d"…`},
+
+		// A copy has the chains from before and after the target was emptied.
+		{"a f 1|B.,a f 2|  B.,a f 1|    B.", "at latest", "a:20-24"},
+		{"a f 7|B.,a f 1|  B.", "at latest", "a:12-16"},
+		{"a f 1|B.,a f 1|  B.,a f 2|    B.", "at 6", "a:4-6"},
+		{"a f 7|B.,a f 1|   Bx", "at latest", "FAILED …damaged…--at @16"},
+		{"a f 7|B.....,a f 1|>>>>>>>B.", "at latest c_f.02", "a:32-36"},
+
+		// The later chain lies wholly below the earlier one: after a wrong clock, and after a set-back.
+		{"a f 1|>>>>>>>>B.,a f 2|  B.", "at latest", "[…a clock was wrong…] a:12-16"},
+		{"a f 2|>>>>>>>>B.,a f 1|  B.", "at latest", "FAILED …several histories…"},
 
 		// The cluster was set back to a snapshot of its disks, and has used the same indexes again.
 		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest", "FAILED …--founding c_f.01 @4 to @24…--founding c_f.02 @32 to @36…"},
@@ -203,8 +222,7 @@ func TestReaderChoosesFiles(t *testing.T) {
 		for chain := range strings.SplitSeq(c.chains, ",") {
 			drawChain(t, target, chain)
 		}
-		want := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(c.want), "…", ".*") + "$")
-		if got := readDrawn(t, target, c.command); !want.MatchString(got) {
+		if got := readDrawn(t, target, c.command); !matchesDots(c.want, got) {
 			t.Errorf("%s: %s\n got %s\nwant %s", c.chains, c.command, got, c.want)
 		}
 	}
@@ -218,7 +236,7 @@ func TestVerifyWhileRetentionRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := r.foundings[0][0]
-	err := errors.Join(target.Remove(t.Context(), c.bases[0].String()), target.Remove(t.Context(), c.pieces[0].String()), r.Verify(t.Context(), io.Discard))
+	err := errors.Join(target.Remove(t.Context(), c.bases[0].String()), target.Remove(t.Context(), c.nameOf(c.pieces[0]).String()), r.Verify(t.Context(), io.Discard))
 	if spans := r.Spans(); err != nil || len(spans) != 1 || spans[0].From.Unix() != 16 {
 		t.Errorf("%v, %v", spans, err)
 	}
@@ -230,5 +248,92 @@ func TestFullScratchDiskIsNoDamage(t *testing.T) {
 	r := Reader{Target: target, Load: func(context.Context, Name, io.Reader) (State, error) { return nil, syscall.ENOSPC }}
 	if err := errors.Join(r.Open(t.Context()), r.Verify(t.Context(), io.Discard)); !errors.Is(err, syscall.ENOSPC) || len(r.Spans()) != 1 {
 		t.Errorf("%v, %v", r.Spans(), err)
+	}
+}
+
+// brokenDownloads cuts the transfer of the third piece of member a.
+type brokenDownloads struct{ Target }
+
+func (b brokenDownloads) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	if n, _ := ParseName(name); n.Member == "a" && n.Seq == 3 {
+		return io.NopCloser(iotest.ErrReader(io.ErrUnexpectedEOF)), nil
+	}
+	return b.Target.Get(ctx, name)
+}
+
+func TestFailedDownloadLeadsToNoEarlierMoment(t *testing.T) {
+	target := new(archivetest.Target)
+	drawChain(t, target, "a f 1|B...")
+	for _, command := range []string{"at latest", "at 14", "verify", "changes"} {
+		if _, failure, _ := strings.Cut(readDrawn(t, brokenDownloads{target}, command), "FAILED"); !strings.Contains(failure, "EOF") || strings.Contains(failure, "@") {
+			t.Errorf("%s: %s", command, failure)
+		}
+	}
+	drawChain(t, target, "b f 1|B...")
+	if got := readDrawn(t, brokenDownloads{target}, "at 14"); !matchesDots("[…EOF]… b:4-14", got) {
+		t.Errorf("with a second member: %s", got)
+	}
+	var down atomic.Bool
+	target.SetFault(func(_ context.Context, name string) error {
+		if down.CompareAndSwap(false, strings.HasSuffix(name, ".base")) {
+			return nil
+		}
+		return errors.New("503")
+	})
+	if got := readDrawn(t, target, "at latest"); got != "FAILED 503 "+errNotRead.Error() {
+		t.Errorf("in an outage: %s", got)
+	}
+}
+
+func TestLongArchive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const latency = 30 * time.Millisecond
+		target, folder := new(archivetest.Target), strings.Repeat(".", piecesPerFolder-1)
+		drawChain(t, target, "a f 1|B"+folder+"b"+folder+"B"+folder[:30])
+		var listings atomic.Int64
+		target.SetFault(func(_ context.Context, name string) error {
+			if strings.HasSuffix(name, "/0000000/") {
+				listings.Add(1)
+			}
+			time.Sleep(latency)
+			return nil
+		})
+		for _, c := range []struct {
+			command, want string
+			listings      int64 // of the oldest folder
+		}{
+			{"at latest", "a:8004-8124", 0},
+			{"changes 8100 8101", "a8100 a8101", 0},
+			{"at 3999", "a:4-3999", 1},
+			{"at 4100", "[…damaged…] a:4-4100", 1},
+			{"changes 4100 4101", "a4100 a4101 […damaged…]", 1},
+			{"at 9000", "FAILED …which has @4 to …", 1},
+			{"verify", "…pieces: 2031 can be restored: @4 to …", 1},
+		} {
+			start := time.Now()
+			got := readDrawn(t, target, c.command)
+			if n, trips := listings.Swap(0), int(time.Since(start)/latency); !matchesDots(c.want, got) || n != c.listings || trips > 60 {
+				t.Errorf("%s: %d listings, %d round trips: %s", c.command, n, trips, got)
+			}
+		}
+	})
+}
+
+func TestAgeOfArchive(t *testing.T) {
+	for chains, want := range map[string]time.Duration{
+		"a f 1|B.,b f 1|B...":         24 * time.Second,
+		"a f 1|B.,a e 1|   B":         24 * time.Second,
+		"a f 1|B.~~~":                 32 * time.Second,
+		"a f 1|B.,a f 2|  ....":       32 * time.Second,
+		"a f 1|>>>>>>>>B.,a f 2|  B.": 24 * time.Second,
+	} {
+		r := Reader{Target: new(archivetest.Target)}
+		for chain := range strings.SplitSeq(chains, ",") {
+			drawChain(t, r.Target, chain)
+		}
+		err := r.Open(t.Context())
+		if got, _ := r.Age(time.Unix(40, 0)); got != want || err != nil {
+			t.Errorf("%s: %v, %v", chains, got, err)
+		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 // their pieces at different times.
 const tipSlack = 5 * time.Second
 
+// lookAheadTimeout limits how long the search for Replayed.Next waits for the target.
+const lookAheadTimeout = 3 * time.Second
+
 // Replayed is the result of Reader.Replay.
 type Replayed struct {
 	Chain
@@ -21,6 +24,7 @@ type Replayed struct {
 	Entries  int       // the records that were read after the base
 	Index    uint64    // of v2
 	Revision int64     // of v3
+	Next     *Change   // the first change within Reader.LookAhead after At, unless At is the exact time of a record
 }
 
 // Replay writes a backup of the cluster as it was at a moment, or at Latest. If a file is unusable, it tries older
@@ -30,14 +34,23 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 	if err != nil {
 		return Replayed{}, err
 	}
-	for {
+	// Older bases matter only after a failure.
+	for since := at; ; since = (time.Time{}) {
+		if err := r.listSince(ctx, f, since); err != nil {
+			return Replayed{}, err
+		}
 		plan, ok := r.plan(f, at)
+		if !ok && !f.isListed() {
+			continue
+		}
 		if !ok {
 			return Replayed{}, errors.Join(append(plan.faults, r.unavailable(f, at))...)
 		}
 		result := Replayed{Chain: plan.run.base.Chain, History: f.id(), At: plan.at}
+		exact := false
 		err := r.play(ctx, plan.run, plan.at, func(s State, record *Record) error {
 			result.Entries++
+			exact = record.Time.Equal(at)
 			return s.Apply(record, "", nil)
 		}, func(s State) error {
 			r.warnOfPlan(&plan)
@@ -45,12 +58,35 @@ func (r *Reader) Replay(ctx context.Context, at time.Time, w io.Writer) (Replaye
 				r.warnOfClocks(f, &plan)
 			}
 			result.Index, result.Revision = s.Position()
-			return s.WriteBackup(ctx, w, plan.at)
+			r.setActivity("writing the result")
+			err := s.WriteBackup(ctx, w, plan.at)
+			if err == nil && r.LookAhead > 0 && !exact {
+				result.Next = r.nextChange(ctx, s, &plan)
+			}
+			return err
 		})
 		if !errors.Is(err, errBadFile) {
 			return result, err
 		}
 	}
+}
+
+// nextChange replays s further, up to its first change within r.LookAhead. That is only for a remark, so it ignores failures.
+func (r *Reader) nextChange(ctx context.Context, s State, p *replayPlan) (next *Change) {
+	ctx, cancel := context.WithTimeout(ctx, lookAheadTimeout)
+	defer cancel()
+	until := p.at.Add(r.LookAhead)
+	_, _ = r.eachRecord(ctx, p.run.chain, p.run.upTo(until)[len(p.run.upTo(p.at))-1:], func(record *Record) error {
+		if next != nil || !record.Time.After(p.at) || record.Time.After(until) {
+			return nil
+		}
+		return s.Apply(record, "", func(c Change) {
+			if c.Time = record.Time; next == nil {
+				next = &c
+			}
+		})
+	})
+	return next
 }
 
 // replayPlan says how to reach a moment.
@@ -80,7 +116,7 @@ func (r *Reader) plan(f founding, at time.Time) (_ replayPlan, ok bool) {
 		}
 	}
 	// That holds too if the member was behind at that moment, and has saved more pieces since.
-	if hasLatest && at.After(latest.run.chain.lastCurrent()) && slices.ContainsFunc(latest.run.pieces, func(n Name) bool { return n.To.Equal(at) }) {
+	if hasLatest && at.After(latest.run.chain.lastCurrent()) && slices.ContainsFunc(latest.run.pieces, func(n listedPiece) bool { return n.to().Equal(at) }) {
 		latest.at = at
 		return latest, true
 	}
@@ -127,10 +163,10 @@ func (r *Reader) warnOfPlan(p *replayPlan) {
 // writer cannot tell whose clock is wrong, and neither can a reader.
 func (r *Reader) warnOfClocks(f founding, p *replayPlan) {
 	const slack = MaxLag + 2*clockTolerance
-	i := slices.IndexFunc(p.run.pieces, func(n Name) bool { return !n.To.Before(p.at) })
-	least, most := p.run.pieces[max(i-1, 0)].Progress, p.run.pieces[i].Progress
-	contradicts := func(n Name) bool {
-		return n.Progress > most && p.at.Sub(n.To) > slack || n.Progress < least && n.To.Sub(p.at) > slack && !n.Behind
+	i := slices.IndexFunc(p.run.pieces, func(n listedPiece) bool { return !n.to().Before(p.at) })
+	least, most := p.run.pieces[max(i-1, 0)].progress, p.run.pieces[i].progress
+	contradicts := func(n listedPiece) bool {
+		return n.progress > most && p.at.Sub(n.to()) > slack || n.progress < least && n.to().Sub(p.at) > slack && !n.behind
 	}
 	for _, c := range f {
 		if !p.behind && slices.ContainsFunc(c.pieces, contradicts) {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
-	"github.com/witan-kv/witan/internal/archive"
 )
 
 // suggestedBackups is how many backups the error lists when an S3 URL names only a prefix.
@@ -41,32 +39,6 @@ func Open(ctx context.Context, from string, identityFiles ...string) (io.ReadClo
 		return raw, nil
 	}
 	return stream{content, raw, wasEncrypted}, nil
-}
-
-// ArchiveTarget returns the directory or the S3 prefix from, for reading.
-func ArchiveTarget(from string) (archive.Target, error) {
-	if s3.IsURL(from) {
-		return s3.Parse(from)
-	}
-	info, err := os.Stat(from)
-	if err == nil && !info.IsDir() {
-		err = fmt.Errorf("%s is a file; an archive is the --backup-dir or --backup-to of a member with --backup-continuous", from)
-	}
-	// Users also name the folder of the archive itself.
-	if _, inside := os.Stat(filepath.Join(from, archive.Root)); inside != nil && filepath.Base(from)+"/" == archive.Root {
-		from = filepath.Dir(filepath.Clean(from))
-	}
-	return Dir{Root: from}, err
-}
-
-// HasArchive reports whether from is a directory or an S3 prefix with the folder of an archive.
-func HasArchive(ctx context.Context, from string) bool {
-	target, err := ArchiveTarget(from)
-	if err != nil {
-		return false
-	}
-	names, err := target.List(ctx, archive.Root)
-	return len(names) > 0 || errors.Is(err, fs.ErrPermission) // reading it then names the cause
 }
 
 // stream is a backup that can be read only once.

@@ -4,10 +4,12 @@ import (
 	"io"
 	"os"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/archive"
 )
 
 // A plain file must stay an *os.File, or a snapshot of etcd is copied before it is read.
@@ -36,6 +38,28 @@ func TestOpen(t *testing.T) {
 		}
 		if err := r.Close(); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestNewerThan(t *testing.T) {
+	got := archive.Replayed{Chain: archive.Chain{Member: "a", ClusterID: 0xc, Founding: "f"}, At: time.Unix(100, 0), Index: 5, Revision: 5}
+	for _, c := range []struct {
+		prefix, founding string
+		index            uint64
+		revision, second int64
+		newer, same      bool
+	}{
+		{"a-c-", "f", 5, 5, 200, false, false},
+		{"a-c-", "f", 6, 5, 50, true, true},
+		{"b-1-c-", "f", 5, 6, 200, true, true},
+		{"a-d-", "e", 1, 1, 200, true, false},
+		{"a-c-", "e", 9, 9, 50, false, false},
+		{"b-d-", "e", 9, 9, 200, false, false},
+	} {
+		b := newStored(c.prefix, c.index, c.revision, time.Unix(c.second, 0)).withFounding(c.founding)
+		if name, same := NewerThan(&got, []string{archive.Root, b.name}); (name == b.name) != c.newer || same != c.same {
+			t.Errorf("%s: %q, %t", b.name, name, same)
 		}
 	}
 }

@@ -14,14 +14,8 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-const (
-	// stallTimeout is how long a download waits for the next byte before it connects again.
-	stallTimeout = 15 * time.Second
-	// resumeTimeout is how long it goes on connecting without getting a byte.
-	resumeTimeout = time.Minute
-	// resumePause separates two attempts that bring nothing.
-	resumePause = time.Second
-)
+// stallTimeout is how long a download waits for the next byte before it connects again.
+const stallTimeout = 15 * time.Second
 
 var (
 	errStalled  error = noProgressError(stallTimeout)
@@ -37,11 +31,7 @@ func (l *Location) Open(ctx context.Context) (io.ReadCloser, error) {
 		return nil, l.wrap("download", fs.ErrNotExist)
 	}
 	d := &download{ctx: ctx, from: l}
-	start := time.Now()
-	err := d.connect()
-	for errors.Is(err, errStalled) && time.Since(start) < resumeTimeout {
-		err = d.connect()
-	}
+	err := l.retry(ctx, d.connect)
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		err = fs.ErrNotExist
 	}
@@ -72,7 +62,7 @@ type download struct {
 }
 
 func (d *download) Read(p []byte) (int, error) {
-	for start, pause := time.Now(), time.Duration(0); ; pause = resumePause {
+	for start, pause := time.Now(), time.Duration(0); ; pause = retryPause {
 		n, err := d.readOnce(p)
 		d.offset += int64(n)
 		if err == nil {
@@ -84,7 +74,7 @@ func (d *download) Read(p []byte) (int, error) {
 			return n, nil // the next call connects again, or reports the end
 		case d.offset == d.object.Size:
 			return 0, io.EOF
-		case d.ctx.Err() != nil, isPermanent(err), time.Since(start) >= resumeTimeout:
+		case d.ctx.Err() != nil, isPermanent(err), time.Since(start) >= retryTimeout:
 			return 0, d.from.wrap("download", fmt.Errorf("the transfer broke after %d bytes and could not be resumed, which says nothing about the backup: %s",
 				d.offset, cmp.Or(context.Cause(d.ctx), err).Error()))
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func readAll(t *testing.T, l *Location) ([]byte, error) {
-	r, err := l.Open(t.Context())
+	r, err := l.Open(WithRetries(t.Context(), func(string) {}))
 	if err != nil {
 		return nil, err
 	}
@@ -30,6 +30,9 @@ func misbehave(s *fakeStore, fault string, w http.ResponseWriter, r *http.Reques
 		return
 	case "down":
 		panic(http.ErrAbortHandler)
+	case "busy":
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
 	case "denied":
 		w.WriteHeader(http.StatusForbidden)
 		return
@@ -118,4 +121,47 @@ func TestSlowReaderIsNoStall(t *testing.T) {
 			t.Errorf("%d bytes, %v; or it has connected again", n, err)
 		}
 	})
+}
+
+func TestCommandsOutlastAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		fault        string
+		outage, most time.Duration
+		works        bool
+	}{
+		{"busy", 55 * time.Second, time.Minute, true},
+		{"down", 55 * time.Second, time.Minute, true},
+		{"silent", 40 * time.Second, time.Minute, true},
+		{"busy", time.Hour, 70 * time.Second, false},
+		{"denied", time.Hour, 0, false},
+	} {
+		for _, listing := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				s, start, warnings := newStore(t), time.Now(), 0
+				save(t, s.location(t, "s3://bucket"), "a", 10)
+				s.setIntercept(func(w http.ResponseWriter, r *http.Request) bool {
+					out := time.Since(start) < c.outage
+					if out {
+						misbehave(s, c.fault, w, r)
+					}
+					return out
+				})
+				ctx, l := WithRetries(t.Context(), func(string) { warnings++ }), s.location(t, "s3://bucket")
+				request := func() error {
+					if listing {
+						_, err := l.List(ctx, "")
+						return err
+					}
+					r, err := l.Get(ctx, "a")
+					if err != nil {
+						return err
+					}
+					return r.Close()
+				}
+				if err := errors.Join(request(), request()); (err == nil) != c.works || time.Since(start) > c.most || (warnings == 1) != (c.most > 0) {
+					t.Errorf("%s for %v, listing %t: %d warnings, and after %v: %v", c.fault, c.outage, listing, warnings, time.Since(start), err)
+				}
+			})
+		}
+	}
 }

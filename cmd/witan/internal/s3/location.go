@@ -39,6 +39,7 @@ func Parse(text string) (*Location, error) {
 	if err != nil {
 		return nil, err
 	}
+	transport.MaxIdleConnsPerHost = transport.MaxIdleConns // a replay downloads many pieces at once
 	return parse(text, transport)
 }
 

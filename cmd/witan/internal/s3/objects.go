@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -8,7 +9,10 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// requestTimeout is how long a listing, a removal or one part of an upload may take.
+// pageTimeout is how long a page of a listing may take. It leaves time for a second attempt within retryTimeout.
+const pageTimeout = 45 * time.Second
+
+// requestTimeout is how long a removal or one part of an upload may take.
 const requestTimeout = 5 * time.Minute
 
 func withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -16,17 +20,27 @@ func withRequestTimeout(ctx context.Context) (context.Context, context.CancelFun
 }
 
 // List returns the names of the objects and folders below l that begin with prefix. It enters no further folder.
-func (l *Location) List(ctx context.Context, prefix string) ([]string, error) {
-	ctx, cancel := withRequestTimeout(ctx)
-	defer cancel()
-	var names []string
-	for o := range l.client.ListObjectsIter(ctx, l.bucket, minio.ListObjectsOptions{Prefix: l.key(prefix)}) {
+func (l *Location) List(ctx context.Context, prefix string) (names []string, err error) {
+	err = l.retry(ctx, func() (err error) {
+		names, err = l.listOnce(ctx, prefix)
+		return err
+	})
+	return names, l.wrap("list", err)
+}
+
+func (l *Location) listOnce(ctx context.Context, prefix string) (names []string, _ error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stall := time.AfterFunc(pageTimeout, func() { cancel(noProgressError(pageTimeout)) })
+	defer stall.Stop()
+	for o := range l.client.ListObjectsIter(ctx, l.bucket, minio.ListObjectsOptions{Prefix: l.key(prefix), FetchOwner: new(false)}) {
 		if o.Err != nil {
-			return nil, l.wrap("list", o.Err)
+			return nil, cmp.Or(context.Cause(ctx), o.Err)
 		}
+		stall.Reset(pageTimeout)
 		names = append(names, strings.TrimPrefix(o.Key, l.key("")))
 	}
-	return names, l.wrap("list", context.Cause(ctx))
+	return names, context.Cause(ctx)
 }
 
 // Remove deletes the object with the given name below l.
