@@ -43,7 +43,7 @@ func archiveWorkloads() (list []workload) {
 		list = append(list, row("base", "a member starts and saves its base", measureBase),
 			row("replay", "witan replay", measureReplay), row("restore", "witan restore", measureArchiveRestore))
 	}
-	return list
+	return append(list, longArchiveWorkloads()...)
 }
 
 func (t *target) archiveDir() string { return filepath.Join(t.dir, "backups") }
@@ -136,7 +136,7 @@ func measureHistory(api string) measurement {
 		if err != nil {
 			return s, err
 		}
-		if s, err = t.replay(ctx, u.keys); err == nil {
+		if s, err = t.replay(ctx, t.archiveDir(), u.keys); err == nil {
 			s.Speed = float64(u.keys) / historyRate / s.Seconds
 		}
 		return s, err
@@ -164,17 +164,17 @@ func measureReplay(ctx context.Context, t *target, u turn) (sample, error) {
 	if err != nil {
 		return sample{}, err
 	}
-	return t.replay(ctx, u.keys+u.keys/10)
+	return t.replay(ctx, t.archiveDir(), u.keys+u.keys/10)
 }
 
 // replay measures witan replay, and checks that the result has so many writes. It first stops the member, which
 // then saves its last piece.
-func (t *target) replay(ctx context.Context, writes int) (s sample, err error) {
+func (t *target) replay(ctx context.Context, from string, writes int) (s sample, err error) {
 	if err := t.Members[0].Stop(); err != nil {
 		return s, err
 	}
 	file := filepath.Join(t.dir, "replayed.wbk")
-	if s.task, err = t.observeCommand(ctx, "replay", "--from", t.archiveDir(), "--at", "latest", "--to", file); err != nil {
+	if s.task, err = t.observeCommand(ctx, "replay", "--from", from, "--at", "latest", "--to", file); err != nil {
 		return s, err
 	}
 	return s, errors.Join(checkWrites(file, writes), os.Remove(file))

@@ -13,6 +13,7 @@ import (
 func TestE2EArchiveAndUsageRun(t *testing.T) {
 	for args, want := range map[string]string{
 		"--archive --workloads base-200,replay-200,restore-200": "witan restore, 20 keys",
+		"--archive --workloads json":                            "KiB",
 		"--usage --workloads du-v3":                             "slowest put",
 	} {
 		t.Run(args, func(t *testing.T) {

@@ -25,6 +25,6 @@
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
 // uses.go those of --uses, replace.go that of --replace, and everyday.go those of --everyday.
-// archive.go and usage.go have the rows of --archive and --usage, and task.go measures their long tasks.
+// archive.go, archiveweek.go and usage.go have the rows of --archive and --usage, and task.go measures their long tasks.
 // pages.go writes tables and pictures into the manual.
 package main

@@ -22,6 +22,8 @@ type task struct {
 	Anon    float64 `json:"anon_bytes,omitempty"`   // the peak, without mapped files
 	RSS     float64 `json:"rss_bytes,omitempty"`    // the peak, with them
 	Slowest float64 `json:"slowest_us,omitempty"`   // of the puts meanwhile
+	Stored  float64 `json:"stored_bytes,omitempty"` // in an archive
+	Listed  float64 `json:"listed_ratio,omitempty"` // the bytes of listings, divided by Stored
 }
 
 // observe calls work, and returns its time and the peak memory of a process meanwhile.
@@ -82,6 +84,8 @@ var taskColumns = []taskColumn{
 	{"memory before", func(s sample) float64 { return s.Before }, inBytes},
 	{"peak memory", func(s sample) float64 { return s.Anon }, inBytes},
 	{"with mapped files", func(s sample) float64 { return s.RSS }, inBytes},
+	{"saved", func(s sample) float64 { return s.Stored }, inBytes},
+	{"bytes listed per byte saved", func(s sample) float64 { return s.Listed }, decimals(2)},
 	{"p50 of a put", p50Of, inMicroseconds},
 	{"slowest put", func(s sample) float64 { return s.Slowest }, inMicroseconds},
 }

@@ -24,6 +24,7 @@ import (
 const StatusKey = "/app/status"
 
 const (
+	firstIndex   = 3 // as in a new cluster
 	pieceLength  = 5 * time.Second
 	piecesPerDay = int(24 * time.Hour / pieceLength)
 	quietPieces  = int(10 * time.Minute / pieceLength) // between two writes before the last day
@@ -42,7 +43,7 @@ type Archive struct {
 	snapshots map[int][][]byte // of the bases, by Seq
 }
 
-var header = archive.BaseHeader{Program: "generated", Stores: []archive.Store{{Groups: 1}, {V3: true, Groups: 1}}}
+var header = archive.BaseHeader{Program: "generated", Stores: []archive.Store{{Groups: 1, FirstIndex: firstIndex}, {V3: true, Groups: 1}}}
 
 // Generate returns an archive of some length that ends now. It runs real stores, in a temporary directory below scratch.
 func Generate(scratch string, members int, length time.Duration) (_ *Archive, err error) {
@@ -58,7 +59,7 @@ func Generate(scratch string, members int, length time.Duration) (_ *Archive, er
 			Member: fmt.Sprint("infra", i+1), ClusterID: 0x7e27652122e8b2ae, Founding: "5be1c07a93d2f648", Number: 1, Nonce: uint64(i),
 		})
 	}
-	if g.tree, err = store.Open(store.Options{Dir: filepath.Join(dir, "v2"), Groups: 1, Scratch: true}); err != nil {
+	if g.tree, err = store.Open(store.Options{Dir: filepath.Join(dir, "v2"), Groups: 1, FirstIndex: firstIndex, Scratch: true}); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, g.tree.Close()) }()

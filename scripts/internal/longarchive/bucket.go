@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"sort"
 	"strconv"
@@ -46,6 +47,13 @@ func Serve(address string, a *Archive, latency time.Duration) (*Server, error) {
 	s.http.Handler = http.HandlerFunc(s.serve)
 	go func() { _ = s.http.Serve(l) }() // until Close
 	return s, nil
+}
+
+// ListingBytes returns the size of a listing of the first 1,000 files in Live's archive.
+func (s *Server) ListingBytes() int64 {
+	response := httptest.NewRecorder()
+	s.live.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/live/?list-type=2&prefix="+archive.Root, nil))
+	return int64(response.Body.Len())
 }
 
 // Close stops the server.
