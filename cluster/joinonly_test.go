@@ -153,6 +153,7 @@ func TestJoinOnlyBetweenTwoClusters(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareJoinOnly(t, 3)
 		mustFound(t, c.Config(1))
+		c.Config(1).InitialCluster = nil
 		c.Restart(0, 1)
 		c.Config(2).InitialCluster = []cluster.Peer{{URLs: c.Config(0).AdvertisePeerURLs}, {URLs: c.Config(1).AdvertisePeerURLs}}
 		joiner := begin(t, c, 2)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/dirglob"
@@ -25,10 +26,31 @@ func splitMissing(dir string) (existing string, missing []string) {
 	return dir, missing
 }
 
+// maxSystemUID is the default of useradd's SYS_UID_MAX.
+const maxSystemUID = 999
+
+// giveToService gives a directory that root has just made to the system account that owns its parent, such as the
+// packages' /var/lib/witan. datadir.Borrow does the same for the files. A directory in a person's home stays root's.
+// If this fails, the member's start names the owner and the cure.
+func giveToService(dir string) {
+	var parent syscall.Stat_t
+	if os.Geteuid() != 0 || syscall.Stat(filepath.Dir(dir), &parent) != nil || parent.Uid == 0 || parent.Uid > maxSystemUID {
+		return
+	}
+	if f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY|syscall.O_NOFOLLOW, 0); err == nil { // the account can plant a link
+		defer f.Close()
+		_ = f.Chown(int(parent.Uid), int(parent.Gid))
+	}
+}
+
 // lockUnused creates and locks an empty data directory for a command.
 func lockUnused(dir, command string) (*datadir.Lock, error) {
+	_, missing := splitMissing(dir)
 	if err := datadir.Create(dir); err != nil {
 		return nil, err
+	}
+	if len(missing) == 1 {
+		giveToService(missing[0])
 	}
 	if err := datadir.CheckUnused(dir); err != nil { // before the lock adds a file
 		return nil, fmt.Errorf("cluster: %s: %w", command, err)

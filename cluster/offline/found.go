@@ -26,6 +26,7 @@ func Found(c Config, rootHash string) error {
 		return err
 	}
 	id.FirstVersion, id.V3Auth = formats.ClusterContinuity, new(v3auth.Table)
+	id.PeerURLs = c.PeerURLs // where a clone of this directory finds the original
 	id.Require(id.FirstVersion)
 	for !id.V3Auth.Enabled {
 		if id.V3Auth, err = id.V3Auth.Apply(id.V3Auth.NextToEnable(rootHash)); err != nil {

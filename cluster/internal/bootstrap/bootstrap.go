@@ -45,21 +45,36 @@ type Config struct {
 
 // CheckNotRunning returns an error if the member with this identity is already running. The data
 // directory is then a copy, and two processes would vote as one member. It asks at the URLs of the
-// last process that used the directory, so call it before this process listens.
-func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity) error {
+// last process that used the directory, so call it before this process listens. It also asks at
+// elsewhere, where the member may have moved, but briefly: a machine that is down delays each start.
+func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity, elsewhere []string) error {
+	u := c.RunsAt(ctx, id, id.PeerURLs)
+	if u == "" {
+		ctx, cancel := context.WithTimeout(ctx, c.queryTimeout()/5)
+		defer cancel()
+		u = c.RunsAt(ctx, id, elsewhere)
+	}
+	if u == "" {
+		return nil
+	}
+	return fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
+		"to move the member, stop it first; to start another one, use an empty data directory", peer.Target(id.MemberID), u, c.DataDir)
+}
+
+// RunsAt returns the first of the peer URLs at which the member with this identity responds, or "".
+func (c *Config) RunsAt(ctx context.Context, id *datadir.Identity, urls []string) string {
 	ctx, cancel := context.WithTimeout(ctx, c.queryTimeout())
 	defer cancel()
-	rejections := make([]error, len(id.PeerURLs))
+	found := make([]string, len(urls))
 	var wg sync.WaitGroup
-	for i, u := range id.PeerURLs {
+	for i, u := range urls {
 		wg.Go(func() {
 			cluster, member, err := c.Dialer.Identify(ctx, u)
 			if err == nil && cluster == peer.Target(id.ClusterID) && member == peer.Target(id.MemberID) {
-				rejections[i] = fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
-					"to move the member, stop it first; to start another one, use an empty data directory", member, u, c.DataDir)
+				found[i] = u
 			}
 		})
 	}
 	wg.Wait()
-	return cmp.Or(rejections...)
+	return cmp.Or(found...)
 }

@@ -29,11 +29,7 @@ func (c *Config) JoinOnly(ctx context.Context) (*datadir.Identity, error) {
 		return nil, err
 	}
 	defer stop()
-	var contacts []string
-	for _, p := range c.InitialCluster {
-		contacts = append(contacts, p.URLs...)
-	}
-	contacts = slices.DeleteFunc(contacts, func(u string) bool { return slices.Contains(c.PeerURLs, u) })
+	contacts := c.Contacts()
 	c.Waiting("it has no data, and looks for its cluster")
 	for pause := firstPause; ; pause = min(2*pause, queryPause) {
 		responses := c.ask(ctx, contacts, c.queryTimeout())

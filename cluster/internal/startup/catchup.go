@@ -39,7 +39,7 @@ func (s *starter) catchUp(ctx context.Context) error {
 			return context.Cause(ctx)
 		case errors.Is(err, replica.ErrStopped): // a group has removed this member
 			return s.Members.AwaitRemoval(ctx)
-		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth):
+		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth), errors.As(err, new(rivalError)):
 			return err
 		}
 		// Package healthlog reports the missing members.
@@ -55,6 +55,9 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	groups, err := s.Groups.Current(ctx)
 	if err != nil {
 		return fmt.Errorf("cluster: catch up: %w", err)
+	}
+	if err := s.checkNoRival(ctx, 1); err != nil { // before auth is enabled in a directory that was not meant
+		return err
 	}
 	for _, g := range groups {
 		if err := g.DropLogStart(ctx); err != nil {
@@ -76,10 +79,12 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	if err := s.Members.Publish(ctx, s.cfg.Name, s.cfg.ClientURLs, s.processNonce); err != nil {
 		return err
 	}
-	if s.id.Published {
-		return nil
+	if !s.id.Published {
+		if err := s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Published = true }); err != nil {
+			return err
+		}
 	}
-	return s.dir.UpdateIdentity(func(id *datadir.Identity) { id.Published = true })
+	return s.storeAddress(ctx)
 }
 
 // awaitVote ends the start of a member that began as a non-voter, unless it is meant to stay a learner. Whoever
@@ -135,7 +140,7 @@ func (s *starter) requireAuth(ctx context.Context) error {
 	}
 	enabled, err := s.Auth.EnableIfOff(ctx)
 	if enabled {
-		s.cfg.Log.Warn().Str("help", "get a certificate with witan cert root, and set root's password with it").
+		s.cfg.Log.Warn().Str("help", "set root's password with witanctl --cluster-key FILE user passwd root").
 			Msg("the cluster had no auth; it is enabled now, because this member has a cluster key")
 	}
 	return err

@@ -32,8 +32,11 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	switch {
 	case s.id == nil:
 		s.id, err = createIdentity(ctx, s.cfg)
-	case !s.cfg.ForceNewCluster: // a new cluster may be forced from a copy
-		err = s.cfg.CheckNotRunning(ctx, s.id)
+	case s.cfg.ForceNewCluster: // a new cluster may be forced from a copy
+	case s.cfg.Join == joinOnly && s.id.Started:
+		err = s.cfg.CheckNotRunning(ctx, s.id, s.cfg.Contacts())
+	default:
+		err = s.cfg.CheckNotRunning(ctx, s.id, nil)
 	}
 	if err != nil {
 		return err

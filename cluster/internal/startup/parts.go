@@ -92,6 +92,8 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { s.Members.WatchRemovals(ctx) })
 	s.wg.Go(func() { s.rejections.Run(ctx) })
 	s.wg.Go(func() { s.appealToQuorum(ctx) })
+	s.wg.Go(func() { s.locateMembers(ctx) })
+	s.wg.Go(func() { s.watchForRival(ctx) })
 	s.wg.Go(func() { s.Peers.Hashes.Run(ctx) })
 	s.wg.Go(func() { s.runUpgrader(ctx) })
 	monitor := healthlog.Monitor{

@@ -1,0 +1,47 @@
+package bootstrap
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// Contacts returns the URLs of InitialCluster that this member does not advertise.
+func (c *Config) Contacts() (urls []string) {
+	for _, p := range c.InitialCluster {
+		urls = append(urls, p.URLs...)
+	}
+	return slices.DeleteFunc(urls, func(u string) bool { return slices.Contains(c.PeerURLs, u) })
+}
+
+// CheckNoRival returns an error if a cluster of at least minSize members runs at a contact. It is for the only
+// member of a cluster, and holds only if own has been that member's table throughout the call.
+func (c *Config) CheckNoRival(ctx context.Context, id *datadir.Identity, own []peer.Member, minSize int) error {
+	for _, r := range c.query(ctx, c.Contacts(), c.queryTimeout()) {
+		// A contact may be another name of this machine. A clone has the same ids, but publishes other URLs.
+		self := !r.foreignTo(id) && reflect.DeepEqual(r.Members, own)
+		// A member whose stored URLs lack TLS is in its first start with the key, and is the one to give way.
+		if !self && len(r.Members) >= minSize && slices.ContainsFunc(urlsOf(r.Members), c.hasSchemeOf) {
+			return fmt.Errorf("cluster: this member has never had a peer, and does not serve beside the cluster that --join names at %s (%s); "+
+				"the data directory %s holds a cluster of its own, from witan init, a start without the key, or a cloned machine; "+
+				"to join the other cluster, move that directory aside and start again; "+
+				"to use the keys in the directory instead, stop the other cluster or take it out of --join", r.url, describeMembers(r.Members), c.DataDir)
+		}
+	}
+	return nil
+}
+
+// Locate returns the contacts at which other members of this cluster respond, by member.
+func (c *Config) Locate(ctx context.Context, id *datadir.Identity) map[uint64][]string {
+	found := map[uint64][]string{}
+	for _, r := range c.query(ctx, c.Contacts(), c.queryTimeout()) {
+		if !r.foreignTo(id) && r.Member != id.MemberID {
+			found[r.Member] = append(found[r.Member], r.url)
+		}
+	}
+	return found
+}
