@@ -38,6 +38,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	f := Findings{}
 	f.checkQuorum(members)
 	f.checkSplit(members)
+	f.checkAddresses(members)
 	f.checkReplicas(members)
 	for _, m := range members {
 		f.checkState(m, members)
@@ -129,11 +130,7 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 	case StateUnreachable:
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:
-		advice := "Read its log, and check that it reaches the peer URLs of the others."
-		if m.metrics["witan_recent_sync_seconds"] > maxFsyncSeconds {
-			advice = "Its disk is slow, so it confirms reads too late. Check what else uses that disk."
-		}
-		f.add(Problem, m.label()+" is not ready: "+m.Reason, advice)
+		f.checkUnready(m, members)
 	case StateReachable:
 		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from outside: witanctl doctor")
 	}

@@ -48,6 +48,7 @@ type Member struct {
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
+	ready       readiness
 	metricsText string
 	metrics     map[string]float64 // summed over their labels
 	skew        time.Duration      // the least by which its clock differs from ours

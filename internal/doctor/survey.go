@@ -32,6 +32,7 @@ func Survey(ctx context.Context, asker Asker, list []Identity) []*Member {
 	asking.Wait()
 	slices.SortStableFunc(members, func(a, b *Member) int { return strings.Compare(a.Name, b.Name) })
 	measureLag(members)
+	markSlow(members)
 	for _, m := range members {
 		m.CatchUp = catchUpOf(m, members)
 	}
@@ -90,6 +91,16 @@ func (r readiness) fails(names ...string) bool {
 		}
 	}
 	return false
+}
+
+// failsOnly reports whether some of the named checks have failed, and no others that make a member unready.
+func (r readiness) failsOnly(names ...string) bool {
+	for _, check := range r.Checks {
+		if check.Status != "ok" && check.Name != "non_learner" && !slices.Contains(names, check.Name) {
+			return false
+		}
+	}
+	return r.fails(names...)
 }
 
 // leaderless reports whether the member is not ready for lack of a quorum.
@@ -161,7 +172,7 @@ func (m *Member) read(ctx context.Context, asker Asker) error {
 	}
 	if m.State = StateReady; !ready.ok {
 		m.State, m.Reason = StateUnready, strings.Join(ready.Reasons, "; ")
-		m.leaderless = ready.leaderless()
+		m.ready, m.leaderless = ready, ready.leaderless()
 	}
 	return nil
 }

@@ -36,11 +36,24 @@ func adviceFor(m *Member, members []*Member) string {
 		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
 			"Otherwise check its --advertise-client-urls, and the network and proxy of this machine."
 	case missed && slices.ContainsFunc(members, func(o *Member) bool { return o.State == StateReady }):
-		return "The other members do not hear from it either. Start it. If it is lost: witanctl member remove " + shell.Quote(m.ID)
+		return "The other members do not hear from it either. Start it. " + ifItExits(members) + " If it is lost: witanctl member remove " + shell.Quote(m.ID)
 	case m.askedBy != nil:
 		return "Start it if it does not run. Otherwise check its peer URLs and the network."
 	}
 	return "Start it if it does not run. Otherwise check its --advertise-client-urls and the network."
+}
+
+// ifItExits is the advice for a member that a start does not bring back. The others must have a quorum.
+func ifItExits(members []*Member) string {
+	const advice = "If it exits, its log says why: free a full disk; if its data directory is rejected, "
+	for _, m := range members {
+		for _, s := range seriesOf(m.metricsText, "witan_access_setting_info") {
+			if s.labels["flag"] == "cluster-key" && s.labels["value"] == "set" {
+				return advice + "move the directory aside and start it again."
+			}
+		}
+	}
+	return advice + `follow "Replace a lost member" in docs/members.md.`
 }
 
 // peersOn returns a member that hears from m, if any, and whether one reports that it does not.

@@ -24,7 +24,8 @@ func doctorCommand(app *cli.App) *cobra.Command {
 space and speed, file descriptors, backups, TLS, the expiry of certificates, CAs
 and revocation lists, v3's alarms and quota, the entries below /services that you
 may read and whether DNS can hold them, and access without a user, also where
-only one API has authentication.
+only one API has authentication. All endpoints must belong to one cluster, and
+each member must run at its stored peer URLs.
 It checks both APIs, whatever --api says, and needs no user. Nothing is written.
 The exit code is 5 if there is a problem; warnings and notes give 0.`,
 		Example: "  witanctl doctor\n  witanctl doctor -o json",
@@ -40,7 +41,8 @@ The exit code is 5 if there is a problem; warnings and notes give 0.`,
 			}
 			listing := readableServices(cmd.Context(), app, c, members)
 			found := doctor.Diagnose(cmd.Context(), outside{c}, members, gatewayMetrics(cmd.Context(), c, members)).
-				WithServices(listing).WithUnpublished(unpublishedKeys(cmd.Context(), app, c, listing))
+				WithServices(listing).WithUnpublished(unpublishedKeys(cmd.Context(), app, c, listing)).
+				WithEndpoints(compareEndpoints(cmd.Context(), c, members))
 			if anyReady(members) {
 				found = withUnusedNames(cmd.Context(), app, c, found)
 			}

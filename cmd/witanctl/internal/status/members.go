@@ -27,19 +27,14 @@ func queryMembers(ctx context.Context, c *cli.Cluster) ([]*doctor.Member, error)
 }
 
 // outside is a doctor.Asker that uses the members' client ports, and so sees them as clients do.
-type outside struct{ cluster *cli.Cluster }
+type outside struct{ *cli.Cluster }
 
 // Endpoints adds the given endpoints: behind a mapped port, one works where the advertised one does not.
 func (o outside) Endpoints(m doctor.Identity) []string {
-	return slices.Concat(m.ClientURLs, o.cluster.Endpoints())
+	return slices.Concat(m.ClientURLs, o.Cluster.Endpoints())
 }
 
-// Ask implements doctor.Asker.
-func (o outside) Ask(ctx context.Context, endpoint string, q doctor.Question) (doctor.Response, error) {
-	c := o.cluster
-	if q.AsGuest {
-		c = c.AsGuest()
-	}
-	response, err := c.Probe(ctx, endpoint, q.Path)
-	return doctor.Response(response), err
+// compareEndpoints finds out whether the members and the given endpoints are one cluster.
+func compareEndpoints(ctx context.Context, c *cli.Cluster, members []*doctor.Member) doctor.Comparison {
+	return doctor.CompareWith(ctx, c.Ask, c.GivenEndpoints(), members)
 }

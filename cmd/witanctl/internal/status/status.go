@@ -36,7 +36,7 @@ memory. A learner has "(learner)" in place of its groups. A terminal also shows
 the newest cluster version that each supports. Two last lines have the state of
 both APIs, and the cluster's version with the members for which the next waits.
 A member with --backup-continuous has a line with the age of its archive.
-The exit code is 5 unless all members are ready.
+The exit code is 5 unless all members are ready, and all endpoints are of one cluster.
 
 With --api 3 these follow the groups: the revision, the oldest that can be read,
 keys, leases, the bytes of the keys, of their history and of the quota, alarms,
@@ -55,7 +55,13 @@ and whether the hash is the same as that of the members at the same log entry.`,
 			if err == nil {
 				err = printStatus(app, members)
 			}
-			if err == nil && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State != doctor.StateReady }) {
+			if err != nil {
+				return err
+			}
+			if err := compareEndpoints(cmd.Context(), c, members).Err(); err != nil {
+				return cli.Failf(cli.ExitUnhealthy, "%w", err)
+			}
+			if slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State != doctor.StateReady }) {
 				err = cli.Failf(cli.ExitUnhealthy, "not all members are ready; 'witanctl doctor' says why")
 			}
 			return err
@@ -80,6 +86,8 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 			app.Warnf("Error:  %v", err)
 		} else if err := printStatus(app, members); err != nil {
 			return err
+		} else if err := compareEndpoints(ctx, c, members).Err(); err != nil {
+			app.Warnf("Error:  %v", err)
 		}
 		// Go on through the others when the given member stops.
 		for _, m := range members {

@@ -22,7 +22,7 @@ func endpointHealthCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			endpoints, err := endpointsToCheck(cmd.Context(), app, c, all)
+			endpoints, err := endpointsToCheck(cmd.Context(), c, all)
 			if err != nil {
 				return err
 			}
@@ -37,6 +37,7 @@ func endpointHealthCommand(app *cli.App) *cobra.Command {
 				}
 				results = append(results, result)
 			}
+			app.WarnOfSeveralClusters(cmd.Context(), c.Probe, results)
 			return errors.Join(printEndpoints(app, results), unhealthy)
 		},
 	}
@@ -44,12 +45,12 @@ func endpointHealthCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func endpointsToCheck(ctx context.Context, app *cli.App, c *cli.Cluster, all bool) ([]string, error) {
+func endpointsToCheck(ctx context.Context, c *cli.Cluster, all bool) ([]string, error) {
 	if all {
 		err := c.Sync(ctx)
 		return c.Endpoints(), err
 	}
-	if len(app.Connection.Endpoints) == 0 && app.Connection.DiscoverySRV == "" {
+	if c.GivenEndpoints() == nil {
 		return c.Endpoints()[:1], nil // the second default, port 4001, is only a fallback
 	}
 	return c.Endpoints(), nil

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -81,7 +82,11 @@ func reportHealth(ctx context.Context, app *cli.App, c *cli.Cluster, members []c
 	case 0:
 		state = "unavailable"
 	case len(members):
-		state, exit = "healthy", nil
+		if err := doctor.Compare(ctx, c.Ask, c.GivenEndpoints()).Err(); err != nil {
+			app.Warnf("Error:  %v", err)
+		} else {
+			state, exit = "healthy", nil
+		}
 	}
 	return errors.Join(app.Result(map[string]any{"cluster": state, "members": byID}, "%scluster is %s", &text, state), exit)
 }

@@ -158,6 +158,7 @@ func health(ctx context.Context, t *targets) (_ output.Result, unhealthy error) 
 		}
 		doc, result.Rows = append(doc, h), append(result.Rows, cells(h.Endpoint, h.Health, h.Took, h.Error))
 	}
+	t.app.WarnOfSeveralClusters(ctx, t.dialer.Probe, doc)
 	result.JSON = doc
 	result.Simple = func(*output.Printer) {
 		for _, h := range doc {
