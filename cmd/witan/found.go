@@ -1,14 +1,20 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 // foundCluster prepares the data directory of the first member of a new cluster, whose only user is root.
@@ -20,4 +26,29 @@ func foundCluster(c *config.Config, rootPassword string) error {
 	}
 	node := nodeConfig(c, memlimit.Limit{}, zerolog.Nop())
 	return offline.Found(node.Offline(), string(hash))
+}
+
+// joinProbeTimeout is how long init waits for a machine of --join, which need not exist yet.
+const joinProbeTimeout = 3 * time.Second
+
+// checkNoCluster returns an error if a member with the cluster key runs at an address of --join.
+func checkNoCluster(ctx context.Context, c *config.Config) error {
+	credentials, err := tlsconn.Load(c.PeerTLS(zerolog.Nop()))
+	if err != nil {
+		return fmt.Errorf("TLS for peers: %w", err)
+	}
+	asking, cancel := context.WithTimeout(ctx, joinProbeTimeout)
+	defer cancel()
+	running := make([]error, len(c.Join))
+	var wg sync.WaitGroup
+	for i, u := range c.JoinURLs() {
+		wg.Go(func() {
+			if d, err := (peer.Dialer{TLS: credentials}).Describe(asking, u); err == nil && len(d.Members) > 0 {
+				running[i] = fmt.Errorf("a cluster with this key runs already, at %s, and init would found a second one; "+
+					"skip init and start the member, which joins that cluster", u)
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(context.Cause(ctx), cmp.Or(running...))
 }

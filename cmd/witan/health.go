@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -34,6 +36,7 @@ usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
   --key-file                     key of the client certificate
 
 It prints one line for each endpoint, and ends with status 1 unless all are healthy.
+Without --live, they must also belong to one cluster.
 The local member is found by the WITAN_* and ETCD_* variables and the configuration
 file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
 If that is https or unixs, the member's own certificate files or cluster key are used.
@@ -84,6 +87,9 @@ func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer
 		checks.Go(func() { results[i] = o.check(ctx, client, endpoint) })
 	}
 	checks.Wait()
+	if !o.live {
+		o.compare(ctx, client, results)
+	}
 	status := exitOK
 	for i, err := range results {
 		if err != nil {
@@ -156,31 +162,60 @@ func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint
 	}
 }
 
-// askHealth returns nil for status 200, and otherwise the server's reasons on one line.
-func askHealth(ctx context.Context, client *http.Client, endpoint, path string) error {
+// compare fails the results of the healthy endpoints if they belong to several clusters. Only the operator knows which is meant.
+func (o *healthOptions) compare(ctx context.Context, client *http.Client, results []error) {
+	var healthy []string
+	for i, err := range results {
+		if err == nil {
+			healthy = append(healthy, o.endpoints[i])
+		}
+	}
+	split := doctor.Compare(ctx, func(ctx context.Context, endpoint string, q doctor.Question) (doctor.Response, error) {
+		resp, err := askEndpoint(ctx, client, endpoint, q.Path)
+		return resp.Response, err
+	}, healthy).Err()
+	for i, err := range results {
+		results[i] = cmp.Or(err, split)
+	}
+}
+
+// healthResponse is a response with the texts that an error quotes.
+type healthResponse struct {
+	doctor.Response
+	path, statusLine string
+}
+
+// askEndpoint gets a path. A response of any status is no error.
+func askEndpoint(ctx context.Context, client *http.Client, endpoint, path string) (healthResponse, error) {
 	u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
 	if err != nil {
-		return err
+		return healthResponse{}, err
 	}
 	req, err := unixsocket.NewGet(ctx, u, path)
 	if err != nil {
-		return err
+		return healthResponse{}, err
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return errors.Unwrap(err) // always a *url.Error, which would repeat the endpoint
+		return healthResponse{}, errors.Unwrap(err) // always a *url.Error, which would repeat the endpoint
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusOK {
-		return nil
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxHealthBody)) // the status says enough without it
+	return healthResponse{doctor.Response{Status: resp.StatusCode, Header: resp.Header, Body: body}, req.URL.Path, resp.Status}, nil
+}
+
+// askHealth returns nil for status 200, and otherwise the server's reasons on one line.
+func askHealth(ctx context.Context, client *http.Client, endpoint, path string) error {
+	resp, err := askEndpoint(ctx, client, endpoint, path)
+	if err != nil || resp.Status == http.StatusOK {
+		return err
 	}
 	var response struct{ Reasons []string }
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxHealthBody)) // the status says enough without it
-	if json.Unmarshal(body, &response) != nil || len(response.Reasons) == 0 {
-		if line, _, _ := strings.Cut(string(body), "\n"); line != "" { // such as that the port speaks TLS
-			return fmt.Errorf("%s answers %s: %.100q", req.URL.Path, resp.Status, line)
+	if json.Unmarshal(resp.Body, &response) != nil || len(response.Reasons) == 0 {
+		if line, _, _ := strings.Cut(string(resp.Body), "\n"); line != "" { // such as that the port speaks TLS
+			return fmt.Errorf("%s answers %s: %.100q", resp.path, resp.statusLine, line)
 		}
-		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
+		return fmt.Errorf("%s answers %s", resp.path, resp.statusLine)
 	}
 	return errors.New(strings.Join(response.Reasons, "; "))
 }

@@ -9,7 +9,7 @@ import (
 
 func TestHealthCommand(t *testing.T) {
 	t.Parallel()
-	ready := startProcess(t, t.TempDir()).url
+	ready, other := startProcess(t, t.TempDir()).url, startProcess(t, t.TempDir()).url
 	// This member waits for a second one that never starts.
 	waiting, peer, dead := freeURL(t), freeURL(t), freeURL(t)
 	launchMember(t, t.TempDir(), "--listen-client-urls", waiting, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer+",other="+dead)
@@ -22,6 +22,9 @@ func TestHealthCommand(t *testing.T) {
 		{"--wait 1m --endpoints " + ready, "", exitOK, ready + " is healthy"},
 		{"--wait 1m", "ETCD_LISTEN_CLIENT_URLS=" + strings.Replace(ready, "127.0.0.1", "0.0.0.0", 1), exitOK, ready + " is healthy"},
 		{"--wait 1m", "ETCD_LISTEN_CLIENT_URLS=" + waiting + " WITAN_LISTEN_METRICS_URLS=" + ready, exitOK, ready + " is healthy"},
+		{"--wait 1m --endpoints " + ready + "," + ready + "/", "", exitOK, "… is healthy\n… is healthy"},
+		{"--wait 1m --timeout 1m --endpoints " + ready + "," + other, "", exitFailed, "… 2 different clusters: …\n… is unhealthy: …"},
+		{"--wait 1m --live --endpoints " + ready + "," + other, "", exitOK, "… is healthy\n… is healthy"},
 		{"--wait 1m --live --endpoints " + waiting, "", exitOK, waiting + " is healthy"},
 		{"--timeout 1m --endpoints " + waiting, "", exitFailed, waiting + " is unhealthy: …start…"},
 		{"--timeout 1m --live --endpoints " + dead + "," + ready, "", exitFailed, dead + " is unhealthy: …refused\n" + ready + " is healthy"},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"flag"
@@ -23,6 +24,8 @@ const initHelp = `witan init creates a cluster with TLS and users. Run it once, 
 usage: witan init --address HOST [--name=value …]
 
   --from                         directory with the files of an earlier init: use them, and write none
+  --key-only                     write the files and no data, for a restore or a cluster that exists
+  --join                         the other members, for root.env; with --from, init fails if a cluster runs there
 
 It takes the settings of the first member, such as --data-dir, and prepares its data.
 It writes three files, here or beside --cluster-key, and overwrites nothing:
@@ -34,7 +37,7 @@ It writes three files, here or beside --cluster-key, and overwrites nothing:
 
 // rootEnv is the file root.env. etcd's etcdctl reads only the ETCDCTL_ variables.
 const rootEnv = `# Makes witanctl and etcdctl act as root: . ./root.env
-# Add the other members' URLs, separated by commas, so that it works while this member is down.
+# List the URLs of all members, separated by commas, so that it works while a member is down.
 export WITANCTL_ENDPOINTS=%s
 export WITANCTL_USERNAME=root
 export WITANCTL_PASSWORD=%s
@@ -46,21 +49,27 @@ export ETCDCTL_ENDPOINTS="$WITANCTL_ENDPOINTS" ETCDCTL_CACERT="$WITANCTL_CA_FILE
 
 var rootEnvPassword = regexp.MustCompile(`(?m)^export WITANCTL_PASSWORD=([\w-]+)\r?$`)
 
-const initReport = `Wrote %s, %s and %s. Keep the key and root.env secret.
-
-Start this member:
-  witan %s
+const initReport = `Start this member:
+  witan %[2]s
 Start each other member, with a copy of the key:
-  witan --cluster-key %[1]s --address ITS_ADDRESS --join %[5]s
+  witan --cluster-key %[1]s --address ITS_ADDRESS --join %[3]s
 Use the cluster:
-  . %[6]s; witanctl status
+  . %[4]s; witanctl status
+`
+
+const keyOnlyReport = `No cluster was created. Use the key with witan init --from, with witan restore, or for a cluster that exists.
+In the last two cases, give root the password of root.env once the members run:
+  . %s; echo "$WITANCTL_PASSWORD" | witanctl --cluster-key %s user passwd root
 `
 
 // runInit is `witan init`.
-func runInit(args, env []string, stdout, stderr io.Writer) int {
+func runInit(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("init", flag.ContinueOnError)
-	from := flags.String("from", "", "")
+	from, keyOnly := flags.String("from", "", ""), flags.Bool("key-only", false, "")
 	return keyCommand{flags: flags, help: initHelp, do: func(c *config.Config, _ []string) error {
+		if *keyOnly && *from != "" {
+			return &config.UsageError{Err: errors.New("--key-only writes the files that --from reads; give one of the two")}
+		}
 		if c.ClusterKey == "" || *from != "" {
 			// Parse again, because other settings follow from this one.
 			settings, _, splitErr := config.SplitArgs(flags, args)
@@ -71,18 +80,21 @@ func runInit(args, env []string, stdout, stderr io.Writer) int {
 			}
 			c = &withKey
 		}
-		if err := cmp.Or(c.Validate(), c.CheckOwnAddress()); err != nil {
+		if err := c.Validate(); err != nil {
+			return err
+		}
+		if err := c.CheckOwnAddress(); err != nil && !*keyOnly {
 			return err
 		}
 		if *from != "" {
-			return initFrom(c, filepath.Join(*from, rootEnvFileName))
+			return initFrom(ctx, c, filepath.Join(*from, rootEnvFileName))
 		}
-		return initNew(c, args, stdout)
+		return initNew(c, args, *keyOnly, stdout)
 	}}.run(args, env, stdout, stderr)
 }
 
-// initNew writes the files and founds the cluster. args are the arguments that start the member.
-func initNew(c *config.Config, args []string, stdout io.Writer) error {
+// initNew writes the files and, unless keyOnly, founds the cluster. args are the arguments that start the member.
+func initNew(c *config.Config, args []string, keyOnly bool, stdout io.Writer) error {
 	key, err := clusterkey.New()
 	if err != nil {
 		return err
@@ -93,15 +105,20 @@ func initNew(c *config.Config, args []string, stdout io.Writer) error {
 		return err
 	}
 	password, ca, envPath := rand.Text(), caFile(filepath.Join(dir, caFileName), key), filepath.Join(dir, rootEnvFileName)
-	endpoints := slices.DeleteFunc(slices.Clone(c.AdvertiseClient), func(u string) bool { return !config.IsHTTPS(u) })
 	files := []outputFile{
 		{c.ClusterKey, encoded, secretMode},
 		ca,
-		{envPath, fmt.Appendf(nil, rootEnv, shell.Quote(endpoints.String()), password, shell.Quote(ca.path)), secretMode},
+		{envPath, fmt.Appendf(nil, rootEnv, shell.Quote(strings.Join(c.ClusterEndpoints(), ",")), password, shell.Quote(ca.path)), secretMode},
 	}
 	// The files come first: a cluster whose key was not written could never be used.
 	if err := createFiles(files...); err != nil {
 		return err
+	}
+	wrote := fmt.Sprintf("Wrote %s, %s and %s. Keep the key and root.env secret.\n\n", shell.Quote(c.ClusterKey), caFileName, rootEnvFileName)
+	if keyOnly {
+		fmt.Fprint(stdout, wrote)
+		fmt.Fprintf(stdout, keyOnlyReport, shell.Quote(envPath), shell.Quote(c.ClusterKey))
+		return nil
 	}
 	if err := foundCluster(c, password); err != nil {
 		return errors.Join(err, removeFiles(files))
@@ -111,12 +128,13 @@ func initNew(c *config.Config, args []string, stdout io.Writer) error {
 		words[i] = shell.Quote(arg)
 	}
 	join := strings.TrimSuffix(strings.TrimPrefix(c.AdvertisePeer[0], "https://"), ":2380")
-	fmt.Fprintf(stdout, initReport, shell.Quote(c.ClusterKey), caFileName, rootEnvFileName, strings.Join(words, " "), shell.Quote(join), shell.Quote(envPath))
+	fmt.Fprint(stdout, wrote)
+	fmt.Fprintf(stdout, initReport, shell.Quote(c.ClusterKey), strings.Join(words, " "), shell.Quote(join), shell.Quote(envPath))
 	return nil
 }
 
 // initFrom founds the cluster with existing files, for a container from which no file can be copied.
-func initFrom(c *config.Config, envPath string) error {
+func initFrom(ctx context.Context, c *config.Config, envPath string) error {
 	if _, err := readClusterKey(c.ClusterKey); err != nil {
 		return err
 	}
@@ -127,6 +145,9 @@ func initFrom(c *config.Config, envPath string) error {
 	match := rootEnvPassword.FindSubmatch(text)
 	if match == nil {
 		return fmt.Errorf("%s has no line export WITANCTL_PASSWORD=… with a password of letters and digits", envPath)
+	}
+	if err := checkNoCluster(ctx, c); err != nil {
+		return err
 	}
 	return foundCluster(c, string(match[1]))
 }

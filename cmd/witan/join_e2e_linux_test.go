@@ -105,6 +105,14 @@ func TestE2EOneCommandOnEachMachine(t *testing.T) {
 	awaitPromotions(t, 2, a, b, c)
 	a.Kill()
 	s.run("rm -r $A.*", "")
+	s.run("! witan init --from . --address $A --join $A,$B", "runs already")
+	s.run("witan init --from . --address $A; ! witan --cluster-key cluster.key --address $A --join $B", "has never had a peer")
+	a = s.startClosed("$A", "")
+	for _, command := range []string{"! witanctl doctor", "! witanctl status", "witanctl endpoint health"} {
+		s.run(". ./root.env; WITANCTL_ENDPOINTS=https://$A:2379,https://$B:2379; "+command, "2 different clusters")
+	}
+	a.Kill()
+	s.run("rm -r $A.*", "")
 	a = s.startClosed("$A", "")
 	s.run(". ./root.env; witanctl get /k; witanctl backup saved; test $(witanctl member list | wc -l) = 3", "kept")
 
@@ -130,7 +138,7 @@ func TestE2EClusterKeyClosesABackupWithoutUsers(t *testing.T) {
 	s := newSite(t)
 	plain := startProcess(t, t.TempDir())
 	put(t, plain.url, "/k", "kept")
-	s.run("curl -fso saved "+plain.url+"/v2/backup; witan init --address $A --data-dir unused", "")
+	s.run("curl -fso saved "+plain.url+"/v2/backup; witan init --address $A --key-only", "")
 	s.run("witan restore saved --cluster-key cluster.key --address $A", "the backup has no auth")
 	s.startClosed("$A", "").awaitLog(t, "the cluster had no auth")
 	s.run(`for p in '' '*'; do curl -so /dev/null -w '%{http_code} ' --cacert ca.crt -u "root:$p" https://$A:2379/v2/keys/k; done`, "401 401")

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,6 +90,14 @@ func withChosenPorts(advertised []string, listeners []port) []string {
 		}
 	}
 	return urls
+}
+
+// listenBeyondLoopback applies config.WidenListeners.
+func (s *service) listenBeyondLoopback(ctx context.Context) {
+	hostname, _ := os.Hostname() // without it, only Debian's address counts
+	if s.cfg.WidenListeners(hostname, func(name string) ([]string, error) { return net.DefaultResolver.LookupHost(ctx, name) }) {
+		s.log.Info().Str("address", s.cfg.Address).Msg("this machine resolves its own name to a loopback address, so the member listens on all addresses")
+	}
 }
 
 // listen opens a listener for each address that a flag lists. It closes those it has opened when a

@@ -36,7 +36,7 @@ type member struct {
 	seam        *seam
 	failure     error // that wait has returned; close does not repeat it
 	tokensError error // see openTokens
-	removed     bool  // from the cluster; set by wait
+	removed     bool  // from the cluster
 
 	stopBackups     context.CancelFunc // nil without scheduled backups
 	stopArchive     func()             // nil without --backup-continuous
@@ -66,6 +66,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err != nil {
 		return m, err
 	}
+	s.listenBeyondLoopback(ctx)
 	// Listen first, so that an address in use is reported before the data is touched.
 	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
 		return m, err
@@ -112,22 +113,31 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	if m.node, err = cluster.Open(ctx, m.nodeSettings(memory)); err != nil {
+		if m.removed = errors.Is(err, cluster.ErrExpelled) && !errors.Is(err, cluster.ErrReplaced); m.removed {
+			m.notifyReady() // systemd takes any exit before that for a failure, and restarts the member
+		}
 		return m, fmt.Errorf("opening the member: %w", err)
 	}
 	if err := m.checkTokens(); err != nil {
 		return m, err
 	}
+	m.serveNode(starting)
+	return m, nil
+}
+
+// serveNode hands the started node to the parts that wait for it.
+func (m *member) serveNode(starting *startingMetrics) {
 	m.warnOfGuest()
 	m.seam.serve(m.node)
 	starting.started.Store(true) // first, or a scrape could see a metric twice
-	s.observer.Register(m.node.Metrics())
+	m.observer.Register(m.node.Metrics())
+	m.observer.Register(peerURLMismatch(m.cfg, m.node))
 	m.server.Start(m.node)
-	m.server.ObserveQueues(s.cfg.MetricsUser)
+	m.server.ObserveQueues(m.cfg.MetricsUser)
 	if m.dns != nil {
 		m.dns.FollowMember(m.server)
 	}
 	m.startBackups()
-	return m, nil
 }
 
 // nodeSettings returns the settings of a node that reports its start to m.server.
@@ -259,6 +269,10 @@ func (m *member) announce() {
 			Msg("/version says 2.3.8, because this cluster began without the v3 API; programs that choose their API by it stay with their keys in v2")
 	}
 	m.announcePorts(m.clients, m.cfg.AdvertiseClient)
+	m.notifyReady()
+}
+
+func (m *member) notifyReady() {
 	if err := systemd.Notify("READY=1"); err != nil {
 		m.log.Warn().Err(err).Msg("systemd was not told that the member is ready")
 	}

@@ -154,7 +154,7 @@ func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr 
 	}
 	printRestored(report, r.from, &cfg, &restored)
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
-		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witan cert root then lets you set root's password")
+		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witanctl --cluster-key FILE user passwd root then sets root's password")
 	}
 	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && startindex.FromClock(restored.FirstIndex) {
 		fmt.Fprintln(report, "the numbers rise with the clock until the members first meet, and their logs name the final number; --index-bump fixes it in advance")

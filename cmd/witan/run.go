@@ -24,7 +24,7 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 	if len(args) > 0 {
 		switch args[0] {
 		case "init":
-			return runInit(args[1:], env, stdout, stderr)
+			return runInit(ctx, args[1:], env, stdout, stderr)
 		case "cert":
 			return runCert(args[1:], env, stdout, stderr)
 		case "rotate-key":

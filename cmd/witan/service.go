@@ -9,7 +9,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/discovery"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
@@ -54,7 +53,7 @@ func (s *service) serve(ctx context.Context) error {
 			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the member had started")
 			return nil // a requested stop is not a failure
 		}
-		if errors.Is(err, cluster.ErrExpelled) && !errors.Is(err, cluster.ErrReplaced) {
+		if m.removed {
 			s.logRemoved()
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -55,7 +56,7 @@ func (c *Config) CheckAddress() error {
 // of another machine. A name is not looked up: it may resolve only when the member runs.
 func (c *Config) CheckOwnAddress() error {
 	ip := net.ParseIP(c.Address)
-	if ip == nil || !strings.HasSuffix(c.sources["listen-client-urls"], fromAddress) && !strings.HasSuffix(c.sources["listen-peer-urls"], fromAddress) {
+	if ip == nil || !c.derived("listen-client-urls") && !c.derived("listen-peer-urls") {
 		return nil
 	}
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: ip})
@@ -64,6 +65,51 @@ func (c *Config) CheckOwnAddress() error {
 			"--listen-client-urls https://0.0.0.0:2379 --listen-peer-urls https://0.0.0.0:2380", ip, errors.Unwrap(err))
 	}
 	return l.Close()
+}
+
+// derived reports whether --address has given a setting its value.
+func (c *Config) derived(name string) bool { return strings.HasSuffix(c.sources[name], fromAddress) }
+
+// debianOwnAddress is what Debian's hosts file maps the machine's own name to.
+const debianOwnAddress = "127.0.1.1"
+
+// WidenListeners makes a member with a cluster key listen on all addresses if --address is the machine's own name, and
+// resolves to a loopback address here. Other machines resolve that name to an address that is unknown here. Any other
+// name for a loopback address, such as localhost, is meant to stay local. It reports whether it has changed a setting.
+func (c *Config) WidenListeners(hostname string, lookup func(string) ([]string, error)) (changed bool) {
+	short := func(name string) string { return strings.ToLower(strings.Split(name, ".")[0]) }
+	listeners := map[string]*List{}
+	if c.derived("listen-client-urls") {
+		listeners[clientPort] = &c.ListenClient
+	}
+	if c.derived("listen-peer-urls") {
+		listeners[peerPort] = &c.ListenPeer
+	}
+	if c.ClusterKey == "" || len(listeners) == 0 || net.ParseIP(c.Address) != nil || short(c.Address) == "localhost" {
+		return false
+	}
+	ips, _ := lookup(c.Address) // listening reports the error
+	if !slices.ContainsFunc(ips, func(ip string) bool {
+		return ip == debianOwnAddress || net.ParseIP(ip).IsLoopback() && short(c.Address) == short(hostname)
+	}) {
+		return false
+	}
+	for port, urls := range listeners {
+		*urls = List{"https://0.0.0.0:" + port}
+	}
+	return true
+}
+
+// ClusterEndpoints returns the https client URLs of this member, and those of --join if all use the ports of --address.
+func (c *Config) ClusterEndpoints() List {
+	urls := slices.DeleteFunc(slices.Clone(c.AdvertiseClient), func(u string) bool { return !IsHTTPS(u) })
+	for _, entry := range c.Join {
+		host, port := c.splitJoin(entry)
+		if u := "https://" + net.JoinHostPort(host, clientPort); port == peerPort && c.derived("advertise-client-urls") && !slices.Contains(urls, u) {
+			urls = append(urls, u)
+		}
+	}
+	return urls
 }
 
 // JoinURLs returns --join as URLs: of peer ports for a member, and of client ports for a gateway.

@@ -52,3 +52,24 @@ func TestSettingsBesideTheClusterKey(t *testing.T) {
 		}
 	}
 }
+
+func TestWidenListeners(t *testing.T) {
+	const all = "[https://0.0.0.0:2379] [https://0.0.0.0:2380]"
+	for _, tt := range []struct{ args, hostname, ip, want string }{
+		{"kv1", "other", "127.0.1.1", all},
+		{"kv1.example.com", "KV1", "127.0.0.1", all},
+		{"kv1 --listen-client-urls https://kv1:1", "kv1", "127.0.1.1", "[https://kv1:1] [https://0.0.0.0:2380]"},
+		{"kv1", "kv1", "10.0.0.1", ""},
+		{"kv1", "laptop", "127.0.0.2", ""},
+		{"kv1 --cluster-key=", "kv1", "127.0.1.1", ""},
+		{"localhost", "localhost", "127.0.0.1", ""},
+		{"127.0.1.1", "kv1", "127.0.1.1", ""},
+	} {
+		c, _, err := Parse(strings.Fields("--cluster-key k --address "+tt.args), nil)
+		want := cmp.Or(tt.want, fmt.Sprint(c.ListenClient, c.ListenPeer))
+		c.WidenListeners(tt.hostname, func(string) ([]string, error) { return []string{tt.ip}, nil })
+		if got := fmt.Sprint(c.ListenClient, c.ListenPeer); err != nil || got != want {
+			t.Errorf("%+v: %s, %v", tt, got, err)
+		}
+	}
+}
