@@ -92,7 +92,7 @@ func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *rou
 // chain returns h behind the steps that a request passes. A step that the route, the method or the
 // configuration does not need is left out. They are added from the last to the first:
 //
-//	host → CORS → body → requests in flight → audit → quorum → caller → meter → rate → headers → method → h
+//	host → CORS → body → challenge → requests in flight → audit → quorum → caller → meter → rate → headers → method → h
 func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h http.Handler) http.Handler {
 	need := rt.Write
 	if method == http.MethodGet || method == http.MethodHead {
@@ -116,6 +116,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if rt.Protocol != route.HTTP1 {
 		return h // the rest is for browsers, and for bodies that end
 	}
+	h = guard.Challenge(h)
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
 		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	}

@@ -87,7 +87,7 @@ type Config struct {
 	// the other has auth enabled. Empty means that the other's users guard them, or that they are rejected.
 	UnprotectedAPI string
 
-	// ClusterKey tells clients that the member runs with --cluster-key, so that the cluster has one set of users.
+	// ClusterKey says that the member runs with --cluster-key, so that the cluster has one set of users and is never open.
 	ClusterKey bool
 
 	// BcryptCost is the cost of new password hashes. 0 means 10.
@@ -292,7 +292,7 @@ func (s *Server) newGuard(b Backend, clusterID []string, failures *reply.Reporte
 	return access.New(access.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID,
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
-		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: quorum,
+		V3Users: v3Users, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI, Quorum: quorum, ClusterKey: c.ClusterKey,
 	})
 }
 

@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// TableHeader, with the value "v2", makes a request below /v2/auth mean v2's own table, also while that is not in force.
+const TableHeader = "X-Witan-Auth-Table"
+
 // Other returns the API that has auth enabled.
 func Other(api string) string {
 	if api == "v2" {

@@ -48,7 +48,7 @@ func (g *Guard) localTables() (t tables, current bool) {
 	} else {
 		t.v2, t.v3, current = g.config.V3Users.LocalAuthTables()
 	}
-	return t, current
+	return g.inForce(t), current
 }
 
 // currentTables returns the tables with every change acknowledged so far. It may need a quorum. For the
@@ -62,7 +62,10 @@ func (g *Guard) currentTables(ctx context.Context) (t tables, err error) {
 	default:
 		t.v2, t.v3, err = g.config.V3Users.AuthTables(ctx)
 	}
-	return t, err
+	if err != nil {
+		return t, err
+	}
+	return g.inForce(t), nil
 }
 
 // onlyV2 is the reverse of onlyV3.
@@ -83,6 +86,12 @@ func (g *Guard) locks(t tables) bool { return t.onlyV3() && !t.unified() && !g.U
 func (g *Guard) Unified() bool {
 	t, _ := g.localTables()
 	return t.unified()
+}
+
+// V3GuardsV2 reports whether v3's users and roles decide about v2's keys, as far as this member knows.
+func (g *Guard) V3GuardsV2() bool {
+	t, _ := g.localTables()
+	return g.v3GuardsV2(t)
 }
 
 // OpenAPI returns the API whose keys --unprotected-api opens to everybody while the other has auth enabled, or "".
@@ -119,6 +128,7 @@ func (g *Guard) ReportLoneAuth() (stop func()) {
 		case reported.Swap(state) == state || api == "":
 		case g.Unprotected(api):
 			g.config.Logger.Warn().Str("api", api).Msg("auth is enabled, but --unprotected-api lets everybody read and write the keys of the other API")
+		case v3.Unified && g.config.ClusterKey: // the usual state of such a cluster
 		case v3.Unified:
 			g.config.Logger.Info().Str("api", api).Msg(loneauth.Guarded(api))
 		default:

@@ -48,6 +48,7 @@ type Config struct {
 	V3Users     V3Users       // nil if the member has no v3 API
 	Tokens      *token.Signer // of v3's users
 	Unprotected string        // V2, V3 or ""; see httpapi.Config.UnprotectedAPI
+	ClusterKey  bool          // the member has a cluster key
 }
 
 // Guard authenticates and audits the requests of one member. It is safe for concurrent use.

@@ -48,7 +48,7 @@ func itemName(r *http.Request) string { return strings.TrimSuffix(route.Rest(r),
 // authList returns a handler that responds to GET with a view of the table.
 func (s *Server) authList(view func(*http.Request, *auth.Table) any) http.HandlerFunc {
 	return s.authResource(func(w http.ResponseWriter, r *http.Request) error {
-		table, err := s.backend.Auth(r.Context())
+		table, err := s.usersOf(r)
 		if err == nil {
 			reply.JSON(w, http.StatusOK, view(r, table), "\n")
 		}
@@ -136,6 +136,9 @@ var _ conditionalUsers = (*cluster.Node)(nil)
 // commitAuth applies cmd if the caller is still root. Auth may have been enabled while it waited, and a
 // change that was let in before must not make its sender root after that.
 func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
+	if s.actsOnV3(r) {
+		return s.commitInV3(r, cmd)
+	}
 	users, ok := s.backend.(conditionalUsers)
 	if !ok {
 		return s.backend.ChangeAuth(r.Context(), cmd)

@@ -9,9 +9,9 @@ import (
 )
 
 // showEnabled serves GET /v2/auth/enable. It reads the local table, so it works without a quorum.
-func (s *Server) showEnabled(w http.ResponseWriter, _ *http.Request) error {
+func (s *Server) showEnabled(w http.ResponseWriter, r *http.Request) error {
 	table, _ := s.backend.LocalAuth()
-	reply.JSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled}, "\n")
+	reply.JSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled || s.actsOnV3(r)}, "\n")
 	return nil
 }
 
@@ -21,7 +21,7 @@ func (s *Server) enableAuth(_ http.ResponseWriter, r *http.Request) error {
 		guest = "none"
 	}
 	_, after, err := s.changeAuth(r, &auth.Command{Op: auth.OpEnable, Grant: guestPermissions(guest)})
-	if after != nil {
+	if after != nil && !s.actsOnV3(r) {
 		s.warnOfOpenGuest(after)
 	}
 	return err

@@ -39,7 +39,7 @@ func listRoles(_ *http.Request, table *auth.Table) any {
 }
 
 func (s *Server) showRole(w http.ResponseWriter, r *http.Request) error {
-	table, err := s.backend.Auth(r.Context())
+	table, err := s.usersOf(r)
 	if err != nil {
 		return err
 	}

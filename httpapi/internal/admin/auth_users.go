@@ -50,7 +50,7 @@ func listUsers(_ *http.Request, table *auth.Table) any {
 }
 
 func (s *Server) showUser(w http.ResponseWriter, r *http.Request) error {
-	table, err := s.backend.Auth(r.Context())
+	table, err := s.usersOf(r)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *Server) putUser(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if req.Password != "" {
-		table, err := s.backend.Auth(r.Context())
+		table, err := s.usersOf(r)
 		if err != nil {
 			return err
 		}

@@ -33,6 +33,9 @@ func (s *Server) readPeerURLs(w http.ResponseWriter, r *http.Request) (urls clus
 		return nil, false
 	}
 	urls, err := s.parsePeerURLs(body)
+	if err == nil {
+		err = s.config.Guard.CheckPeerURLs(urls)
+	}
 	if err != nil {
 		reply.Message(w, http.StatusBadRequest, err.Error())
 		return nil, false

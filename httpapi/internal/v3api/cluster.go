@@ -127,7 +127,7 @@ func memberMessages(members ...cluster.Member) []*pb.Member {
 	return out
 }
 
-// peerURLs parses the URLs of a request. Clients know the error by its text, so the cause is only logged.
+// peerURLs parses the URLs of a request. Clients know etcd's error by its text, so its cause is only logged.
 func (s clusterService) peerURLs(ctx context.Context, raw []string) (cluster.PeerURLs, error) {
 	for i, u := range raw {
 		raw[i] = strings.TrimSpace(u)
@@ -136,6 +136,9 @@ func (s clusterService) peerURLs(ctx context.Context, raw []string) (cluster.Pee
 	if err != nil {
 		s.config.Logger.Warn().Str("error", access.Clip(err.Error())).Str("client", clientOf(ctx)).Msg("a membership change was refused")
 		return nil, rpctypes.ErrGRPCMemberBadURLs
+	}
+	if err := s.config.Guard.CheckPeerURLs(urls); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	return urls, nil
 }

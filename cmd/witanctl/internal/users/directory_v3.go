@@ -189,10 +189,7 @@ type permission struct {
 
 // permissionOf returns the permission to read the keys of a pattern.
 func permissionOf(pattern string) (p permission) {
-	prefix, wildcard := strings.CutSuffix(pattern, "*")
-	if p.Key = []byte(prefix); wildcard {
-		p.Key, p.End = keyrange.PrefixRequest(p.Key)
-	}
+	p.Key, p.End = keyrange.PatternRequest(pattern)
 	return p
 }
 
@@ -203,18 +200,4 @@ func (p permission) sameRange(other permission) bool {
 	return bytes.Equal(p.Key, other.Key) && bytes.Equal(p.End, other.End)
 }
 
-// pattern returns the pattern of p's keys, or describes them if no pattern matches exactly those keys.
-func (p permission) pattern() string {
-	for _, pattern := range []string{"*", string(p.Key), string(p.Key) + "*"} {
-		if p.sameRange(permissionOf(pattern)) {
-			return pattern
-		}
-	}
-	switch {
-	case len(p.End) == 0:
-		return fmt.Sprintf("only the key %q", p.Key)
-	case keyrange.IsOpen(p.End):
-		return fmt.Sprintf("the keys from %q on", p.Key)
-	}
-	return fmt.Sprintf("the keys from %q to before %q", p.Key, p.End)
-}
+func (p permission) pattern() string { return keyrange.Pattern(p.Key, p.End) }

@@ -3,6 +3,9 @@
 import { percentEncode } from "../../core/bytes.js";
 import { grantsOf } from "./model.js";
 
+/** With a cluster key, the routes would otherwise act on v3's users, which have their own tab. */
+const headers = { "X-Witan-Auth-Table": "v2" };
+
 /**
  * @param {"user" | "role"} kind
  * @param {string} name
@@ -12,7 +15,7 @@ import { grantsOf } from "./model.js";
 function change(kind, name, fields) {
   // The name is part of the path, where these would lead to another route.
   if (/\/|^\.\.?$/.test(name)) throw new Error("In v2 a name cannot have a slash, or be . or ..");
-  return [{ method: fields ? "PUT" : "DELETE", path: `v2/auth/${kind}s/${percentEncode(name)}`, json: fields && { [kind]: name, ...fields } }];
+  return [{ method: fields ? "PUT" : "DELETE", path: `v2/auth/${kind}s/${percentEncode(name)}`, headers, json: fields && { [kind]: name, ...fields } }];
 }
 
 /** @type {import("./model.js").Dialect["grant"]} */
@@ -29,7 +32,7 @@ export const v2 = {
   async load(ask) {
     /** @typedef {{role: string, permissions: {kv: {read?: string[], write?: string[]}}}} Role */
     /** @type {[{users?: {user: string, roles?: Role[]}[]}, {roles: Role[]}]} */
-    const [{ users }, { roles }] = await Promise.all([ask({ path: "v2/auth/users" }), ask({ path: "v2/auth/roles" })]);
+    const [{ users }, { roles }] = await Promise.all([ask({ path: "v2/auth/users", headers }), ask({ path: "v2/auth/roles", headers })]);
     return {
       users: (users ?? []).map((user) => ({ name: user.user, roles: (user.roles ?? []).map((role) => role.role) })),
       roles: roles.map(({ role, permissions: { kv } }) => ({ name: role, grants: grantsOf({ read: kv.read ?? [], write: kv.write ?? [] }) })),
@@ -46,5 +49,5 @@ export const v2 = {
     return setAccess(role, grant);
   },
   revoke: (role, { keys }) => setAccess(role, { keys, read: false, write: false }),
-  switchAuth: (on) => [{ method: on ? "PUT" : "DELETE", path: "v2/auth/enable" }],
+  switchAuth: (on) => [{ method: on ? "PUT" : "DELETE", path: "v2/auth/enable", headers }],
 };

@@ -63,7 +63,7 @@ function identity(api) {
   const other = otherApi(api);
   if (!enabled && !callers[other].enabled) return h("p", {}, "Everybody who reaches the cluster may do everything. Each API has users and roles of its own.");
   if (callers[api].guardedBy) {
-    return h("p", {}, `Only ${other} has auth enabled, and its users and roles guard the keys of ${api} too; see `, h("code", {}, "witanctl unify"),
+    return h("p", {}, `Only ${other} has auth enabled, and its users and roles guard the keys of ${api} too`, !callers.v2.clusterKey && ["; see ", h("code", {}, "witanctl unify")],
       `. The users of ${api} count only when it has auth enabled itself.`);
   }
   if (!enabled) {

@@ -1,0 +1,169 @@
+package unified
+
+import (
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/v3auth"
+)
+
+// This file shows and changes v3's users and roles in v2's terms.
+
+// View returns t as a table of v2. It is for responses: nothing may be granted from it.
+func View(t *v3auth.Table) *auth.Table {
+	view := &auth.Table{Enabled: t.Enabled, Users: map[string]auth.User{}, Roles: map[string]auth.Permissions{}}
+	for name, u := range t.Users {
+		view.Users[name] = auth.User{Hash: u.Hash, Roles: u.Roles}
+	}
+	for name, role := range t.Roles {
+		if name != v3auth.Root {
+			view.Roles[name] = viewRole(role)
+		}
+	}
+	return view
+}
+
+func viewRole(role v3auth.Role) auth.Permissions {
+	if len(role.Permissions) == 0 {
+		return auth.Permissions{}
+	}
+	read, write := []string{}, []string{}
+	for _, p := range role.Permissions {
+		pattern := keyrange.Pattern(p.Key, p.RangeEnd)
+		if p.Read {
+			read = append(read, pattern)
+		}
+		if p.Write {
+			write = append(write, pattern)
+		}
+	}
+	slices.Sort(read)
+	slices.Sort(write)
+	return auth.Permissions{Read: slices.Compact(read), Write: slices.Compact(write)}
+}
+
+// Step returns the command that makes one part of a change in a table, or nil if the table needs none.
+type Step func(*v3auth.Table) *v3auth.Command
+
+// Change is a command of v2, translated. v3 has no command for several roles or ranges, so a change takes steps.
+// Those that take access away come first: a change that breaks off never leaves the old password with a new role.
+type Change struct {
+	Before, After *auth.Table // views, for the response
+	Steps         []Step
+}
+
+// Translate returns the change of t that c stands for. It rejects c if v2 would, or if any step would fail.
+func Translate(t *v3auth.Table, c *auth.Command) (change Change, err error) {
+	change = Change{Before: View(t), Steps: stepsOf(c)}
+	// Set-up scripts create what exists here without their knowing: root, the auth itself, and a role that they have granted.
+	switch {
+	case c.Op == auth.OpCreateUser && c.Name == auth.Root:
+		delete(change.Before.Users, c.Name)
+	case c.Op == auth.OpEnable:
+		change.Before.Enabled = false
+	case c.Op == auth.OpCreateRole && isOnlyGranted(t, c.Name):
+		delete(change.Before.Roles, c.Name)
+	}
+	if change.After, err = change.Before.Apply(c); err != nil {
+		return Change{}, err
+	}
+	if c.Hash != "" && t.Users[c.Name].NoPassword {
+		return Change{}, &auth.Error{Kind: auth.Conflict, Text: "User " + c.Name + " was added without a password, and cannot get one."}
+	}
+	for _, step := range change.Steps {
+		if cmd := step(t); cmd != nil {
+			if t, err = t.Apply(cmd); err != nil {
+				return Change{}, err
+			}
+		}
+	}
+	return change, t.CheckSize()
+}
+
+// isOnlyGranted reports whether a role has users and no permissions.
+func isOnlyGranted(t *v3auth.Table, role string) bool {
+	for _, u := range t.Users {
+		if slices.Contains(u.Roles, role) {
+			return len(t.Roles[role].Permissions) == 0
+		}
+	}
+	return false
+}
+
+func stepsOf(c *auth.Command) []Step {
+	switch c.Op {
+	case auth.OpEnable: // scripts go on to restrict or delete the role that v2 creates here
+		return []Step{ensureRole(auth.Guest)}
+	case auth.OpDisable:
+		return []Step{always(v3auth.Command{Op: v3auth.OpDisable})}
+	case auth.OpDeleteUser:
+		return []Step{always(v3auth.Command{Op: v3auth.OpDeleteUser, User: c.Name})}
+	case auth.OpDeleteRole:
+		return []Step{always(v3auth.Command{Op: v3auth.OpDeleteRole, Role: c.Name})}
+	case auth.OpCreateRole:
+		return append([]Step{ensureRole(c.Name)}, permissionSteps(c)...)
+	case auth.OpUpdateRole:
+		return permissionSteps(c)
+	}
+	return userSteps(c)
+}
+
+func always(c v3auth.Command) Step { return func(*v3auth.Table) *v3auth.Command { return &c } }
+
+func ensureRole(name string) Step {
+	return func(t *v3auth.Table) *v3auth.Command {
+		if _, exists := t.Roles[name]; exists {
+			return nil
+		}
+		return &v3auth.Command{Op: v3auth.OpAddRole, Role: name}
+	}
+}
+
+func userSteps(c *auth.Command) (steps []Step) {
+	for _, role := range c.RevokeRoles {
+		steps = append(steps, always(v3auth.Command{Op: v3auth.OpRevokeRole, User: c.Name, Role: role}))
+	}
+	if c.Hash != "" {
+		steps = append(steps, func(t *v3auth.Table) *v3auth.Command {
+			op := v3auth.OpChangePassword
+			if _, exists := t.Users[c.Name]; c.Op == auth.OpPutUser && !exists || c.Op == auth.OpCreateUser && c.Name != auth.Root {
+				op = v3auth.OpAddUser
+			}
+			return &v3auth.Command{Op: op, User: c.Name, Hash: c.Hash}
+		})
+	}
+	for _, role := range c.GrantRoles { // only v2 grants a role that does not exist yet
+		steps = append(steps, ensureRole(role), always(v3auth.Command{Op: v3auth.OpGrantRole, User: c.Name, Role: role}))
+	}
+	return steps
+}
+
+func permissionSteps(c *auth.Command) (steps []Step) {
+	for _, pattern := range slices.Concat(c.Revoke.Read, c.Revoke.Write, c.Grant.Read, c.Grant.Write) {
+		steps = append(steps, func(t *v3auth.Table) *v3auth.Command { return setPermission(t.Roles[c.Name], c, pattern) })
+	}
+	return steps
+}
+
+// setPermission returns the command for one pattern of c. v3 has one permission for each range, which a grant
+// replaces, so the right that c does not name is carried over.
+func setPermission(role v3auth.Role, c *auth.Command, pattern string) *v3auth.Command {
+	var old v3auth.Permission
+	old.Key, old.RangeEnd = keyrange.PatternRequest(pattern)
+	for _, p := range role.Permissions {
+		if keyrange.Pattern(p.Key, p.RangeEnd) == pattern {
+			old = v3auth.Permission{Key: p.Key, RangeEnd: p.RangeEnd, Read: old.Read || p.Read, Write: old.Write || p.Write}
+		}
+	}
+	next := old
+	next.Read = (old.Read || slices.Contains(c.Grant.Read, pattern)) && !slices.Contains(c.Revoke.Read, pattern)
+	next.Write = (old.Write || slices.Contains(c.Grant.Write, pattern)) && !slices.Contains(c.Revoke.Write, pattern)
+	switch {
+	case next.Read == old.Read && next.Write == old.Write:
+		return nil
+	case next.Read || next.Write:
+		return &v3auth.Command{Op: v3auth.OpGrantPermission, Role: c.Name, Permission: next}
+	}
+	return &v3auth.Command{Op: v3auth.OpRevokePermission, Role: c.Name, Permission: next}
+}
