@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/pemfile"
@@ -55,6 +56,15 @@ func (k *Key) Encode() ([]byte, error) {
 func seal(content []byte) []byte {
 	sum := sha256.Sum256(content)
 	return pem.EncodeToMemory(&pem.Block{Type: blockType, Bytes: slices.Concat(content, sum[:])})
+}
+
+// CheckPath rejects the content of a key file in place of its name, which errors and logs would quote.
+func CheckPath(path string) error {
+	const longest = 1024 // less than any key, also in base64
+	if strings.Contains(path, "-----BEGIN") || len(path) > longest {
+		return errors.New("--cluster-key takes the name of the key file, not its content")
+	}
+	return nil
 }
 
 // Read reads a key file. Its errors quote no secret; callers add the file's name.

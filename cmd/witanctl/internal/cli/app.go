@@ -52,6 +52,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		parsed = true
 		a.Hint(a.variableHint)
 		err := applyEnvironment(root.PersistentFlags())
+		a.warnOfUnusedCertificate(root.PersistentFlags())
 		if a.V3() {
 			a.finishV3Flags(root.PersistentFlags())
 		}

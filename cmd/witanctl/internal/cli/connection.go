@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/internal/loneauth"
 	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -35,6 +36,7 @@ type Connection struct {
 	InsecureDiscovery         bool
 	NoSync                    bool
 	CAFile, CertFile, KeyFile string
+	ClusterKey                string
 	Username, PasswordFile    string
 	Timeout                   time.Duration
 	Debug                     bool
@@ -143,9 +145,20 @@ func (c Connection) transport(app *App, config *tls.Config) http.RoundTripper {
 		TLSClientConfig: config, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: maxIdleConns,
 	}), config}
 	if c.Debug {
-		return curlTransport{next: transport, out: app.Stderr}
+		return curlTransport{next: ownTableTransport{transport}, out: app.Stderr}
 	}
-	return transport
+	return ownTableTransport{transport}
+}
+
+// ownTableTransport makes v2's routes for users mean v2's table on every cluster. The commands choose the table themselves.
+type ownTableTransport struct{ explainingTransport }
+
+func (t ownTableTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if strings.Contains(req.URL.Path, "/v2/auth/") {
+		req = req.Clone(req.Context())
+		req.Header.Set(loneauth.TableHeader, "v2")
+	}
+	return t.explainingTransport.RoundTrip(req)
 }
 
 // sync returns the given endpoints, followed by the advertised ones. Keeping the
@@ -188,7 +201,11 @@ func (c Connection) endpoints(ctx context.Context) ([]string, error) {
 	if c.DiscoverySRV != "" {
 		return c.discover(ctx, net.DefaultResolver)
 	}
-	if given := strings.Fields(strings.Join(c.Endpoints, " ")); len(given) > 0 {
+	given := strings.Fields(strings.Join(c.Endpoints, " "))
+	if c.ClusterKey != "" {
+		return keyedEndpoints(given)
+	}
+	if len(given) > 0 {
 		return given, nil
 	}
 	return strings.Split(defaultEndpoints, ","), nil

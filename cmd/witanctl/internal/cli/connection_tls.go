@@ -15,7 +15,7 @@ import (
 
 // loadTLS returns nil if no flag asks for TLS.
 func (c Connection) loadTLS(app *App) (*tls.Config, error) {
-	if c.CAFile+c.CertFile+c.KeyFile+c.DiscoverySRV == "" && !c.RequireTLS && !c.InsecureSkipVerify {
+	if c.CAFile+c.CertFile+c.KeyFile+c.ClusterKey+c.DiscoverySRV == "" && !c.RequireTLS && !c.InsecureSkipVerify {
 		return nil, nil
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.InsecureSkipVerify} //nolint:gosec // the user asks for it by name
@@ -34,6 +34,11 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 			app.Warnf("Warning: an entry of %s is skipped: %v", c.CAFile, err)
 		}
 		config.RootCAs = pemfile.Pool(cas)
+	}
+	if c.ClusterKey != "" {
+		if err := c.useClusterKey(config); err != nil {
+			return nil, err
+		}
 	}
 	if (c.CertFile == "") != (c.KeyFile == "") {
 		return nil, errors.New("--cert-file and --key-file are needed together")

@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/witan-kv/witan/internal/pemfile"
 )
 
 // credentials takes the password from --password, --username, --password-file, the
@@ -40,6 +44,24 @@ func (a *App) hintOfPassword(err error) string {
 		return "the password was taken from " + variable + ", which is set for another user; unset it to be asked"
 	}
 	return ""
+}
+
+// warnOfUnusedCertificate warns if the environment's user, as after root.env, wins over a certificate on the command
+// line. The user must still win: where every client needs a certificate, scripts give both.
+func (a *App) warnOfUnusedCertificate(flags *pflag.FlagSet) {
+	c := a.Connection
+	if c.Username == "" || flags.Changed("username") || flags.Changed("user") || !flags.Changed("cert-file") && !flags.Changed("cert") {
+		return
+	}
+	pair, err := pemfile.KeyPair(c.CertFile, c.KeyFile)
+	if err != nil {
+		return // loadTLS reports it
+	}
+	user, _, _ := strings.Cut(c.Username, ":")
+	if name := pair.Leaf.Subject.CommonName; name != "" && name != user {
+		variable, _ := lookupEnv("username", "user")
+		a.Warnf("Warning: this runs as %q, because %s wins over the certificate; to run as %q, add --username=", user, variable, name)
+	}
 }
 
 // AskCredentials asks for the password now, if one is needed. A command calls it before it reads

@@ -38,6 +38,7 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.CAFile, "ca-file", "", "trust the certificate authorities in this `file`")
 	flags.StringVar(&c.CertFile, "cert-file", "", "present the client certificate in this `file`")
 	flags.StringVar(&c.KeyFile, "key-file", "", "`file` with the private key of the client certificate")
+	flags.StringVar(&c.ClusterKey, "cluster-key", "", "act as root with the cluster key in this `file`; it needs no password and no --ca-file")
 	flags.StringVarP(&c.Username, "username", "u", "", "`user[:password]`; a missing password is asked for")
 	flags.StringVar(&c.PasswordFile, "password-file", "", "read the user's password from this `file`")
 	flags.DurationVar(&c.Timeout, "timeout", 2*time.Second, "time for one endpoint to respond before the next is tried")
@@ -77,6 +78,8 @@ func hasVariable(flags *pflag.FlagSet, name string) bool {
 	switch name {
 	case "api", "password": // dispatch and credentials read theirs
 		return false
+	case "username", "auth-jwt-token", "cert-file", "key-file": // they would win over the key
+		return !flags.Changed("cluster-key")
 	case "discovery-srv":
 		return !flags.Changed(v3DiscoveryFlag)
 	case "output", "write-out":

@@ -204,7 +204,7 @@ func (s *survey) command(args ...string) string {
 		}
 		user, _, _ := strings.Cut(c.Username, ":")
 		words = append(words, side.flag, strings.Join(c.Endpoints, ","))
-		for flag := range slices.Chunk([]string{"username", user, "password-file", c.PasswordFile, "ca-file", c.CAFile, "cert-file", c.CertFile, "key-file", c.KeyFile}, 2) {
+		for flag := range slices.Chunk([]string{"username", user, "password-file", c.PasswordFile, "ca-file", c.CAFile, "cert-file", c.CertFile, "key-file", c.KeyFile, "cluster-key", c.ClusterKey}, 2) {
 			if flag[1] != "" {
 				words = append(words, side.prefix+flag[0], flag[1])
 			}

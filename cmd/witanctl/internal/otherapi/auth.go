@@ -15,6 +15,8 @@ import (
 // guest is what the whoami of either API tells a caller without credentials.
 type guest struct {
 	Enabled, Locked bool
+	ClusterKey      bool   // only of v2
+	User            string // of a client certificate
 	GuardedBy       string
 	Permissions     struct {
 		KV struct{ Read, Write []string }
@@ -44,8 +46,10 @@ func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
 	switch without := map[string]guest{"v2": v2, "v3": v3}[api]; {
 	case without.GuardedBy != "":
 		hint := loneauth.Guarded(api)
-		if all := slices.Concat(v2.Permissions.KV.Read, v2.Permissions.KV.Write); slices.Contains(all, "/*") || slices.Contains(all, "*") {
+		if all := slices.Concat(v2.Permissions.KV.Read, v2.Permissions.KV.Write); v2.User == "" && (slices.Contains(all, "/*") || slices.Contains(all, "*")) {
 			hint += ". But " + loneauth.OpenGuest
+		} else if v2.ClusterKey { // the usual state of such a cluster
+			return
 		}
 		app.Hint(hint)
 	case without.Locked:
