@@ -86,7 +86,9 @@ tags:
   - name: members
     description: The members of the cluster. They can be changed while it runs.
   - name: auth
-    description: The users and roles of the v2 API; v3 has its own. While auth is enabled, only the role root may see or change them.
+    description: >-
+      The users and roles of the v2 API; v3 has its own. While auth is enabled, only the role root may see or change them.
+      With a cluster key, these routes act on v3's users while those guard v2's keys, unless the request has the header `X-Witan-Auth-Table: v2`.
   - name: health
     description: For load balancers, supervisors and monitoring.
   - name: operations
@@ -1912,6 +1914,7 @@ paths:
       description: >-
         The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything.
         While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty.
+        Where these routes act on v3's users, auth is enabled already, and the response is 200.
         409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
       responses: &authSwitched
         '200': &authDone
@@ -4828,6 +4831,7 @@ components:
               subject: { type: string }
               expires: { type: string, format: date-time }
               soon: { type: boolean, description: Whether the log warns of it. }
+              renews: { type: boolean, description: Whether the member renews it by itself. }
         backup:
           type: object
           description: Missing if the member makes no scheduled backups.

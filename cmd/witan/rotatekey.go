@@ -22,10 +22,11 @@ writes new-ca.crt beside the key, for the clients. The second step replaces ca.c
 `
 
 const rotationBegun = `%s now has generation %d, and still trusts the previous key. Next:
-1. Copy it to every member. No restart is needed.
-2. Check that all members answer: witanctl status --ca-file %s
-3. Give %[3]s to clients and gateways as their ca.crt, and repeat each witan cert in an empty directory.
-4. Run: witan rotate-key --cluster-key %[1]s --finish
+1. Copy it to every member. Do not run rotate-key there. No restart is needed.
+2. Check that all members have the same new key: witanctl doctor
+3. Repeat each witan cert in an empty directory, and install the new certificates on gateways and clients.
+4. Give %s to clients and gateways as their ca.crt.
+5. Run: witan rotate-key --cluster-key %[1]s --finish
 `
 
 const rotationFinished = `%s now trusts only generation %d, and so does %s.

@@ -108,12 +108,15 @@ func TestE2EReplaceClusterKey(t *testing.T) {
 	}
 	asRoot := "curl -fsS --cacert ca.crt --cert root.crt --key root.key " + urls[1] + "/v2/keys/k"
 	d.run("witan rotate-key --cluster-key cluster.key")
+	d.run("mkdir stray; cp 2.key stray; witan rotate-key --cluster-key stray/2.key; cp stray/2.key .") // a mistake, which the copy mends
 	old, next := d.client("ca.crt"), d.client("new-ca.crt")
+	members[2].Await(t, "the member has the stray key", func() bool { return strings.Contains(old.try("GET", urls[2]+"/metrics", ""), "generation 2") })
 	old.writeDuring(urls, password, func() {
 		install("both generations", func(metrics string) bool { return strings.Contains(metrics, "generation 2") }, next)
-		d.run("cp new-ca.crt g-ca.crt; " + signGateway)
-		gateway.awaitLog(t, `"files":["g-ca.crt"]`)
+		d.run(signGateway)
 		next.await("GET", gateway.url+"/version", "200 OK")
+		d.run("cp new-ca.crt g-ca.crt")
+		gateway.awaitLog(t, `"files":["g-ca.crt"]`)
 	})
 	d.run(asRoot)
 	next.writeDuring(urls, password, func() {
@@ -127,8 +130,7 @@ func TestE2EReplaceClusterKey(t *testing.T) {
 	}
 
 	// The key alone sets root's password anew.
-	d.run("rm root.* ca.crt; witan cert root --cluster-key cluster.key --days 1; echo anew | etcdctl --dial-timeout 1m --command-timeout 1m "+
-		"--cacert ca.crt --cert root.crt --key root.key user passwd root --interactive=false --endpoints", urls[2])
+	d.run("echo anew | witanctl --timeout 1m --cluster-key cluster.key user passwd root --endpoints", urls[2])
 	d.run("curl -fsS --cacert ca.crt -u root:anew", gateway.url+"/v2/keys/k")
 	for _, m := range append(members, gateway) {
 		if strings.Contains(m.Log(), password) {

@@ -65,9 +65,9 @@ func (ca *CA) Trusted() []*x509.Certificate {
 	return []*x509.Certificate{ca.cert, ca.previous}
 }
 
-// WorksWith reports whether members with the two CAs accept each other.
+// WorksWith reports whether members with the two CAs accept each other. Two successors of one CA do, until either finishes.
 func (ca *CA) WorksWith(other *CA) bool {
-	return slices.ContainsFunc(ca.Trusted(), other.cert.Equal) || slices.ContainsFunc(other.Trusted(), ca.cert.Equal)
+	return slices.ContainsFunc(ca.Trusted(), func(c *x509.Certificate) bool { return slices.ContainsFunc(other.Trusted(), c.Equal) })
 }
 
 // Subject is what a certificate stands for.

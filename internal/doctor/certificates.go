@@ -13,9 +13,15 @@ func certificatesOf(metrics string) []Certificate {
 	for _, s := range seriesOf(metrics, "witan_tls_expires_soon") {
 		soon[s.key] = s.value > 0
 	}
+	isSet := map[string]bool{}
+	for _, s := range seriesOf(metrics, "witan_access_setting_info") {
+		isSet[s.labels["flag"]] = s.labels["value"] == "set"
+	}
 	all := []Certificate{}
 	for _, s := range seriesOf(metrics, "witan_tls_expiry_timestamp_seconds") {
-		all = append(all, Certificate{s.labels["side"], s.labels["kind"], s.labels["subject"], time.Unix(int64(s.value), 0).UTC(), soon[s.key]})
+		side, kind := s.labels["side"], s.labels["kind"]
+		renews := isSet["cluster-key"] && kind == "certificate" && (side == "peer" || !isSet["cert-file"])
+		all = append(all, Certificate{side, kind, s.labels["subject"], time.Unix(int64(s.value), 0).UTC(), soon[s.key], renews})
 	}
 	return all
 }

@@ -34,6 +34,8 @@ type Certificate struct {
 	Subject string    `json:"subject"`
 	Expires time.Time `json:"expires"`
 	Soon    bool      `json:"soon"` // the log warns of it
+
+	Renews bool `json:"renews,omitempty"` // the member signs the next certificate itself
 }
 
 // Backup is the state of a member's scheduled backups.

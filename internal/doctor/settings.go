@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -31,39 +30,4 @@ func (f *Findings) checkAccessSettings(members []*Member) {
 				"Give all members the same setting. Each member serves all keys, so the least protected member decides.")
 		}
 	}
-}
-
-// checkRotation finds the members that are behind in a rotation of the cluster key.
-func (f *Findings) checkRotation(members []*Member) {
-	newest := 0
-	for _, m := range members {
-		newest = slices.Max(append(m.keyGenerations(), newest))
-	}
-	var lacking, rotating []*Member
-	for _, m := range members {
-		switch trusted := m.keyGenerations(); {
-		case trusted == nil:
-		case slices.Max(trusted) < newest:
-			lacking = append(lacking, m)
-		case slices.Min(trusted) < newest:
-			rotating = append(rotating, m)
-		}
-	}
-	if lacking != nil {
-		f.add(Warning, "the new cluster key is missing at "+labels(lacking), "Copy cluster.key there before you run witan rotate-key --finish.")
-	}
-	if rotating != nil {
-		f.add(Warning, "the previous cluster key still works at "+labels(rotating), `Finish the steps of "Replacing the key" in docs/security.md.`)
-	}
-}
-
-// keyGenerations returns the generations of the cluster key that a member trusts. The CAs have them in their names.
-func (m *Member) keyGenerations() (trusted []int) {
-	for _, c := range certificatesOf(m.metricsText) {
-		var generation int
-		if _, err := fmt.Sscanf(c.Subject, "CN=witan peer CA %s generation %d", new(string), &generation); err == nil {
-			trusted = append(trusted, generation)
-		}
-	}
-	return trusted
 }

@@ -17,16 +17,3 @@ witan_access_setting_info{flag="trusted-ca-file",value="` + ca + `"} 1`}
 		t.Errorf("found %v", f)
 	}
 }
-
-func TestUnfinishedRotationIsReported(t *testing.T) {
-	const ca = `witan_tls_expiry_timestamp_seconds{kind="ca",side="peer",subject="CN=witan peer CA G3IPPQOW generation `
-	const previous, current = ca + "1\"} 1\n", ca + "2\"} 1\n"
-	var f Findings
-	f.checkRotation([]*Member{
-		{Identity: Identity{Name: "a"}, metricsText: current}, {Identity: Identity{Name: "b"}, metricsText: previous + current},
-		{Identity: Identity{Name: "c"}, metricsText: previous}, {Identity: Identity{Name: "down"}},
-	})
-	if len(f) != 2 || f[0].What != "the new cluster key is missing at c" || f[1].What != "the previous cluster key still works at b" {
-		t.Errorf("found %v", f)
-	}
-}

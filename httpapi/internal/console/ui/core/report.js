@@ -7,7 +7,7 @@ import { repeat } from "./loop.js";
 /**
  * openapi.yaml describes these as ClusterReport and MemberFigures.
  * @typedef {{reads: number, writes: number, failed: number, latency: {seconds: number, count: number}[]}} Traffic
- * @typedef {{side: string, kind: string, subject: string, expires: string, soon: boolean}} Certificate
+ * @typedef {{side: string, kind: string, subject: string, expires: string, soon: boolean, renews?: boolean}} Certificate
  * @typedef {{version: string, startTime: string, lag: number, sizeBytes: number, memoryBytes: number, diskFreeBytes: number,
  *   certificates: Certificate[], backup?: {last?: string, intervalSeconds: number},
  *   archive?: {ageSeconds?: number, late: boolean}, traffic: Traffic}} Figures

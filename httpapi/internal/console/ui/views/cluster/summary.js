@@ -90,8 +90,8 @@ function archive({ members }) {
  * @returns {Figure}
  */
 function expiry(report) {
-  const [first] = certificates(report);
-  if (!first) return ["None", "TLS is off"];
+  const all = certificates(report), first = all.find((c) => !c.automatic);
+  if (!first) return all.length > 0 ? ["Automatic", "Nothing to renew"] : ["None", "TLS is off"];
   return [first.left, `${first.use} of ${first.users.length > 1 ? formatCount(first.users.length, "member") : first.users[0]}`, first.tone];
 }
 
@@ -102,25 +102,26 @@ function expiry(report) {
 export function certificatesCard(report) {
   const rows = certificates(report).map((c) => [
     h("span", { class: "mono" }, printable(c.subject)), c.use, c.users.join(", "),
-    h("div", { class: "row" }, formatTime(new Date(c.expires)), badge(c.tone || "plain", c.left)),
+    c.automatic || h("div", { class: "row" }, formatTime(new Date(c.expires)), badge(c.tone || "plain", c.left)),
   ]);
   return rows.length > 0 && card("Certificates", null, table(["Subject", "Use", "Members", "Expires"], rows));
 }
 
 /**
  * @param {Report} report
- * @returns {{subject: string, expires: string, use: string, left: string, tone: "bad" | "warn" | false, users: string[]}[]}
+ * @returns {{subject: string, expires: string, use: string, left: string, automatic: string | false, tone: "bad" | "warn" | false, users: string[]}[]}
  *   each once, however many members use it; the first expires first
  */
 function certificates({ members, time }) {
   const all = new Map();
   for (const member of members) {
-    for (const { side, kind, subject, expires, soon } of member.figures?.certificates ?? []) {
+    for (const { side, kind, subject, expires, soon, renews } of member.figures?.certificates ?? []) {
       const use = `${side === "peer" ? "Peer" : "Client"} ${KINDS[kind] ?? kind}`;
       const seconds = secondsTo(expires, time);
-      const key = [expires, use, subject].join();
+      const automatic = !soon && (renews ? "Renews itself" : expires.startsWith("9999-") && "Never"); // RFC 5280 §4.1.2.5
+      const key = [automatic || expires, use, subject].join();
       const users = [...(all.get(key)?.users ?? []), nameOf(member)];
-      all.set(key, { subject, expires, use, users, left: seconds < 0 ? "Expired" : `${span(seconds)} left`, tone: seconds < 0 ? "bad" : soon && "warn" });
+      all.set(key, { subject, expires, use, users, automatic, left: seconds < 0 ? "Expired" : `${span(seconds)} left`, tone: seconds < 0 ? "bad" : soon && "warn" });
     }
   }
   return [...all.keys()].sort().map((key) => all.get(key));
