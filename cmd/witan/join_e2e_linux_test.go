@@ -142,8 +142,5 @@ func TestE2EClusterKeyClosesABackupWithoutUsers(t *testing.T) {
 	s.run("witan restore saved --cluster-key cluster.key --address $A", "the backup has no auth")
 	s.startClosed("$A", "").awaitLog(t, "the cluster had no auth")
 	s.run(`for p in '' '*'; do curl -so /dev/null -w '%{http_code} ' --cacert ca.crt -u "root:$p" https://$A:2379/v2/keys/k; done`, "401 401")
-	s.run(`witan cert root --cluster-key cluster.key
-		(. ./root.env; echo $WITANCTL_PASSWORD) |
-			witanctl v3 --endpoints https://$A:2379 --cacert ca.crt --cert root.crt --key root.key user passwd root --interactive=false
-		. ./root.env; witanctl get /k`, "kept")
+	s.run(`. ./root.env; echo "$WITANCTL_PASSWORD" | witanctl --cluster-key cluster.key user passwd root; witanctl get /k`, "kept")
 }

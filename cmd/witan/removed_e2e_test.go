@@ -18,7 +18,7 @@ func TestE2ERemovedMemberTellsSystemd(t *testing.T) {
 	t.Parallel()
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	members := startMembers(t, settings, dirs)
-	url := ready(t, members)[0]
+	url := members[0].url
 	id := idOf(t, members[2].url, "c")
 	members[2].Stop(t, syscall.SIGTERM)
 	poll.Until(t, "c is removed", func() bool {
