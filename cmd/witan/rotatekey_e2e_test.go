@@ -130,7 +130,7 @@ func TestE2EReplaceClusterKey(t *testing.T) {
 	}
 
 	// The key alone sets root's password anew.
-	d.run("echo anew | witanctl --timeout 1m --cluster-key cluster.key user passwd root --endpoints", urls[2])
+	d.run("echo anew | "+witantest.Binary(t, "witanctl")+" --timeout 1m --cluster-key cluster.key user passwd root --endpoints", urls[2])
 	d.run("curl -fsS --cacert ca.crt -u root:anew", gateway.url+"/v2/keys/k")
 	for _, m := range append(members, gateway) {
 		if strings.Contains(m.Log(), password) {

@@ -130,6 +130,7 @@ func request(t *testing.T, m *procs.Member, user, method, target, body string) (
 	req, err := http.NewRequestWithContext(t.Context(), method, m.Client+target, strings.NewReader(body))
 	must(t, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	req.Header.Set("X-Witan-Auth-Table", "v2") // the samples show each table as it is stored
 	if strings.HasPrefix(body, "{") {
 		req.Header.Set("Content-Type", "application/json")
 	}
