@@ -62,7 +62,7 @@ func (o *healthOptions) pool() (pool *x509.CertPool, err error) {
 // useClusterKey trusts the CAs of the cluster key, if there is one. For members that require a
 // certificate, it signs one that names no user.
 func (o *healthOptions) useClusterKey() error {
-	if err := config.CheckKeyPath(o.clusterKey); err != nil || o.clusterKey == "" {
+	if err := clusterkey.CheckPath(o.clusterKey); err != nil || o.clusterKey == "" {
 		return err
 	}
 	key, err := readClusterKey(o.clusterKey)

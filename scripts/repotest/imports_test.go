@@ -19,13 +19,13 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror archive", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "agefile cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
+	{"cmd/witan", "peer doctor leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror archive", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan/internal/config", "agefile cluster clusterkey s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable archive", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "usage sampling cmd/witanctl/... openapi/client/... apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "usage sampling cmd/witanctl/... openapi/client/... apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
 
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
@@ -42,7 +42,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3json", "largerev v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "largerev keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply route clientconn budget httpserver apierror", "it knows no service"},
-	{"httpapi/internal/admin", "v3kv v3auth unified keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "v3kv v3auth unified loneauth keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
 	{"httpapi/internal/clusterreport", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
 	{"httpapi/internal/usageapi", "loglimit usage sampling access clientconn grpcserver queryvalue reply route v3http v3rest httpserver cluster store apierror keyrange v3auth", "it only counts keys and requests"},

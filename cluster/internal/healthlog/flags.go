@@ -119,6 +119,6 @@ func updateAdvice(member uint64, urls []string) string {
 	if urls != nil {
 		list = shell.Quote(strings.Join(urls, ","))
 	}
-	return fmt.Sprintf("flags do not change a stored URL: set the flags to the stored URL and restart, or run witanctl member update %x %s through a member that serves; "+
-		"that needs a quorum, so change one member at a time", member, list)
+	return fmt.Sprintf("the stored URL counts: set the flags to the stored URL and restart, or run witanctl member update %x %s through a member that serves; "+
+		"that needs a quorum, so change one member at a time; if another member has the URL, witanctl doctor prints the steps", member, list)
 }

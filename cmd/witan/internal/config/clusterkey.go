@@ -4,22 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 )
 
 // CertUsers reports whether the common name of a client's certificate is a user. As in etcd, the CAs
 // of --trusted-ca-file name users only with --client-cert-auth.
 func (c *Config) CertUsers() bool {
 	return c.TLS.Client.CertAuth || c.ClusterKey != "" && c.TLS.Client.CAFile == ""
-}
-
-// CheckKeyPath rejects the content of a key file in place of its name, which errors and logs would quote.
-func CheckKeyPath(path string) error {
-	const longest = 1024 // less than any key, also in base64
-	if strings.Contains(path, "-----BEGIN") || len(path) > longest {
-		return errors.New("--cluster-key takes the name of the key file, not its content")
-	}
-	return nil
 }
 
 // clusterKeyErrors reports the settings that need a cluster key, and those that would undo its protection.

@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/clusterkey"
 )
 
 // UsageError is a malformed command line. The command prints its usage line and exits with status
@@ -47,7 +49,7 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		more, fileErr := p.applyFile(c.ConfigFile)
 		warnings, err = append(warnings, more...), errors.Join(err, fileErr)
 	}
-	if err := CheckKeyPath(c.ClusterKey); err != nil {
+	if err := clusterkey.CheckPath(c.ClusterKey); err != nil {
 		return c, nil, err // a warning may quote the value
 	}
 	c.CorruptCheck = p.corruptCheck()
