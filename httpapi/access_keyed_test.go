@@ -58,7 +58,6 @@ func testKeyedUsers(t *testing.T, m apitest.TwoAPIs) {
 		{root, "PUT /v2/auth/roles/web", `{"role":"web"}`, 409, "already exists"},
 		{root, "PUT /v2/auth/users/ann", `{"user":"ann","password":"x","grant":[""]}`, 400, "role name is empty"},
 		{root, "PUT /v2/auth/users/cert", `{"user":"cert","password":"x"}`, 409, "without a password"},
-		{root, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":{"kv":{"read":["/*"]}}}`, 409, "no guest"},
 		{root, "DELETE /v2/auth/users/root", "", 403, ""},
 		{"ann:old", "GET /v2/keys/web/k", "", 200, ""},
 
@@ -85,6 +84,25 @@ func testKeyedUsers(t *testing.T, m apitest.TwoAPIs) {
 	} {
 		apitest.Expect(t, address, tt.request, tt.body, tt.status, tt.want, apitest.Basic(tt.user))
 	}
+	testKeyedGuests(t, m, address, apitest.Basic(root))
+}
+
+func testKeyedGuests(t *testing.T, m apitest.TwoAPIs, address, root string) {
+	const web = `{"kv":{"read":["/web/*"]}}}`
+	m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "guest", Permission: v3auth.Permission{Key: []byte("/web/"), RangeEnd: []byte("/web0"), Read: true}})
+	apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "needs a user") // v3 knows no guests
+	for range 2 {
+		apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","revoke":`+web, 200, "", root)
+		apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "needs a user")
+		apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":`+web, 200, "", root)
+		apitest.Expect(t, address, "GET /v2/keys/web/k", "", 200, "")
+	}
+	for _, denied := range []string{"PUT /v2/keys/web/k", "GET /v2/keys/b", "GET /v3/keys?key=/web/k", "GET /v2/auth/users"} {
+		apitest.Expect(t, address, denied, "", 401, "")
+	}
+	apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "", apitest.Basic("witan-guest:"))
+	apitest.Expect(t, address, "DELETE /v2/auth/roles/guest", "", 200, "", root)
+	apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "needs a user")
 }
 
 // Reading and writing share one permission in v3, and neither grant may undo the other.

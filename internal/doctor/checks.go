@@ -194,7 +194,11 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 	f.checkRotation(members)
 	f.checkLoneAuth(a)
 	switch guest := a.guest; {
-	case guest == nil || guest.User != "", !guest.Enabled && a.v3.Enabled:
+	case guest == nil || guest.User != "":
+	case !guest.Enabled && a.v3.Enabled:
+		if len(a.guarded) > 0 && len(a.open) == 0 {
+			f.checkGuest("every key of v2", guest.Permissions.KV.Read, guest.Permissions.KV.Write)
+		}
 	case !guest.Enabled:
 		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/auth.md.")
 	default:

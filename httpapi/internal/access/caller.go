@@ -131,7 +131,9 @@ func (c *Caller) grantUnder(t tables) Grant {
 		return Grant{Grant: t.v2.Grant(c.Caller), slash: c.slash, caller: c, tables: t}
 	}
 	g := Grant{fromV3: true, caller: c, tables: t}
-	if c.v3.rightsUnder(t.v3).NoKeys == nil {
+	if c.Name() == "" {
+		g.Grant, _ = c.guard.guestGrant(t.v3)
+	} else if c.v3.rightsUnder(t.v3).NoKeys == nil {
 		g.Grant = c.guard.v2GrantOf(t.v3, c.v3.user)
 	}
 	return g

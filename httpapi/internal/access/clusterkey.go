@@ -3,8 +3,11 @@ package access
 import (
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -23,6 +26,16 @@ func (g *Guard) inForce(stored tables) tables {
 		stored.v3 = onlyKeyHolder
 	}
 	return stored
+}
+
+// guestGrant returns what callers without credentials may do while v3's users guard v2's keys.
+func (g *Guard) guestGrant(t *v3auth.Table) (_ auth.Grant, some bool) {
+	guest := t.Users[unified.GuestUser]
+	hasPermissions := func(role string) bool { return len(t.Roles[role].Permissions) > 0 }
+	if !g.config.ClusterKey || !guest.NoPassword || !slices.ContainsFunc(guest.Roles, hasPermissions) {
+		return auth.Grant{}, false
+	}
+	return g.v2GrantOf(t, unified.GuestUser), true
 }
 
 // CheckPeerURLs rejects the URLs at which a member would not have to show the cluster key.

@@ -32,6 +32,9 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, t tables) (*Cal
 	case err != nil:
 		return nil, err
 	case need == route.ByKey && login.user == "":
+		if _, some := g.guestGrant(t.v3); some {
+			return g.guest, nil
+		}
 		return nil, apierror.New(apierror.Denied, Denied().Cause+": auth is enabled in the v3 API, so this needs a user of v3")
 	}
 	RecordOf(r.Context()).SetUser(login.user)

@@ -20,11 +20,7 @@ import (
 // With a cluster key, the routes below /v2/auth act on the users that guard v2's keys, which are usually v3's.
 // Without a key they never do: there, scripts prepare v2's table with them while only v3 has auth.
 
-var (
-	errNoGuests = &auth.Error{Kind: auth.Conflict, Text: "The users of a cluster with a cluster key include no guest, so this would open nothing. " +
-		`Give those clients a user, or see "Both APIs" in docs/auth.md.`}
-	errStepOutdated = errors.New("the users have changed meanwhile")
-)
+var errStepOutdated = errors.New("the users have changed meanwhile")
 
 // actsOnV3 reports whether r means v3's users and roles.
 func (s *Server) actsOnV3(r *http.Request) bool {
@@ -46,9 +42,6 @@ func (s *Server) usersOf(r *http.Request) (*auth.Table, error) {
 // commitInV3 is commitAuth for v3's table. After its first command a change goes on to its end, even if the client
 // leaves, or has just replaced its own password.
 func (s *Server) commitInV3(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
-	if cmd.Name == auth.Guest && !cmd.Grant.IsEmpty() {
-		return nil, nil, errNoGuests
-	}
 	users := s.config.Guard.V3Users()
 	table, err := users.FlatAuth(r.Context())
 	if err != nil {

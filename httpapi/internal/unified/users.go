@@ -10,6 +10,10 @@ import (
 
 // This file shows and changes v3's users and roles in v2's terms.
 
+// GuestUser is the user of v3 who stands for v2's callers without credentials. It has no password, and exists once
+// v2's routes have granted something to the role guest. So a role of that name which was made for v3 opens nothing.
+const GuestUser = "witan-guest"
+
 // View returns t as a table of v2. It is for responses: nothing may be granted from it.
 func View(t *v3auth.Table) *auth.Table {
 	view := &auth.Table{Enabled: t.Enabled, Users: map[string]auth.User{}, Roles: map[string]auth.Permissions{}}
@@ -143,7 +147,17 @@ func permissionSteps(c *auth.Command) (steps []Step) {
 	for _, pattern := range slices.Concat(c.Revoke.Read, c.Revoke.Write, c.Grant.Read, c.Grant.Write) {
 		steps = append(steps, func(t *v3auth.Table) *v3auth.Command { return setPermission(t.Roles[c.Name], c, pattern) })
 	}
+	if c.Name == auth.Guest && !c.Grant.IsEmpty() {
+		steps = append(steps, ensureGuestUser, always(v3auth.Command{Op: v3auth.OpGrantRole, User: GuestUser, Role: auth.Guest}))
+	}
 	return steps
+}
+
+func ensureGuestUser(t *v3auth.Table) *v3auth.Command {
+	if _, exists := t.Users[GuestUser]; exists {
+		return nil
+	}
+	return &v3auth.Command{Op: v3auth.OpAddUser, User: GuestUser}
 }
 
 // setPermission returns the command for one pattern of c. v3 has one permission for each range, which a grant
