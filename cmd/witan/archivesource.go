@@ -115,7 +115,7 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 			"witanctl history dates a change slightly earlier than the archive does; witan changes lists the times for --at\n",
 			c.Action, shell.Printable(c.Key), moment.Format(c.Time, a.zone))
 	}
-	if err != nil && at.age {
+	if errors.Is(err, archive.ErrNotRead) && at.age {
 		err = errors.Join(err, fmt.Errorf("an age moves with the clock; this attempt was for --at %s", moment.Format(at.Time, a.zone)))
 	}
 	if err == nil {

@@ -13,7 +13,8 @@ import (
 // errBadFile means that a file was marked as bad in its chainFiles, so the caller should choose a run again.
 var errBadFile = errors.New("a file of the archive is unusable")
 
-var errNotRead = errors.New("a file could not be read, but may be intact; remove the cause, and ask for the same moment again")
+// ErrNotRead ends a replay for a cause that says nothing about the archive, such as an outage or a wrong key.
+var ErrNotRead = errors.New("a file could not be read, but may be intact; remove the cause, and ask for the same moment again")
 
 // play loads the base of a run, calls apply for each record up to a moment, and then finish unless that is nil.
 func (r *Reader) play(ctx context.Context, run replayRun, until time.Time, apply func(State, *Record) error, finish func(State) error) (err error) {
@@ -49,7 +50,7 @@ func (r *Reader) blame(ctx context.Context, c *chainFiles, n Name, err error) er
 		return context.Cause(ctx)
 	case errors.As(err, new(unreadableError)):
 		if _, down := r.Target.List(ctx, Root); down != nil {
-			return errors.Join(err, errNotRead)
+			return errors.Join(err, ErrNotRead)
 		}
 	case !isLost(err) && !errors.Is(err, strictjson.ErrNotUnderstood):
 		return fmt.Errorf("replay %s: %w", n, err)

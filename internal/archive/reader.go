@@ -152,7 +152,7 @@ func (r *Reader) unavailable(f founding, at time.Time) error {
 	spans := f.spans()
 	switch next := slices.IndexFunc(spans, func(s Span) bool { return s.From.After(at) }); {
 	case slices.ContainsFunc(f.runs(), func(run replayRun) bool { return run.fault != nil && !isLost(run.fault) }):
-		return errNotRead
+		return ErrNotRead
 	case len(spans) == 0:
 		return errors.New("no moment of the archive can be restored")
 	case at.Equal(Latest):

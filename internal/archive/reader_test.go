@@ -280,7 +280,7 @@ func TestFailedDownloadLeadsToNoEarlierMoment(t *testing.T) {
 		}
 		return errors.New("503")
 	})
-	if got := readDrawn(t, target, "at latest"); got != "FAILED 503 "+errNotRead.Error() {
+	if got := readDrawn(t, target, "at latest"); got != "FAILED 503 "+ErrNotRead.Error() {
 		t.Errorf("in an outage: %s", got)
 	}
 }
