@@ -18,6 +18,8 @@ const (
 	bucketLatency = 30 * time.Millisecond
 	day           = 24 * time.Hour
 	jsonRewrites  = 20
+	// listingTime lets a folder grow until listing it again and again would cost more than the uploads.
+	listingTime = 10 * time.Minute
 )
 
 // longArchiveWorkloads returns the rows of --archive for the costs that add up over days.
@@ -30,7 +32,7 @@ func longArchiveWorkloads() []workload {
 		row("day", "replay a day from a bucket", parameters{}, measureLastDay(1, day)),
 		row("month", "replay a day from two members' month in a bucket", parameters{}, measureLastDay(2, 30*day)),
 		row("json", fmt.Sprint("archive {keys} of JSON, written ", jsonRewrites, " times"), parameters{keys: 1000}, measureArchiveSize),
-		row("listing", "archive a renewed lease in a bucket for {updates}", parameters{updates: 100 * time.Second}, measureListing),
+		row("listing", "archive a renewed lease in a bucket for {updates}", parameters{updates: listingTime}, measureListing),
 	}
 }
 
