@@ -177,7 +177,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/report", "check history procs", "it only presents results"},
 	{"scripts/torture/internal/...", "history secure openapi/client", "it does not know how a run is organised"},
 	{"scripts/internal/procs", "links secure freeport launch", "bench, conformance and torture share it"},
-	{"scripts/bench", "procs freeport store/backup internal/coord", "it sees the server from outside, and fills large stores and queues from a backup"},
+	{"scripts/internal/longarchive", "archive envelope store store/flat", "it runs the stores itself, because members would need weeks"},
+	{"scripts/bench", "longarchive procs freeport store/backup internal/coord", "it sees the server from outside, and fills large stores and queues from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
 
