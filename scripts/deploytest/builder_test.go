@@ -12,7 +12,7 @@ import (
 )
 
 // importGoImage makes an image that stands in for golang:VERSION where no registry is in reach. It
-// has this machine's Go, the modules that the binaries need, and their entries of the build cache.
+// has this machine's Go, install and CA certificates, the modules that the binaries need, and their entries of the build cache.
 func importGoImage(t *testing.T, name string) {
 	goEnv := func(name string) string { return run(t, "go", "env", name) }
 	goroot, modules, cache := goEnv("GOROOT"), goEnv("GOMODCACHE"), goEnv("GOCACHE")
@@ -33,10 +33,11 @@ func importGoImage(t *testing.T, name string) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(dir+"/files", []byte(strings.Join(files, "\n")), 0o600))
 	run(t, "install", "-d", "-m", "1777", dir+"/tmp")
+	run(t, "sh", "-c", `mkdir "$0/tools" && cp -L --parents -t "$0/tools" /etc/ssl/certs/ca-certificates.crt /usr/bin/install $(ldd /usr/bin/install | grep -o '/[^ ]*')`, dir)
 	t.Cleanup(func() { run(t, "docker", "rmi", "--force", name) })
-	run(t, "bash", "-o", "pipefail", "-c", `tar -c --exclude=testdata --exclude='*_test.go' --exclude='*.zip' --exclude=sumdb -T "$0/files" -C "$0" tmp |
+	run(t, "bash", "-o", "pipefail", "-c", `tar -c --exclude=testdata --exclude='*_test.go' --exclude='*.zip' --exclude=sumdb -T "$0/files" -C "$0" tmp -C "$0/tools" . |
 		docker import "${@:2}" - "$1"`, dir, name,
-		"--change", "ENV PATH="+goroot+"/bin GOMODCACHE="+modules+" GOCACHE="+cache,
+		"--change", "ENV PATH="+goroot+"/bin:/usr/bin GOMODCACHE="+modules+" GOCACHE="+cache,
 		"--change", "LABEL witan.builder="+name,
 		"--change", `ENV GOFLAGS="`+goEnv("GOFLAGS")+`"`)
 }

@@ -218,6 +218,10 @@ func (d *demo) inspect(t *testing.T) {
 		return nil
 	})
 	run(t, "docker", "cp", container+":/usr/share/doc/witan/NOTICES.txt", t.TempDir())
+	run(t, "docker", "cp", container+":/etc/ssl/certs/ca-certificates.crt", t.TempDir())
+	run(t, "docker", "exec", container, "witanctl", "backup", "/tmp/writable.wbk")
+	run(t, "docker", "exec", container, "witanctl", "set", "/zone", "v")
+	wantText(t, run(t, "docker", "exec", "-e", "TZ=Asia/Kolkata", container, "witanctl", "history", "/zone"), "+05:30")
 	// kubeadm's static pod finds its command in the PATH.
 	wantText(t, run(t, "docker", "exec", container, "etcd", "--version"), "etcd Version: 3.")
 	for _, link := range []string{"etcdctl", "etcdutl"} {

@@ -27,7 +27,7 @@ func TestE2EBringBack(t *testing.T) {
 		}
 		s.put("/app/lock", "old holder", "ttl=3600")
 		p := newPage(t, s.url)
-		p.expectStatus(http.StatusBadRequest, http.StatusNotFound, http.StatusPreconditionFailed)
+		p.expectStatus(http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusPreconditionFailed)
 		then := p.moment()
 		send(t, http.MethodDelete, s.url+map[string]string{"v2": "/v2/keys/app?recursive=true", "v3": "/v3/keys/%2Fapp%2F?prefix=true"}[s.api], "")
 
@@ -46,17 +46,18 @@ func TestE2EBringBack(t *testing.T) {
 		dialog := p.within("dialog")
 		dialog.see("5 keys will be created, 0 overwritten and 0 deleted. 1 expiring key will be left alone")
 
-		// Writes after the preview stop the rollback. In v2, a key and a directory change places.
+		// Writes after the preview are not overwritten. In v2, a key and a directory change places.
 		for _, key := range []string{"/app/color", "/app/db", "/app/limits/max", "/apple"} {
 			s.put(key, "new")
 		}
 		s.put("/app/locks/a", "new holder", "ttl=3600")
 		dialog.click("Bring back")
-		dialog.see("Stopped after 0 of", "4 keys will be created, 1 overwritten and 2 deleted. 2 expiring keys")
+		dialog.see("Skipped: /app", "1 overwritten and 2 deleted. 2 expiring keys")
 		p.shot("past-preview")
 		s.put("/app/limits/max", "newer")
 		dialog.click("Bring back")
-		dialog.see("Stopped after 0 of", "newer")
+		dialog.see("Skipped: /app/limits/max", "newer")
+		s.holds("/app/color", "blue")
 		p.confirm("Bring back")
 		kept["/apple"], kept["/app/lock"], kept["/app/locks/a"] = "new", noKey, "new holder"
 		for key, value := range kept {

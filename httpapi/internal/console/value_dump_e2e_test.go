@@ -62,7 +62,7 @@ func (s valueStore) exchangeDumps(p *page) {
 	dialog.see(`"a": 2`, `"a": 1`)
 	s.put("/d/config", "meanwhile")
 	dialog.click("Import")
-	dialog.see("Someone else has changed a key", "and 1 overwritten")
+	dialog.see("Someone else has changed a key", "Skipped: /d/config", "0 keys will be created")
 	s.holds("/d/config", "meanwhile")
 	p.confirm("Import")
 	expectOriginal("the import", dump())

@@ -72,6 +72,6 @@ export function plan(api, then, now, withExpiring) {
     // A key whose lease has ended expires again at once.
     if (wanted) writes.push({ ...wanted, dir: !!wanted.dir, old: inPlace ? old : undefined, ...(wanted.lease && !wanted.ttl && { lease: undefined, ttl: 1 }) });
   }
-  // A directory goes after its content and only if it is empty, so a key that is new in it stops the rollback.
+  // A directory goes after its content and only if it is empty, so a key that is new in it stays.
   return { changes: [...removals.reverse(), ...writes], left };
 }

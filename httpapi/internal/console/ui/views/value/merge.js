@@ -19,6 +19,8 @@ import { readSubtree } from "./subtree.js";
 const MOST_CHANGES = { v2: 500, v3: 128 };
 const MOST_BYTES = 512 << 10;
 
+const MOST_NAMED = 10;
+
 /** @type {(dump: import("./dumpfile.js").Dump, target: string) => DumpNode[]} with the target in place of the dump's root */
 export function moved({ api, root, nodes }, target) {
   const from = root === "" && target !== "" && nodes.every(({ key }) => key[0] === "/") ? "/" : below(root);
@@ -72,7 +74,7 @@ export async function compare(api, target, nodes, signal) {
   return [...changes.values()];
 }
 
-/** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} stops at the first failure */
+/** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} skips the keys that others have changed, and then fails */
 export async function apply(api, changes, wrote) {
   /** @type {Map<string, Promise<string>>} by their id, or for keys that have only a TTL by that */
   const leases = new Map();
@@ -83,6 +85,8 @@ export async function apply(api, changes, wrote) {
     if (!leases.has(name)) leases.set(name, grant(change));
     return { ...change, ttl: undefined, lease: await leases.get(name) };
   };
+  /** @type {string[]} */
+  const skipped = [];
   for (let start = 0, most = MOST_CHANGES[api]; start < changes.length;) {
     let bytes = 0;
     const batch = changes.slice(start, start + most).filter(({ key, value }, i) => (bytes += 2 * key.length + value.length) <= MOST_BYTES || i === 0);
@@ -92,14 +96,24 @@ export async function apply(api, changes, wrote) {
       wrote((start += batch.length));
       most = Math.min(most + Math.ceil(most / 8), MOST_CHANGES[api]);
     } catch (error) {
-      if (error instanceof Conflict) throw new Error("Someone else has changed a key since it was compared, or a lease has ended.");
+      if (error instanceof Conflict && batch.length === 1) {
+        const { key } = batch[0];
+        skipped.push(printable(key));
+        // In v2, the writes at and below a node depend on its change.
+        changes = changes.filter((c, i) => i < start || (c.key !== key && (api === "v3" || c.remove || !c.key.startsWith(`${key}/`))));
+        continue;
+      }
       if (hasStatus(error, 403) && leased.some(({ lease }) => lease)) {
         throw new Error(`${messageOf(error)}. A lease may hold other keys, which you must be allowed to write too.`);
       }
       if (batch.length === 1) throw new Error(`${printable(batch[0].key)}: ${messageOf(error)}`);
-      if (!hasStatus(error, 400, 413, 429)) throw error;
-      most = Math.ceil(batch.length / 2); // it was too large, or spans key groups
+      if (!(error instanceof Conflict) && !hasStatus(error, 400, 413, 429)) throw error;
+      most = Math.ceil(batch.length / 2); // it was too large, spans key groups, or has a conflict
     }
+  }
+  if (skipped.length) {
+    const names = skipped.slice(0, MOST_NAMED).join(", ") + (skipped.length > MOST_NAMED ? ", …" : "");
+    throw new Error(`Someone else has changed a key since it was compared, or a lease has ended. Skipped: ${names}`);
   }
 }
 
