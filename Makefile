@@ -73,6 +73,10 @@ run: build ## run one member on 127.0.0.1:2379, its data in ./run.witan
 cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their data in ./cluster.witan
 	exec scripts/cluster.sh $(ARGS)
 
+.PHONY: lived-in
+lived-in: build bin/torture ## run a secure cluster with an application, an archive and Prometheus, for an hour (ARGS="--duration 10m")
+	exec bin/torture lived-in $(ARGS)
+
 EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
 EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
 

@@ -18,6 +18,7 @@ type common struct {
 	name, summary string
 	harness.Config
 	wantsSeam  bool   // prefer bin/witan-torture to bin/witan
+	serves     bool   // it has no report, and an interrupt is no failure
 	binaryFlag string // value of --binary; Config.Binary is the resolved path
 	etcd       string // the default server of --kind etcd, if not the one on PATH
 	v3Flag     *bool  // value of --v3, or nil if it was not given

@@ -6,6 +6,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -33,7 +34,7 @@ func All() []Scenario {
 		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newDeadWaiters(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newSmallDisk(), newBitRot(),
-		newPartition(), newNemesis(), newSoak(), newDrills(),
+		newPartition(), newNemesis(), newSoak(), newDrills(), newLivedIn(),
 		newQuick(), newLong(), newMustFind(),
 	}
 }
@@ -62,14 +63,28 @@ func Parse(s Scenario, args []string, stderr io.Writer) error {
 }
 
 // Run executes s in a temporary directory, and writes the progress and the report to out. Parse
-// must have succeeded. An error concerns the directory, not the cluster.
+// must have succeeded. An error concerns the directory, or a scenario without a report.
 func Run(ctx context.Context, s Scenario, out io.Writer) (passed bool, err error) {
 	c := s.shared()
 	if c.Dir, err = os.MkdirTemp("", "torture-"); err != nil {
 		return false, err
 	}
+	if c.serves {
+		return true, serve(ctx, s, out)
+	}
 	fmt.Fprintf(out, "torture %s\n", c.headline())
 	r := harness.NewRun(c.name, c.Config, out).Execute(ctx, s.execute)
 	r.Print(out)
 	return r.Pass, nil
+}
+
+func serve(ctx context.Context, s Scenario, out io.Writer) error {
+	c := s.shared()
+	run := harness.NewRun(c.name, c.Config, out)
+	err := s.execute(ctx, run)
+	run.Shutdown()
+	if err != nil && ctx.Err() == nil && c.Keep {
+		return fmt.Errorf("%w\nkept in %s", err, c.Dir)
+	}
+	return errors.Join(err, os.RemoveAll(c.Dir))
 }
