@@ -288,7 +288,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: drills
-drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters (ARGS="--only restore --kind etcd")
+drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters, and test the alerts and doctor (ARGS="--only restore,full-disk")
 	bin/torture drills $(ARGS)
 
 .PHONY: soak

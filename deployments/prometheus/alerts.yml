@@ -153,6 +153,30 @@ groups:
           description: '`witanctl doctor` gives the cause.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanarchivebehind
 
+      - alert: WitanArchiveGaps
+        expr: witan_archive_recent_gap_seconds > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The archive of {{ $labels.instance }} has gaps in the last hour.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanarchivegaps
+
+      - alert: WitanArchiveFilesLost
+        expr: witan_archive_last_loss_age_seconds < 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Files have disappeared from the archive of {{ $labels.instance }}.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanarchivefileslost
+
+      - alert: WitanRetentionFailing
+        expr: witan_archive_retention_failing == 1 or witan_backup_retention_failing == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot remove old backups or old files of its archive.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanretentionfailing
+
       - alert: WitanFileDescriptorsLow
         expr: process_open_fds{job=~".*witan.*"} / process_max_fds > 0.8
         for: 5m

@@ -249,6 +249,48 @@ tests:
         exp_samples:
           - { labels: '{alertname="WitanArchiveBehind", instance="bad"}', value: 1 }
 
+  - name: WitanArchiveGaps
+    interval: 1m
+    input_series:
+      - { series: 'witan_archive_recent_gap_seconds{job="witan", instance="bad"}', values: 40x5 }
+      - { series: 'witan_archive_recent_gap_seconds{job="witan", instance="good"}', values: 8x5 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="WitanArchiveGaps", instance="bad"}', value: 1 }
+
+  - name: WitanArchiveFilesLost
+    interval: 1m
+    input_series:
+      - { series: 'witan_archive_last_loss_age_seconds{job="witan", instance="bad"}', values: 10+60x5 }
+      - { series: 'witan_archive_last_loss_age_seconds{job="witan", instance="good"}', values: 3590+60x5 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="WitanArchiveFilesLost", instance="bad"}', value: 1 }
+
+  - name: WitanRetentionFailing
+    interval: 1m
+    input_series:
+      - { series: 'witan_archive_retention_failing{job="witan", instance="archive"}', values: 1x30 }
+      - { series: 'witan_archive_retention_failing{job="witan", instance="backups"}', values: 0x30 }
+      - { series: 'witan_backup_retention_failing{job="witan", instance="backups"}', values: 1x30 }
+      - { series: 'witan_archive_retention_failing{job="witan", instance="good"}', values: 1x15 0x15 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 29m
+      - expr: *fired
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="WitanRetentionFailing", instance="archive"}', value: 1 }
+          - { labels: '{alertname="WitanRetentionFailing", instance="backups"}', value: 1 }
+
   - name: WitanFileDescriptorsLow
     interval: 1m
     input_series:

@@ -47,16 +47,18 @@ for dir in app devices services queues; do witanctl role grant app --path "/$dir
 witanctl user grant app --roles app`
 
 // moveIn starts the members, and the application with its user and its settings.
-func (s *site) moveIn(ctx context.Context) error {
+func moveIn(ctx context.Context, s *site) error {
 	if err := s.start(ctx, s.cluster.Members...); err != nil {
 		return err
 	}
-	a := &application{client: s.client(), password: rand.Text()}
-	for _, url := range s.clientURLs() {
-		a.urls = append(a.urls, "https://app:"+a.password+"@"+procs.Address(url))
-	}
-	if _, err := s.sh(ctx, "export WITANCTL_TIMEOUT=15s; "+fmt.Sprintf(addUser, a.password)); err != nil {
-		return err
+	a := &application{client: s.client(), password: rand.Text(), urls: s.clientURLs()}
+	if s.config.HTTPS {
+		for i, url := range a.urls {
+			a.urls[i] = "https://app:" + a.password + "@" + procs.Address(url)
+		}
+		if _, err := s.sh(ctx, prelude+fmt.Sprintf(addUser, a.password)); err != nil {
+			return err
+		}
 	}
 	for i := range settings {
 		key := fmt.Sprint("/app/settings/option-", i)
@@ -170,7 +172,7 @@ func (a *application) passJob(ctx context.Context, member string, round int) err
 }
 
 // age pushes the writes of the settings out of both histories. That of v3 keeps at least an hour, so it is compacted by hand.
-func (s *site) age(ctx context.Context) error {
+func age(ctx context.Context, s *site) error {
 	s.Logf("writing %d changes, so that the history overflows", pastEvents)
 	ops := make([]string, batchSize)
 	for done := 0; done < pastEvents; done += batchSize {
@@ -184,7 +186,7 @@ func (s *site) age(ctx context.Context) error {
 			return err
 		}
 	}
-	if _, err := s.sh(ctx, `export WITANCTL_TIMEOUT=15s; witanctl v3 compaction "$(witanctl v3 get /app/status -w json | jq .header.revision)"`); err != nil {
+	if _, err := s.sh(ctx, prelude+`witanctl v3 compaction "$(witanctl v3 get /app/status -w json | jq .header.revision)"`); err != nil {
 		return err
 	}
 	return s.await(ctx, patience, func() error { return s.holds(ctx, "min(witan_history_oldest_index) > 1000") })

@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // shipped has Prometheus's files, relative to the root of the repository.
@@ -32,10 +33,18 @@ func speedUp(text string, speed float64) string {
 	})
 }
 
-// startPrometheus scrapes the given URLs with the shipped files.
-func (s *site) startPrometheus(urls []string) error {
-	targets := "targets: [" + strings.ReplaceAll(strings.Join(urls, ", "), "https://", "") + "]"
-	for _, name := range []string{"prometheus-tls.yml", "recording.yml", "alerts.yml"} {
+// startPrometheus scrapes the members and any gateway with the shipped files.
+func (s *site) startPrometheus() error {
+	var addresses []string
+	for _, m := range s.cluster.AllMembers() {
+		addresses = append(addresses, procs.Address(m.Client))
+	}
+	config := "prometheus.yml"
+	if s.config.HTTPS {
+		config = "prometheus-tls.yml"
+	}
+	targets := "targets: [" + strings.Join(addresses, ", ") + "]"
+	for _, name := range []string{config, "recording.yml", "alerts.yml"} {
 		content, err := os.ReadFile(filepath.Join(shipped, name))
 		if err != nil {
 			return fmt.Errorf("%w; run this in the root of the repository", err)
@@ -53,7 +62,7 @@ func (s *site) startPrometheus(urls []string) error {
 		return err
 	}
 	s.Defer(release)
-	p, err := launch.Start(exec.Command("prometheus", "--config.file", s.file("prometheus-tls.yml"),
+	p, err := launch.Start(exec.Command("prometheus", "--config.file", s.file(config),
 		"--storage.tsdb.path", s.file("prometheus.data"), "--web.listen-address", address), s.file("prometheus.log"))
 	if err != nil {
 		return err

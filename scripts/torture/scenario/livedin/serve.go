@@ -52,17 +52,17 @@ func Serve(ctx context.Context, run *harness.Run, o Options) error {
 		}
 	}
 	s.Logf("founding the cluster in %s", s.Config.Dir)
-	if err := s.found(ctx); err != nil {
+	if err := initialize(ctx, s); err != nil {
 		return err
 	}
 	s.Defer(s.killRestarted)
-	if err := s.moveIn(ctx); err != nil {
+	if err := moveIn(ctx, s); err != nil {
 		return err
 	}
-	if err := s.startPrometheus(s.clientURLs()); err != nil {
+	if err := s.startPrometheus(); err != nil {
 		return err
 	}
-	if err := s.age(ctx); err != nil {
+	if err := age(ctx, s); err != nil {
 		return err
 	}
 	s.Logf("the members:")

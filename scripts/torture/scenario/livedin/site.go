@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
 )
 
 const (
@@ -42,11 +43,23 @@ type site struct {
 
 	app        *application
 	prometheus string // URL
+
+	disk   *powerfs.Disk // if the row needs one
+	undo   func()        // for endFault
+	advice []string      // for followAdvice
+}
+
+// Supports returns the reason why these settings give no lived-in cluster, or nil.
+func Supports(c harness.Config) error {
+	if c.Kind != procs.Witan || c.Members != members || c.Groups != 1 || c.OtherBinary != "" {
+		return errors.New("a lived-in cluster has three members of one witan binary, and one key group")
+	}
+	return nil
 }
 
 func newSite(run *harness.Run, witanctl string) (*site, error) {
-	if c := run.Config; c.Kind != procs.Witan || c.Members != members || c.Groups != 1 || c.OtherBinary != "" {
-		return nil, errors.New("a lived-in cluster has three members of one witan binary, and one key group")
+	if err := Supports(run.Config); err != nil {
+		return nil, err
 	}
 	if _, err := exec.LookPath("prometheus"); err != nil {
 		return nil, fmt.Errorf("%w; on Debian: apt-get install prometheus", err)
@@ -67,6 +80,9 @@ func place(m *procs.Member) []string {
 }
 
 func (s *site) args(m *procs.Member) []string {
+	if m.Name == gatewayName {
+		return s.gatewayArgs(m)
+	}
 	var peers []string
 	for _, other := range s.cluster.Members {
 		peers = append(peers, procs.Address(other.Peer))
@@ -93,8 +109,8 @@ export ETCDCTL_ENDPOINTS="$WITANCTL_ENDPOINTS"
 M0=%s M1=%s M2=%s
 `
 
-// found runs witan init, and gives each member a copy of the key.
-func (s *site) found(ctx context.Context) (err error) {
+// initialize runs witan init, and gives each member a copy of the key.
+func initialize(ctx context.Context, s *site) (err error) {
 	if s.cluster, err = procs.New(s.config); err != nil {
 		return err
 	}
@@ -108,7 +124,11 @@ func (s *site) found(ctx context.Context) (err error) {
 	}
 	urls := s.clientURLs()
 	env := fmt.Appendf(nil, envFile, shell.Quote(s.file("root.env")), shell.Quote(s.file("bin")), strings.Join(urls, ","), urls[0], urls[1], urls[2])
-	_, err = s.bash(ctx, "bin/witan init "+words(place(s.cluster.Members[0]))+"; for m in m0 m1 m2; do cp cluster.key $m.key; done")
+	script := "touch root.env"
+	if s.config.HTTPS {
+		script = "bin/witan init " + words(place(s.cluster.Members[0])) + "; for m in m0 m1 m2; do cp cluster.key $m.key; done"
+	}
+	_, err = s.bash(ctx, script)
 	return cmp.Or(err, os.WriteFile(s.file("env"), env, 0o600))
 }
 
