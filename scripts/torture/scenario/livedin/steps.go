@@ -78,18 +78,21 @@ func start(numbers ...int) step {
 	}
 }
 
-// configure replaces the extra flags of a member's next start. $DIR in a flag is the site's directory.
+// configure replaces the extra flags of a member's next start.
 func configure(i int, flags ...string) step {
-	return each("set the extra flags ["+strings.Join(flags, " ")+"] of", []int{i}, func(s *site, m *procs.Member) error {
-		m.Flags = nil
-		for _, flag := range flags {
-			m.Flags = append(m.Flags, strings.ReplaceAll(flag, "$DIR", s.Config.Dir))
-		}
+	return each("set the extra flags ["+strings.Join(flags, " ")+"] of", []int{i}, func(_ *site, m *procs.Member) error {
+		m.Flags = flags
 		return nil
 	})
 }
 
 func restart(i int) step { return all(stop(i), start(i)) }
+
+func useOwnCertificate(i int) step {
+	return func(ctx context.Context, s *site) error {
+		return all(configure(i, "--cert-file", s.file("own.crt"), "--key-file", s.file("own.key")), restart(i))(ctx, s)
+	}
+}
 
 // exits waits until a member ends by itself.
 func exits(i int) step {

@@ -14,7 +14,7 @@ var Rows = []Row{
 	{Name: "rolling-restart", steps: []step{
 		restart(0), doctorIsContent, restart(1), doctorIsContent, restart(2), doctorIsContent, staysQuiet,
 	}},
-	{Name: "new-addresses", steps: []step{move(2), healthy, move(1), healthy, move(0), staysQuiet}},
+	{Name: "new-addresses", steps: []step{move(2), awaitDoctor, move(1), awaitDoctor, move(0), awaitDoctor, staysQuiet}},
 
 	// Something is wrong, and the checks must say what.
 	{
@@ -29,7 +29,7 @@ var Rows = []Row{
 		steps:   []step{kill(1, 2)},
 		alerts:  []string{"WitanNoLeader", "WitanRequestsFailing", "WitanV3CallsFailing", "WitanGatewayWithoutMembers"},
 		finding: `there is no quorum.*\tStart the others`,
-		cure:    []step{start(1, 2)},
+		cure:    []step{start(1, 2), restart(0)}, // or m0 would report the gap in its archive for an hour
 	},
 	{
 		Name:   "starts-alone",
@@ -46,7 +46,7 @@ var Rows = []Row{
 	},
 	{
 		Name: "slow-network", needs: proxies,
-		steps:   []step{linksOfM2(links.Rule{Delay: 600 * time.Millisecond})},
+		steps:   []step{configure(2, "--leader-priority", "-1"), restart(2), linksOfM2(links.Rule{Delay: 600 * time.Millisecond})},
 		alerts:  []string{"WitanSlowWrites"},
 		finding: `m2 is not ready: it has a leader, but is too slow.*\t.*its network`,
 		cure:    []step{endFault},
@@ -107,7 +107,7 @@ var Rows = []Row{
 		Name: "old-certificate",
 		steps: []step{
 			sh(`witan cert own --cluster-key cluster.key --tls-san 127.0.0.1 --days 1`),
-			configure(2, "--cert-file", "$DIR/own.crt", "--key-file", "$DIR/own.key"), restart(2),
+			useOwnCertificate(0), useOwnCertificate(1), useOwnCertificate(2),
 		},
 		alerts:  []string{"WitanCertificateExpiresSoon"},
 		finding: `m2.* expires at.*\tReplace its file; no restart is needed`,

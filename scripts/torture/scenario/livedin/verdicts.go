@@ -96,6 +96,10 @@ func doctorIsContent(ctx context.Context, s *site) error {
 	return err
 }
 
+func awaitDoctor(ctx context.Context, s *site) error {
+	return s.await(ctx, patience, func() error { return doctorIsContent(ctx, s) })
+}
+
 // doctorFinds waits for a finding, unless the pattern is empty. See Row.finding.
 func doctorFinds(pattern string) step {
 	return func(ctx context.Context, s *site) error {
@@ -132,7 +136,7 @@ func healthy(ctx context.Context, s *site) error {
 	if err != nil {
 		return err
 	}
-	if err := s.await(ctx, patience, func() error { return cmp.Or(s.app.works(), doctorIsContent(ctx, s)) }); err != nil {
+	if err := cmp.Or(awaitDoctor(ctx, s), s.await(ctx, patience, s.app.works)); err != nil {
 		return err
 	}
 	s.Logf("healthy: no alert is active, doctor has no warning, and the application works")
