@@ -73,6 +73,10 @@ run: build ## run one member on 127.0.0.1:2379, its data in ./run.witan
 cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their data in ./cluster.witan
 	exec scripts/cluster.sh $(ARGS)
 
+.PHONY: lived-in
+lived-in: build bin/torture ## run a secure cluster with an application, an archive and Prometheus, for an hour (ARGS="--duration 10m")
+	exec bin/torture lived-in $(ARGS)
+
 EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
 EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
 
@@ -284,7 +288,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: drills
-drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters (ARGS="--only restore --kind etcd")
+drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters, and test the alerts and doctor (ARGS="--only restore,full-disk")
 	bin/torture drills $(ARGS)
 
 .PHONY: soak
