@@ -2137,7 +2137,7 @@ type ClientInterface interface {
 
 	// EnableAuth Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 	EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2799,7 +2799,7 @@ func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEdito
 
 // EnableAuth Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 func (c *Client) EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8656,7 +8656,7 @@ type ClientWithResponsesInterface interface {
 
 	// EnableAuthWithResponse Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14830,7 +14830,7 @@ func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, r
 
 // EnableAuthWithResponse Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Returns a wrapper object for the known response body format(s).
 //
