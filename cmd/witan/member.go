@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
@@ -176,6 +178,10 @@ func (m *member) startBackups() {
 	settings := backups.Config{
 		Target: target, Member: m.cfg.Name, Interval: m.cfg.BackupInterval, Keep: m.cfg.BackupKeep,
 		Recipients: m.cfg.Recipients, Observer: m.observer, Logger: m.log,
+		Verify: func(ctx context.Context, r io.Reader) error {
+			_, err := offline.VerifyBackupContext(ctx, r)
+			return err
+		},
 	}
 	if m.cfg.BackupContinuous {
 		m.stopArchive = backups.StartArchive(m.node, settings)

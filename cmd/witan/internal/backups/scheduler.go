@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,6 +37,8 @@ type Config struct {
 	Recipients agefile.Recipients // to which backups are encrypted; none for plain backups
 	Observer   *observe.Observer
 	Logger     zerolog.Logger
+
+	Verify func(context.Context, io.Reader) error // fails for a damaged backup
 }
 
 // Scheduler makes the periodic backups of one member.
@@ -46,6 +49,7 @@ type Scheduler struct {
 	interval   time.Duration
 	keep       int
 	recipients agefile.Recipients
+	verify     func(context.Context, io.Reader) error
 	node       *cluster.Node
 	log        zerolog.Logger
 	metrics    backupMetrics
@@ -57,7 +61,7 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 		target: c.Target, interval: c.Interval, keep: c.Keep, recipients: c.Recipients, node: node, log: c.Logger,
 		// A member's name may contain characters that a file name may not.
 		prefix: url.PathEscape(c.Member) + "-" + strconv.FormatUint(node.ClusterID(), 16) + "-",
-		origin: node.Status().Origin,
+		origin: node.Status().Origin, verify: c.Verify,
 	}
 	s.metrics.register(c.Observer, c.Interval)
 	return s
@@ -154,7 +158,12 @@ func (s *Scheduler) prune(ctx context.Context, present stored) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errListing, err)
 	}
-	remove, lost := surplus(ownBackups(all, s.origin, present, s.keep), present, s.keep)
+	own := ownBackups(all, s.origin, present, s.keep)
+	remove, lost := surplus(own, present, s.keep)
+	if len(remove) > 0 && !slices.ContainsFunc(own, func(b stored) bool { return b.name == present.name }) {
+		rotating, _ := splitLost(own, present)
+		remove = s.spareLastGood(ctx, rotating, remove)
+	}
 	s.keepLost(ctx, lost, present)
 	for _, b := range remove {
 		if failure := s.target.Remove(ctx, b.name); failure != nil {

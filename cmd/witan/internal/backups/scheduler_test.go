@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"path"
@@ -117,6 +118,34 @@ func TestSurplusWithoutNewBackup(t *testing.T) {
 	for found, want := range map[string]string{"": "", "7@-1": "", "7@-2 500@-1": "", "6@-3 7@-2 8@-1": "6@-3 7@-2"} {
 		if remove, _ := surplus(parse(t, now, found), newStored(prefix, 9, 1, now), 1); !slices.Equal(remove, parse(t, now, want)) {
 			t.Errorf("of %q it removes %v, want %q", found, remove, want)
+		}
+	}
+}
+
+// Each letter is a backup, the oldest first: good or damaged.
+func TestLastGoodBackupStays(t *testing.T) {
+	verify := func(_ context.Context, r io.Reader) error {
+		if content, _ := io.ReadAll(r); string(content) != "g" {
+			return io.ErrUnexpectedEOF
+		}
+		return nil
+	}
+	for before, want := range map[string]string{"ggg": "g", "ggd": "gd", "gdd": "gd", "ddd": "ddd"} {
+		dir, all := Dir{Root: t.TempDir()}, parse(t, time.Now(), "6@-3 7@-2 8@-1")
+		for i, b := range all {
+			if err := os.WriteFile(dir.Path(b.name), []byte{before[i]}, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := Scheduler{target: dir, prefix: prefix, keep: 1, verify: verify}
+		err := s.prune(t.Context(), stored{index: 9, created: time.Now()})
+		var left []byte
+		for _, b := range all {
+			content, _ := os.ReadFile(dir.Path(b.name))
+			left = append(left, content...)
+		}
+		if err != nil || string(left) != want {
+			t.Errorf("of %s, %s are left: %v", before, left, err)
 		}
 	}
 }

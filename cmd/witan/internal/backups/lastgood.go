@@ -1,0 +1,40 @@
+package backups
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/agefile"
+)
+
+// spareLastGood returns remove without the newest backup that can be read to its end, or nothing if there is none.
+// It is for a retention without a new backup, since those that remain may have been damaged. all is sorted oldest first.
+func (s *Scheduler) spareLastGood(ctx context.Context, all, remove []stored) []stored {
+	for _, b := range slices.Backward(all) {
+		err := s.check(ctx, b.name)
+		if err == nil {
+			return slices.DeleteFunc(remove, func(other stored) bool { return other == b })
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		s.log.Warn().Err(err).Str("file", s.target.Path(b.name)).Msg("a backup cannot be read, so an older backup is kept")
+	}
+	return nil
+}
+
+// check reads a backup. The member has no key for an encrypted backup, and can only tell that it is not empty.
+func (s *Scheduler) check(ctx context.Context, name string) error {
+	f, err := s.target.Get(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	if strings.HasSuffix(name, agefile.Suffix) {
+		_, err := io.CopyN(io.Discard, f, 1)
+		return err
+	}
+	return s.verify(ctx, f)
+}
