@@ -13,6 +13,8 @@ import (
 const (
 	// A stretch is brief if it is shorter than the interval divided by briefDivisor: a quarter of an hour in a day.
 	briefDivisor = 96
+	// The stretches of a crash loop are shorter than crashLoop.
+	crashLoop = 30 * time.Second
 	// While saves or removals fail, retention runs after pauses, which double until the next base.
 	minPrunePause = 15 * time.Second
 	maxPrunePause = 15 * time.Minute
@@ -36,16 +38,23 @@ func retained(all []stretch, keep int, interval time.Duration) []stretch {
 	// Each start adds a base, so beyond 2 × keep + 4 the oldest go. Brief stretches go first, or a crash loop would
 	// displace a week within minutes. The newest keep + 2 always stay.
 	for len(kept)-keep-4 > keep {
-		drop := 0
-		for i, s := range kept[:len(kept)-keep-2] {
-			if s.length < interval/briefDivisor && (i == 0 || s.base.Chain != kept[i-1].base.Chain) {
-				drop = i
-				break
-			}
-		}
+		drop := leastUseful(kept[:len(kept)-keep-2], interval)
 		kept = slices.Delete(kept, drop, drop+1)
 	}
 	return kept
+}
+
+// leastUseful returns the position of the oldest stretch that a crash loop has left, or else of the oldest that is
+// brief, or else 0. Only the first stretch of a chain can go.
+func leastUseful(all []stretch, interval time.Duration) int {
+	for _, limit := range []time.Duration{min(crashLoop, interval/briefDivisor), interval / briefDivisor} {
+		for i, s := range all {
+			if s.length < limit && (i == 0 || s.base.Chain != all[i-1].base.Chain) {
+				return i
+			}
+		}
+	}
+	return 0
 }
 
 // runRetention removes old files until ctx ends: after each base, and when a save fails, since the target may be full.

@@ -15,6 +15,7 @@ func TestRetained(t *testing.T) {
 		{"steady", "a25h a24h a24h a0s", "a24h a24h a0s"},
 		{"restarts", "a25h a24h a9h b9h c9h d0s", "a24h a9h b9h c9h d0s"},
 		{"crash loop", "a24h a24h a3h b5s c1s d6s e2s f7s g0s h0s", "a24h a24h a3h d6s e2s f7s g0s h0s"},
+		{"crash loop after a brief run", "a3m b0s c0s d0s e0s f0s g0s h0s i0s", "a3m c0s d0s e0s f0s g0s h0s i0s"},
 		{"only brief starts", "a5s b5s c5s d1s e5s f5s g1s h5s i0s", "b5s c5s d1s e5s f5s g1s h5s i0s"},
 		{"the oldest goes first", "a9h b2h c1h d2h e2h f1s g2h h2h i0s", "b2h c1h d2h e2h f1s g2h h2h i0s"},
 		{"a chain keeps its end", "a24h a1s b2h c1m d2h e2h f2h g2h h0s", "a24h a1s b2h d2h e2h f2h g2h h0s"},
