@@ -91,6 +91,7 @@ func testKeyedGuests(t *testing.T, m apitest.TwoAPIs, address, root string) {
 	const web = `{"kv":{"read":["/web/*"]}}}`
 	m.ChangeV3(v3auth.Command{Op: v3auth.OpGrantPermission, Role: "guest", Permission: v3auth.Permission{Key: []byte("/web/"), RangeEnd: []byte("/web0"), Read: true}})
 	apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "needs a user") // v3 knows no guests
+	apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":{"kv":{"read":["/motd"]}}}`, 409, "another role", root)
 	for range 2 {
 		apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","revoke":`+web, 200, "", root)
 		apitest.Expect(t, address, "GET /v2/keys/web/k", "", 401, "needs a user")

@@ -75,6 +75,10 @@ func Translate(t *v3auth.Table, c *auth.Command) (change Change, err error) {
 	if c.Hash != "" && t.Users[c.Name].NoPassword {
 		return Change{}, &auth.Error{Kind: auth.Conflict, Text: "User " + c.Name + " was added without a password, and cannot get one."}
 	}
+	if opensGuest(c) && len(t.Roles[auth.Guest].Permissions) > 0 && !slices.Contains(t.Users[GuestUser].Roles, auth.Guest) {
+		return Change{}, &auth.Error{Kind: auth.Conflict, Text: "The role guest has permissions that were given for users of v3, " +
+			"and this would open those keys to everybody too. Move them to another role first."}
+	}
 	for _, step := range change.Steps {
 		if cmd := step(t); cmd != nil {
 			if t, err = t.Apply(cmd); err != nil {
@@ -147,11 +151,13 @@ func permissionSteps(c *auth.Command) (steps []Step) {
 	for _, pattern := range slices.Concat(c.Revoke.Read, c.Revoke.Write, c.Grant.Read, c.Grant.Write) {
 		steps = append(steps, func(t *v3auth.Table) *v3auth.Command { return setPermission(t.Roles[c.Name], c, pattern) })
 	}
-	if c.Name == auth.Guest && !c.Grant.IsEmpty() {
+	if opensGuest(c) {
 		steps = append(steps, ensureGuestUser, always(v3auth.Command{Op: v3auth.OpGrantRole, User: GuestUser, Role: auth.Guest}))
 	}
 	return steps
 }
+
+func opensGuest(c *auth.Command) bool { return c.Name == auth.Guest && !c.Grant.IsEmpty() }
 
 func ensureGuestUser(t *v3auth.Table) *v3auth.Command {
 	if _, exists := t.Users[GuestUser]; exists {
