@@ -154,6 +154,9 @@ func (c *verifyCommand) verifyArchive(ctx context.Context, stdout, stderr io.Wri
 		if !ok {
 			return errors.New("no moment of the archive can be restored")
 		}
+		if names, _ := r.Target.List(ctx, ""); backups.Count(names) > 0 { // only for a remark
+			fmt.Fprintf(stdout, "backups beside the archive, which are not checked: %d\n", backups.Count(names))
+		}
 		fmt.Fprintln(stdout, "the archive ends", formatAge(age))
 		return c.checkAge("the archive ends", age)
 	})

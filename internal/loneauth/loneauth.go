@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// TableHeader, with the value "v2", makes a request below /v2/auth mean v2's own table, also while that is not in force.
+// TableHeader with the value "v2" makes a request below /v2/auth mean v2's own table, also while that is not in force.
 const TableHeader = "X-Witan-Auth-Table"
 
 // Other returns the API that has auth enabled.

@@ -89,7 +89,7 @@ type generator struct {
 func (g *generator) fillPiece(seq int, busy bool) {
 	n := g.span(seq)
 	if busy {
-		step := time.Duration(store.Tick) - time.Millisecond
+		step := store.Tick - time.Millisecond
 		for at := n.From.Add(step); at.Before(n.To); at = at.Add(step) {
 			g.applyV3(at, flat.Command{Envelope: envelope.Envelope{Clock: g.clock, Step: int64(step)}})
 			g.clock += int64(step)

@@ -112,3 +112,13 @@ func NewerThan(got *archive.Replayed, names []string) (name string, sameFounding
 	}
 	return "", false
 }
+
+// Count returns how many of the names are those of backups.
+func Count(names []string) (n int) {
+	for _, name := range names {
+		if _, ok := cutSuffix(name); ok {
+			n++
+		}
+	}
+	return n
+}

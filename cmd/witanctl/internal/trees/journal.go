@@ -29,6 +29,7 @@ const (
 // half done, so its values, which may be secrets, stay off the disk.
 type journal struct {
 	Endpoints string     `json:"endpoints"` // clusters with default settings share an id
+	Root      string     `json:"root"`      // printable; in v3, /app and /app/ differ but share a prefix
 	When      string     `json:"when"`      // as typed
 	Time      *time.Time `json:"time,omitempty"`
 	Index     uint64     `json:"index"`
@@ -84,6 +85,10 @@ func findJournals(prefix string, warnf func(string, ...any)) (found []*journal) 
 		}
 	}
 	return found
+}
+
+func (j *journal) hasTargetOf(other *journal) bool {
+	return j.Endpoints == other.Endpoints && j.Root == other.Root
 }
 
 func (j *journal) path(file string) string { return filepath.Join(j.dir, file) }

@@ -97,7 +97,7 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		return err
 	}
 	for _, j := range r.others {
-		if j.Endpoints == r.journal.Endpoints && !j.hasTree() { // superseded; a tree may be the last copy
+		if j.hasTargetOf(r.journal) && !j.hasTree() { // superseded; a tree may be the last copy
 			err = errors.Join(err, j.remove())
 		}
 	}
@@ -116,18 +116,18 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 	if err != nil {
 		return err
 	}
-	r.prefix = fmt.Sprintf("rollback-%.8x-", sha256.Sum256(fmt.Appendf(nil, "%s %t %s", id, r.app.V3(), r.root)))
+	r.prefix = fmt.Sprintf("rollback-%.8x-", sha256.Sum256(fmt.Appendf(nil, "%s %t %s", id, r.app.V3(), strings.TrimSuffix(r.root, "/"))))
 	endpoints := cmp.Or(r.app.Connection.DiscoverySRV, strings.Join(r.app.Connection.Endpoints, ","))
-	r.journal = &journal{Endpoints: endpoints, When: when, Time: r.at.Time}
+	r.journal = &journal{Endpoints: endpoints, Root: cli.Printable(r.root), When: when, Time: r.at.Time}
 	at := r.at
 	for _, j := range findJournals(r.prefix, r.app.Warnf) {
 		byTime := at.Time != nil && j.Time != nil
 		same := byTime && at.Time.Equal(*j.Time) || at.Number != 0 && at.Number == j.Index
 		moved := byTime && when == j.When && moment.IsAge(when) && at.Time.Before(j.lastWrite.Add(inFlight))
 		switch {
-		case same && j.Endpoints == endpoints && !r.journal.hasTree():
+		case same && j.hasTargetOf(r.journal) && !r.journal.hasTree():
 			r.others, r.journal = append(r.others, r.journal), j
-		case moved && j.Endpoints == endpoints && time.Since(j.lastWrite) < resumeWithin && r.journal.dir == "":
+		case moved && j.hasTargetOf(r.journal) && time.Since(j.lastWrite) < resumeWithin && r.journal.dir == "":
 			r.journal, r.at.Time = j, j.Time
 			r.app.Warnf("Continuing the unfinished rollback, for which %s meant %s.", when, moment.Format(*j.Time, time.Local))
 		case moved:
@@ -136,7 +136,7 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 		default:
 			if r.others = append(r.others, j); j.hasTree() {
 				r.app.Warnf("Warning: another rollback of %s is unfinished, and its values are in %s. Remove that directory, or finish it with: %s",
-					cli.Printable(r.root), j.dir, j.Command)
+					j.Root, j.dir, j.Command)
 			}
 		}
 	}
@@ -146,8 +146,11 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 // readWanted prefers the history to the journal, because the cluster knows which leases have ended since.
 func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error) {
 	r.wanted, err = readAt(ctx, r.app, s, r.root, &r.at)
-	if !kvclient.IsCompacted(err) || !r.journal.hasTree() {
+	if !kvclient.IsCompacted(err) {
 		return err
+	}
+	if !r.journal.hasTree() {
+		return cli.WithHint(err, "for an older state, use 'witan replay' on an archive, and '"+r.app.Program()+" restore'; see docs/point-in-time.md")
 	}
 	r.app.Warnf("The history no longer has that state; reading it from %s.", r.journal.dir)
 	if r.wanted, err = r.journal.readTree(s.Layout(), r.root); err != nil {
