@@ -53,6 +53,8 @@ type Claim struct {
 	Release Release
 	// Posts says that it takes posts, and sends its proposals to the groups with a store as posts.
 	Posts bool
+	// URLs are the peer URLs of a member that opens a raft connection, separated by commas. The proofs do not cover them.
+	URLs string
 
 	transcript transcript
 	own, other string
@@ -104,7 +106,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	s.boots = boots
 	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
-		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "",
+		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "", URLs: h.Get(headerURLs),
 		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank),
 	}, nil
 }

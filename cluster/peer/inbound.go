@@ -85,7 +85,7 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 	if sender.to != t.cfg.Self {
 		return nil, fmt.Errorf("another member: this is %x, not %x", t.cfg.Self, sender.to)
 	}
-	if urls := r.Header.Get(headerURLs); urls != "" && t.cfg.Announce != nil {
+	if urls := sender.claim.URLs; urls != "" && t.cfg.Announce != nil {
 		t.cfg.Announce(sender.from, strings.Split(urls, ","))
 	}
 	if len(t.cfg.Addresses(sender.from)) == 0 {

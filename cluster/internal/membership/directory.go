@@ -2,6 +2,7 @@ package membership
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -127,6 +128,8 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return fmt.Errorf("%w: %w", peer.ErrForeignData, ErrRolledBack)
 	case !known && !isContact && (d.published.Load() || d.id.Joined) && !c.Knows(d.id.Instance):
 		return fmt.Errorf("cluster: %x is not a member of this cluster", member)
+	case !known && d.isOnlyVoter() && c.Knows(d.id.Instance):
+		return ErrStranger
 	case r.Instance != 0: // it has proved that it runs from a directory of this bootstrap
 		d.LearnBootstrapID(c.Founding)
 	}
@@ -134,6 +137,20 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return err
 	}
 	return d.checkPromise(&r, c.Release.Supported)
+}
+
+// ErrStranger refuses a member that the only voter does not know, and that so cannot have joined in its past.
+var ErrStranger = errors.New("cluster: this member is its cluster's only voter and does not know the caller; unless it is starting, its data directory is an old copy")
+
+func (d *Directory) isOnlyVoter() bool {
+	d.state.mu.RLock()
+	defer d.state.mu.RUnlock()
+	for id, r := range d.state.table.Members {
+		if id != d.id.MemberID && !r.IsLearner {
+			return false
+		}
+	}
+	return has(d.state.table.Members, d.id.MemberID)
 }
 
 // Instance returns the instance number of a member's data directory, or 0 if it is unknown.

@@ -91,6 +91,7 @@ func (s *starter) startBackground() {
 	s.Groups.Start(ctx)
 	s.wg.Go(func() { s.Members.WatchRemovals(ctx) })
 	s.wg.Go(func() { s.rejections.Run(ctx) })
+	s.wg.Go(func() { s.hearStrangers(ctx) })
 	s.wg.Go(func() { s.appealToQuorum(ctx) })
 	s.wg.Go(func() { s.locateMembers(ctx) })
 	s.wg.Go(func() { s.watchForRival(ctx) })

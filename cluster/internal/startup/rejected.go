@@ -33,6 +33,7 @@ const heldAdvice = "start the other members, which decide; if only this machine 
 // dispute is what other members have against this process.
 type dispute struct {
 	news      wakeup.Signal // a refusal by either side
+	strangers chan stranger // see hearStrangers
 	calledOld atomic.Bool
 	once      sync.Once              // a start is held at most once
 	held      atomic.Pointer[string] // the name of the member on whose word this one takes no raft messages, or nil
@@ -54,6 +55,11 @@ func (s *starter) admit(member uint64, c *peer.Claim) error {
 	err := s.Members.Directory.Admit(member, c)
 	if errors.Is(err, membership.ErrRolledBack) {
 		s.dispute.news.Wake()
+	} else if errors.Is(err, membership.ErrStranger) {
+		select {
+		case s.dispute.strangers <- stranger{member, c}:
+		default: // it calls again
+		}
 	}
 	return err
 }

@@ -116,7 +116,7 @@ func attempt(ctx context.Context, cfg *Config, replaceOutdated bool) (*Parts, er
 	s := &starter{
 		Parts: &Parts{Started: time.Now(), Life: lifecycle.New(), dir: datadir.Claimed{Path: cfg.DataDir}, stop: func() {}},
 		cfg:   cfg, processNonce: rand.Uint64(), failedDials: healthlog.NewFailedDials(),
-		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, dispute: dispute{news: wakeup.New()},
+		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, dispute: dispute{news: wakeup.New(), strangers: make(chan stranger, 1)},
 	}
 	err := s.start(ctx)
 	if err == nil {
