@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -60,6 +61,7 @@ func TestJoinOnlyKeepsTheStoredAddress(t *testing.T) {
 		c.PutData(3, c.CopyData(1))
 		c.Config(1).AdvertisePeerURLs = stored
 		c.Restart(1)
+		c.Config(3).InitialCluster = nil
 		stray := begin(t, c, 3)
 		stray.waits(stray.log, "do not match its stored peer URLs")
 		stray.stop()
@@ -72,7 +74,22 @@ func TestJoinOnlyKeepsTheStoredAddress(t *testing.T) {
 		c.Stop(1)
 		c.Stop(2)
 		c.Config(1).DataDir, c.Config(2).DataDir = c.Config(2).DataDir, c.Config(1).DataDir
-		c.Restart(1, 2)
+		swapped := begin(t, c, 1)
+		c.Restart(2)
+		swapped.serves()
+		poll.Until(t, "the log names the conflict", func() bool { return len(swapped.log.With("belongs to another member")) > 0 })
 		wantStoredURLs(t, c.Nodes[2], stored)
+	})
+}
+
+func TestOriginalStartsAfterItsCopyHasMoved(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := prepareJoinOnly(t, 4)
+		c.Restart(0, 1, 2)
+		c.Stop(1)
+		c.PutData(3, c.CopyData(1))
+		c.Restart(3)
+		begin(t, c, 1).failsWith("runs already")
 	})
 }

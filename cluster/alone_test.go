@@ -43,14 +43,15 @@ func TestLoneMemberYieldsToItsCluster(t *testing.T) {
 		c.Stop(0)
 		c.PutData(0, "")
 		mustFound(t, c.Config(0))
-		begin(t, c, 0).failsWith(neverHadAPeer)
+		begin(t, c, 0).failsWith("no key was ever written to it")
 
 		t.Log("the cluster starts later")
 		c.Stop(1)
 		c.Stop(2)
 		c.Restart(0)
+		mustPut(t, c.Nodes[0], "/precious", "v")
 		c.Restart(1, 2)
-		if got := failureOf(c.Nodes[0]); !strings.Contains(got, neverHadAPeer) {
+		if got := failureOf(c.Nodes[0]); !strings.Contains(got, "clients have written keys to it") {
 			t.Fatalf("the lone member fails with %q", got)
 		}
 		c.Stop(0)

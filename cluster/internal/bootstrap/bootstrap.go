@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -45,20 +46,17 @@ type Config struct {
 
 // CheckNotRunning returns an error if the member with this identity is already running. The data
 // directory is then a copy, and two processes would vote as one member. It asks at the URLs of the
-// last process that used the directory, so call it before this process listens. It also asks at
-// elsewhere, where the member may have moved, but briefly: a machine that is down delays each start.
-func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity, elsewhere []string) error {
-	u := c.RunsAt(ctx, id, id.PeerURLs)
-	if u == "" {
-		ctx, cancel := context.WithTimeout(ctx, c.queryTimeout()/5)
-		defer cancel()
-		u = c.RunsAt(ctx, id, elsewhere)
-	}
+// last process that used the directory, so call it before this process listens. It also asks where
+// the contacts place the member, which may have moved.
+func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity, contacts []string) error {
+	urls := append(c.whereabouts(ctx, id, contacts), id.PeerURLs...)
+	slices.Sort(urls)
+	u := c.RunsAt(ctx, id, slices.Compact(urls))
 	if u == "" {
 		return nil
 	}
 	return fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
-		"to move the member, stop it first; to start another one, use an empty data directory", peer.Target(id.MemberID), u, c.DataDir)
+		"to move the member, stop it first and take the directory that it ran on; to start another one, use an empty data directory", peer.Target(id.MemberID), u, c.DataDir)
 }
 
 // RunsAt returns the first of the peer URLs at which the member with this identity responds, or "".

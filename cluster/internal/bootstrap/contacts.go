@@ -26,10 +26,7 @@ func (c *Config) CheckNoRival(ctx context.Context, id *datadir.Identity, own []p
 		self := !r.foreignTo(id) && reflect.DeepEqual(r.Members, own)
 		// A member whose stored URLs lack TLS is in its first start with the key, and is the one to give way.
 		if !self && len(r.Members) >= minSize && slices.ContainsFunc(urlsOf(r.Members), c.hasSchemeOf) {
-			return fmt.Errorf("cluster: this member has never had a peer, and does not serve beside the cluster that --join names at %s (%s); "+
-				"the data directory %s holds a cluster of its own, from witan init, a start without the key, or a cloned machine; "+
-				"to join the other cluster, move that directory aside and start again; "+
-				"to use the keys in the directory instead, stop the other cluster or take it out of --join", r.url, describeMembers(r.Members), c.DataDir)
+			return fmt.Errorf("cluster: this member has never had a peer, and does not serve beside the cluster that --join names at %s (%s)", r.url, describeMembers(r.Members))
 		}
 	}
 	return nil
@@ -44,4 +41,23 @@ func (c *Config) Locate(ctx context.Context, id *datadir.Identity) map[uint64][]
 		}
 	}
 	return found
+}
+
+// whereabouts returns the URLs at which the contacts place the member with this identity. It waits only briefly,
+// because a machine that is down delays each start.
+func (c *Config) whereabouts(ctx context.Context, id *datadir.Identity, contacts []string) (urls []string) {
+	for _, r := range c.query(ctx, contacts, c.queryTimeout()/5) {
+		if r.foreignTo(id) {
+			continue
+		}
+		if r.Member == id.MemberID {
+			urls = append(urls, r.url)
+		}
+		for _, m := range r.Members {
+			if m.ID == id.MemberID {
+				urls = append(urls, m.PeerURLs...)
+			}
+		}
+	}
+	return urls
 }

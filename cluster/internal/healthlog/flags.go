@@ -19,6 +19,7 @@ type Flags struct {
 	PeerURLs       []string // as advertised
 	ListenPeerURLs []string
 	Others         []peer.Member // names and URLs of the initial cluster, without this member
+	Keyed          bool          // the member has a cluster key
 }
 
 // watchFlags logs where the flags differ from the member table, each difference once, until ctx
@@ -55,13 +56,13 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 // member, and what to do. It returns "" if they agree.
 func (m *Monitor) ownURLProblem() string {
 	self, known := m.Members.Record(m.Meta.Self)
-	if !known {
+	if !known || m.starting() && m.getsKey(self.PeerURLs) {
 		return ""
 	}
 	stored, listen := strings.Join(self.PeerURLs, ","), m.Flags.ListenPeerURLs
 	if given := m.Flags.PeerURLs; givenURLs(given) && !membership.SameURLs(self.PeerURLs, given) {
 		return fmt.Sprintf("the cluster knows this member at %s, but --initial-advertise-peer-urls is %s; %s",
-			stored, strings.Join(given, ","), updateAdvice(self.ID, given))
+			stored, strings.Join(given, ","), m.updateAdvice(self.ID, self.PeerURLs, given))
 	}
 	served := func(u string) bool {
 		scheme, _, _ := strings.Cut(u, "://")
@@ -69,7 +70,7 @@ func (m *Monitor) ownURLProblem() string {
 	}
 	if !slices.ContainsFunc(self.PeerURLs, served) {
 		return fmt.Sprintf("the cluster knows this member at %s, but --listen-peer-urls is %s, with another scheme; %s",
-			stored, strings.Join(listen, ","), updateAdvice(self.ID, nil))
+			stored, strings.Join(listen, ","), m.updateAdvice(self.ID, self.PeerURLs, nil))
 	}
 	return ""
 }
@@ -79,10 +80,10 @@ func (m *Monitor) ownURLProblem() string {
 func (m *Monitor) urlProblem(member uint64, stored []string, err error) string {
 	known := fmt.Sprintf("the cluster knows %s at %s", m.Directory.NameOf(member), strings.Join(stored, ","))
 	if announced := m.Directory.Announced(member); givenURLs(announced) && !membership.SameURLs(stored, announced) {
-		return fmt.Sprintf("%s, but it advertises %s; %s", known, strings.Join(announced, ","), updateAdvice(member, announced))
+		return fmt.Sprintf("%s, but it advertises %s; %s", known, strings.Join(announced, ","), m.updateAdvice(member, stored, announced))
 	}
 	if errors.Is(err, peer.ErrScheme) {
-		return fmt.Sprintf("%s, but it listens with another scheme; %s", known, updateAdvice(member, nil))
+		return fmt.Sprintf("%s, but it listens with another scheme; %s", known, m.updateAdvice(member, stored, nil))
 	}
 	return ""
 }
@@ -113,12 +114,36 @@ func givenURLs(advertised []string) bool {
 	return len(advertised) > 0 && !slices.Equal(advertised, []string{"http://localhost:2380"})
 }
 
-// updateAdvice says how to give a member other peer URLs. urls is nil if they are not known.
-func updateAdvice(member uint64, urls []string) string {
+func hasTLS(urls []string) bool {
+	return slices.ContainsFunc(urls, func(u string) bool { return strings.HasPrefix(u, "https://") })
+}
+
+// getsKey reports whether stored URLs date from before the cluster key. Their member replaces them as it starts.
+func (m *Monitor) getsKey(stored []string) bool {
+	return m.Flags.Keyed && hasTLS(m.Flags.PeerURLs) && !hasTLS(stored)
+}
+
+// updateAdvice says what to do about a member that is not at its stored URLs. urls is nil if they are not known.
+func (m *Monitor) updateAdvice(member uint64, stored, urls []string) string {
+	const restoreKey = "restart the member with --cluster-key and its https URLs"
+	taken := slices.ContainsFunc(m.Members.PeerMembers(), func(o peer.Member) bool {
+		return o.ID != member && slices.ContainsFunc(urls, func(u string) bool { return slices.Contains(o.PeerURLs, u) })
+	})
+	advice := "the stored URL counts: set the flags to the stored URL and restart"
+	switch lostTLS := hasTLS(stored) && !hasTLS(urls); {
+	case m.getsKey(stored):
+		return "a member stores its https URL by itself when it starts with --cluster-key and a --join that lists all members"
+	case lostTLS && m.Flags.Keyed:
+		return restoreKey
+	case lostTLS: // a data directory does not record that its cluster has a key
+		advice = "if the cluster has a key, " + restoreKey + "; otherwise " + advice
+	case taken:
+		return "that URL belongs to another member; stop each member that is not at its stored URL, then start each with its stored URL, or see witanctl doctor"
+	}
 	list := "URL"
 	if urls != nil {
 		list = shell.Quote(strings.Join(urls, ","))
 	}
-	return fmt.Sprintf("the stored URL counts: set the flags to the stored URL and restart, or run witanctl member update %x %s through a member that serves; "+
-		"that needs a quorum, so change one member at a time; if another member has the URL, witanctl doctor prints the steps", member, list)
+	return fmt.Sprintf("%s, or run witanctl member update %x %s through a member that serves; "+
+		"that needs a quorum, so change one member at a time", advice, member, list)
 }

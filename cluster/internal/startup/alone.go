@@ -2,6 +2,8 @@ package startup
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -36,8 +38,32 @@ func (s *starter) checkNoRival(ctx context.Context, minSize int) error {
 	case <-changed: // the response may be from a member that has just joined
 		return s.checkNoRival(ctx, minSize)
 	default:
-		return rivalError{err}
+		return rivalError{fmt.Errorf("%w; %s; %s", err, s.describeDataDir(), rivalAdvice)}
 	}
+}
+
+// rivalAdvice leaves the choice to the operator: the order of the starts decides who gives way, not the data.
+const rivalAdvice = "either cluster may be the stray one, so first see what the other holds: witanctl --cluster-key FILE --endpoints CLIENT_URL du; " +
+	"to keep this cluster and give up the other, stop the members of the other, move their data directories aside, and start this member and then those; " +
+	"to give up this cluster's keys and users, root's password included, move this data directory aside and start again; " +
+	"to keep both, take the other out of --join"
+
+// describeDataDir says where the cluster of a lone member comes from, and whether clients have used it.
+func (s *starter) describeDataDir() string {
+	origin, founder := "with TLS, as witan init does", s.id.Members[0].PeerURLs[0]
+	if !strings.HasPrefix(founder, "https://") {
+		origin = "by a start without the cluster key"
+	}
+	v3 := s.Groups.V3()
+	written := v3 != nil && v3.Store.Revision() > 1
+	for _, g := range s.Groups.Keys.Groups {
+		written = written || g.Store.Frontier() > s.id.FirstIndex
+	}
+	use := "no key was ever written to it"
+	if written {
+		use = "clients have written keys to it"
+	}
+	return fmt.Sprintf("the data directory %s holds a cluster of its own, founded at %s %s, and %s", s.cfg.DataDir, founder, origin, use)
 }
 
 // rivalError ends a start without another attempt.

@@ -30,7 +30,7 @@ func (s *starter) warnIfRenamed() {
 
 // memberFlags returns the settings that the member table overrides.
 func (c *Config) memberFlags() healthlog.Flags {
-	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs}
+	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs, Keyed: c.Join == joinOnly}
 	for _, p := range c.InitialCluster {
 		if p.Name != c.Name && c.Join != joinOnly { // which may list machines that have yet to join
 			f.Others = append(f.Others, peer.Member{Name: p.Name, PeerURLs: p.URLs})
