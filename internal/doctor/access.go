@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/loneauth"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 // caller is the response of /v2/auth/whoami.
@@ -126,6 +127,18 @@ func (f *Findings) checkRefusingDNS(members []*Member, a access, gateways map[st
 		f.add(Problem, what+": its user, or the guest, may read no service",
 			"Name in --dns-user a user who may read all below /services/; a gateway needs that user's password too. See docs/dns.md.")
 	}
+}
+
+// WithRejectedLogin adds that the cluster does not accept the caller's password. f is not changed.
+func (f Findings) WithRejectedLogin(user string, members []*Member) Findings {
+	as := "-u root"
+	if hasClusterKey(members) {
+		as = "--cluster-key FILE"
+	}
+	f = slices.Clone(f)
+	f.add(Warning, fmt.Sprintf("the cluster rejects the user %q or its password, so only what needs no user was checked", user),
+		"Correct --username and the password, or WITANCTL_USERNAME and WITANCTL_PASSWORD. To set a new password: witanctl "+as+" user passwd "+shell.Quote(user))
+	return f.sorted()
 }
 
 func labels(members []*Member) string {

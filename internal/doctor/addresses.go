@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -35,8 +36,9 @@ func (f *Findings) checkAddresses(members []*Member) {
 		case holder < 0:
 			first = append(first, updateCommand(m, urls))
 		case members[holder].unstoredURLs() == nil:
-			f.add(Problem, what, fmt.Sprintf("That URL belongs to member %s. Check the address and the data directory of %s, and restart it. "+
-				"If the other member is gone for good: witanctl member remove %[1]s && %[3]s", shell.Quote(members[holder].ID), m.label(), updateCommand(m, urls)))
+			f.add(Problem, what, fmt.Sprintf("That URL belongs to member %[1]s. Stop member %[2]s, and %[1]s too if it runs at another address. "+
+				"Then start %[2]s at %[3]s and %[1]s at %[4]s, each on its own data directory. If %[1]s is gone for good: witanctl member remove %[1]s && %[5]s",
+				shell.Quote(members[holder].ID), m.ID, strings.Join(m.PeerURLs, ","), strings.Join(members[holder].PeerURLs, ","), updateCommand(m, urls)))
 			continue
 		default:
 			first, then = append(first, updateCommand(m, respelled(urls))), append(then, updateCommand(m, urls))
@@ -45,11 +47,34 @@ func (f *Findings) checkAddresses(members []*Member) {
 	}
 	advice := "If the stored URL is right, restart the member with it. Otherwise, before another member moves: "
 	if then != nil {
-		advice = "Members have each other's addresses or data directories. To keep them so, free the URLs by way of another spelling: "
+		advice = "Members have each other's addresses or data directories. Stop them, and start each at its stored URL; writes may fail meanwhile. " +
+			"Or, to keep them so, free the URLs by way of another spelling: "
 	}
 	if moved != nil {
 		f.add(Problem, strings.Join(moved, "; "), advice+strings.Join(append(first, then...), " && "))
 	}
+}
+
+// checkClientURLs finds a member that responds at the host of its peer URL, but at none of its client URLs. An
+// endpoint on another host, or localhost on either side, suggests a mapped port, beyond which the URLs may work.
+func (f *Findings) checkClientURLs(m *Member) {
+	isLocal := func(u string) bool {
+		return slices.Contains([]string{"", "localhost", "127.0.0.1", "::1", "0.0.0.0", "::"}, hostOf(u))
+	}
+	direct := slices.ContainsFunc(m.PeerURLs, func(u string) bool { return hostOf(u) == hostOf(m.Endpoint) })
+	mapped := !direct || isLocal(m.Endpoint) || slices.ContainsFunc(m.ClientURLs, isLocal)
+	if m.Responded() && !mapped && !slices.Contains(m.ClientURLs, m.Endpoint) {
+		f.add(Problem, fmt.Sprintf("%s responds at %s, but not at its advertised client URL %s", m.label(), m.Endpoint, strings.Join(m.ClientURLs, ",")),
+			"Restart it with --advertise-client-urls "+shell.Quote(m.Endpoint)+". If the other URL works for clients elsewhere, list both.")
+	}
+}
+
+func hostOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
 }
 
 func updateCommand(m *Member, urls []string) string {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 type Comparison struct {
 	Clusters [][]string // the endpoints of each, the cluster with most members first
 	silent   []sighting
+	starting []string
 }
 
 // AskFunc is Asker.Ask.
@@ -26,6 +28,7 @@ type AskFunc func(ctx context.Context, endpoint string, q Question) (Response, e
 type sighting struct {
 	endpoint, cluster string
 	err               error
+	starting          bool
 	list              struct{ Members []Identity }
 	self              struct{ ID, StartTime string }
 	stats             struct{ Origin origin.Origin }
@@ -34,6 +37,10 @@ type sighting struct {
 func sight(ctx context.Context, ask AskFunc, endpoint string) sighting {
 	resp, err := ask(ctx, endpoint, Question{Path: "/v2/members"})
 	s := sighting{endpoint: endpoint, err: err}
+	if resp.Status == http.StatusServiceUnavailable {
+		ready, _ := ask(ctx, endpoint, readyz)
+		s.starting = readinessOf(ready).fails("started")
+	}
 	if err != nil || !resp.decode(&s.list) {
 		return s
 	}
@@ -77,6 +84,8 @@ func Compare(ctx context.Context, ask AskFunc, endpoints []string) (c Comparison
 		switch i := slices.IndexFunc(clusters, func(seen []sighting) bool { return !slices.ContainsFunc(seen, s.contradicts) }); {
 		case s.err != nil:
 			c.silent = append(c.silent, s)
+		case s.starting:
+			c.starting = append(c.starting, s.endpoint)
 		case s.cluster == "":
 		case i < 0:
 			clusters, c.Clusters = append(clusters, []sighting{s}), append(c.Clusters, []string{s.endpoint})
@@ -96,7 +105,11 @@ func CompareWith(ctx context.Context, ask AskFunc, given []string, members []*Me
 			endpoints = append(endpoints, m.Endpoint)
 		}
 	}
-	return Compare(ctx, ask, endpoints)
+	c := Compare(ctx, ask, endpoints)
+	c.starting = slices.DeleteFunc(c.starting, func(e string) bool { // a member has a finding of its own
+		return slices.ContainsFunc(members, func(m *Member) bool { return m.Endpoint == e })
+	})
+	return c
 }
 
 // Err returns an error if there are several clusters.
@@ -126,6 +139,10 @@ func (f Findings) WithEndpoints(c Comparison) Findings {
 	for _, s := range c.silent {
 		found.add(Warning, fmt.Sprintf("the endpoint %s does not respond: %v", s.endpoint, s.err),
 			"If a member or a gateway should run there, start it; if it exits, its log says what to do. Otherwise take it out of the endpoints.")
+	}
+	for _, endpoint := range c.starting {
+		found.add(Warning, "the endpoint "+endpoint+" is starting, and the cluster lists no member there",
+			"If it is joining or moving, wait; its log says for what. If its member runs elsewhere, on a copy of the data directory, stop this process and take it out of the endpoints.")
 	}
 	return append(found, f...).sorted()
 }

@@ -36,3 +36,14 @@ func TestCompare(t *testing.T) {
 		}
 	}
 }
+
+func TestStartingEndpoint(t *testing.T) {
+	ask := func(context.Context, string, Question) (Response, error) {
+		return Response{Status: http.StatusServiceUnavailable, Body: []byte(`{"checks":[{"name":"started","status":"failed"}]}`)}, nil
+	}
+	members := []*Member{{Endpoint: "listed", err: responseError{ErrStarting}}}
+	f := Findings{}.WithEndpoints(CompareWith(t.Context(), ask, []string{"listed", "stray"}, members))
+	if len(f) != 1 || !strings.Contains(f[0].What, "stray is starting") {
+		t.Error(f)
+	}
+}

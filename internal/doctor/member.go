@@ -48,6 +48,7 @@ type Member struct {
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
+	namesake    bool  // another member has its name
 	ready       readiness
 	metricsText string
 	metrics     map[string]float64 // summed over their labels
@@ -88,4 +89,9 @@ func (m *Member) Replicas() []Replica { return slices.Concat(m.Groups, m.Added) 
 func (m *Member) Responded() bool { return m.metrics != nil }
 
 // label names the member for a person.
-func (m *Member) label() string { return shell.Printable(cmp.Or(m.Name, m.ID)) }
+func (m *Member) label() string {
+	if m.namesake {
+		return shell.Printable(m.Name + " (" + m.ID + ")")
+	}
+	return shell.Printable(cmp.Or(m.Name, m.ID))
+}

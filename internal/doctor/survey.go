@@ -26,6 +26,7 @@ func Survey(ctx context.Context, asker Asker, list []Identity) []*Member {
 	for i, m := range list {
 		members[i] = &Member{Identity: m, State: StateUnstarted}
 		if m.Name != "" {
+			members[i].namesake = slices.ContainsFunc(list, func(o Identity) bool { return o.Name == m.Name && o.ID != m.ID })
 			asking.Go(func() { members[i].ask(ctx, asker) })
 		}
 	}

@@ -29,6 +29,9 @@ func adviceFor(m *Member, members []*Member) string {
 	case rejected:
 		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file. With a cluster key, give it the current key and restart it."
 	case errors.As(m.err, new(tls.RecordHeaderError)) || errors.Is(m.err, http.ErrSchemeMismatch):
+		if hasClusterKey(members) {
+			return "The server there does not speak TLS. Restart the member with --cluster-key and its https URLs."
+		}
 		return "The server there does not speak TLS. Check its --advertise-client-urls and --listen-client-urls."
 	case errors.As(m.err, new(responseError)):
 		return "A server answers there. Check the member's --advertise-client-urls, --host-whitelist and log, and any proxy in between."
@@ -46,14 +49,21 @@ func adviceFor(m *Member, members []*Member) string {
 // ifItExits is the advice for a member that a start does not bring back. The others must have a quorum.
 func ifItExits(members []*Member) string {
 	const advice = "If it exits, its log says why: free a full disk; if its data directory is rejected, "
+	if hasClusterKey(members) {
+		return advice + "move the directory aside and start it again."
+	}
+	return advice + `follow "Replace a lost member" in docs/members.md.`
+}
+
+func hasClusterKey(members []*Member) bool {
 	for _, m := range members {
 		for _, s := range seriesOf(m.metricsText, "witan_access_setting_info") {
 			if s.labels["flag"] == "cluster-key" && s.labels["value"] == "set" {
-				return advice + "move the directory aside and start it again."
+				return true
 			}
 		}
 	}
-	return advice + `follow "Replace a lost member" in docs/members.md.`
+	return false
 }
 
 // peersOn returns a member that hears from m, if any, and whether one reports that it does not.

@@ -3,6 +3,7 @@ package status
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -45,6 +46,9 @@ The exit code is 5 if there is a problem; warnings and notes give 0.`,
 				WithEndpoints(compareEndpoints(cmd.Context(), c, members))
 			if anyReady(members) {
 				found = withUnusedNames(cmd.Context(), app, c, found)
+				if user, _, _ := strings.Cut(app.Connection.Username, ":"); user != "" && rejectsLogin(cmd.Context(), app, c) {
+					found = found.WithRejectedLogin(user, members)
+				}
 			}
 			if err := printFindings(app, found); err != nil {
 				return err
@@ -90,6 +94,23 @@ func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members
 		}
 	}
 	return listing
+}
+
+// rejectsLogin reports whether an API rejects the credentials, and neither accepts them: each may have its own users.
+func rejectsLogin(ctx context.Context, app *cli.App, c *cli.Cluster) (rejected bool) {
+	ctx, cancel := app.Bounded(ctx)
+	defer cancel()
+	for _, path := range []string{"/v2/auth/whoami", "/v3/auth/whoami"} {
+		var me struct{ User string }
+		err := c.Call(ctx, http.MethodGet, path, nil, &me)
+		if me.User != "" {
+			return false
+		}
+		if e, ok := errors.AsType[*client.Error](err); ok && e.Status == http.StatusUnauthorized {
+			rejected = true
+		}
+	}
+	return rejected
 }
 
 func anyReady(members []*doctor.Member) bool {
