@@ -57,7 +57,7 @@ func (f *Findings) checkArchive(m *Member) {
 			level = Warning
 		}
 		f.add(level, fmt.Sprintf("%s has left gaps of %v in its archive in the last hour", m.label(), time.Duration(gaps)*time.Second),
-			"Only another member's archive can restore those moments. Its log has the times and reasons. Check its CPU, disk and network.")
+			"Only another member's archive can restore those moments. Its log has the times and reasons. Check its CPU, disk and network, and those of the leader.")
 	}
 	if age, known := m.metrics["witan_archive_last_loss_age_seconds"]; known && age < lossMemory.Seconds() {
 		f.add(Warning, fmt.Sprintf("%s found %v ago that files of its archive have disappeared", m.label(), time.Duration(age)*time.Second),
