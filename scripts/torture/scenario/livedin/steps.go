@@ -5,9 +5,9 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/links"
@@ -166,7 +166,7 @@ func protectBackups(ctx context.Context, s *site) error {
 	var files []string
 	s.undo = func() {
 		for _, file := range files {
-			_ = syscall.Unmount(file, syscall.MNT_DETACH) // fails the second time
+			_ = exec.Command("umount", "--lazy", file).Run() // fails the second time
 		}
 	}
 	s.Defer(s.undo)
@@ -174,7 +174,7 @@ func protectBackups(ctx context.Context, s *site) error {
 		found, _ := filepath.Glob(s.file("backups/*.wbk"))
 		err := os.ErrNotExist
 		for _, file := range found {
-			if err = syscall.Mount(file, file, "", syscall.MS_BIND, ""); err == nil {
+			if _, err = s.bash(ctx, "mount --bind "+words([]string{file, file})); err == nil {
 				s.Logf("%s cannot be deleted", filepath.Base(file))
 				files = append(files, file)
 			}

@@ -22,6 +22,9 @@ const (
 	// lookBack exceeds the longest offset in a rule. After that time, any rule that will fire is pending.
 	lookBack = 150 * time.Second
 
+	// settling is the time that a change takes to show in the metrics. Earlier samples prove no health.
+	settling = 5 * time.Second
+
 	everFired = `count_over_time(ALERTS{alertstate="firing"}[1d])`
 
 	exitUnhealthy = 5 // of doctor
@@ -127,8 +130,13 @@ func followAdvice(ctx context.Context, s *site) error {
 
 // healthy waits until the rules see all members, no alert is even pending, the application works and doctor is content.
 func healthy(ctx context.Context, s *site) error {
+	for _, t := range s.app.tasks {
+		t.last.Store(nil)
+	}
+	seen := fmt.Sprintf("count(instance:witan_proposal_duration_seconds:p99_5m and on (instance) timestamp(witan_member_info) > %d) == %d",
+		time.Now().Add(settling).Unix(), members)
 	err := s.await(ctx, s.alertLimit(), func() error {
-		if err := s.holds(ctx, fmt.Sprint("count(instance:witan_proposal_duration_seconds:p99_5m and on (instance) witan_member_info) == ", members)); err != nil {
+		if err := s.holds(ctx, seen); err != nil {
 			return err
 		}
 		return s.noAlert(ctx, "ALERTS", "still active")
