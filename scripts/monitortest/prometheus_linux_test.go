@@ -45,8 +45,11 @@ func TestE2EPrometheus(t *testing.T) {
 	stopV3 := useV3(t, members[2].URL)
 	p := startPrometheus(t, append(members.URLs(), gateway.URL)...)
 	p.await(t, `count(rate(witan_build_info[1m])) == 4`)
-	for _, query := range append(dashboardQueries(t), ruleInputs(t)...) {
+	for _, query := range dashboardQueries(t) {
 		t.Logf("%3d series: %s", p.await(t, query), query)
+	}
+	for _, name := range ruleInputs(t) {
+		p.await(t, "clamp_max("+name+", 1)") // the age of what has never happened is +Inf
 	}
 	load.stop()
 	stopV3()
