@@ -170,6 +170,7 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},
 	{"scripts/torture/scenario/drill", "scripts/torture/... scripts/internal/... freeport launch", "it also runs programs that are no members"},
+	{"scripts/torture/scenario/livedin", "scripts/torture/... scripts/internal/... freeport launch shell clusterkey", "it also runs Prometheus and the shell of an operator"},
 	{"scripts/torture/scenario/...", "scripts/torture/... scripts/internal/...", "it combines workloads and faults"},
 	{"scripts/torture/fault", "workload harness report scripts/torture/internal/... scripts/internal/...", "it knows no scenario"},
 	{"scripts/torture/workload", "harness scripts/torture/internal/... scripts/internal/... openapi/client recipe", "clients do not know the faults"},
