@@ -79,6 +79,22 @@ func TestLoneMemberAndItsClone(t *testing.T) {
 	})
 }
 
+func TestLoneCloneHoldsUpNoEstablishedMember(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := prepareJoinOnly(t, 3)
+		c.Restart(0)
+		c.Stop(0)
+		c.PutData(2, c.CopyData(0))
+		c.Restart(0, 1)
+		c.Stop(0)
+		c.Config(2).InitialCluster = nil
+		c.Restart(2)
+		joinAll(c, 0)
+		mustPut(t, begin(t, c, 0).serves(), "/k", "v")
+	})
+}
+
 func TestLoneMemberGoesOn(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(*testing.T, *clustertest.Cluster){

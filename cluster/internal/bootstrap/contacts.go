@@ -47,7 +47,7 @@ func (c *Config) Locate(ctx context.Context, id *datadir.Identity) map[uint64][]
 // because a machine that is down delays each start.
 func (c *Config) whereabouts(ctx context.Context, id *datadir.Identity, contacts []string) (urls []string) {
 	for _, r := range c.query(ctx, contacts, c.queryTimeout()/5) {
-		if r.foreignTo(id) {
+		if r.foreignTo(id) || len(r.Members) == 1 { // a clone that serves alone has no vote in this member's cluster
 			continue
 		}
 		if r.Member == id.MemberID {

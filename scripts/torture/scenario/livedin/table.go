@@ -159,7 +159,7 @@ var Rows = []Row{
 	},
 	{
 		Name: "cloned-machine", needs: image,
-		steps:   []step{stop(0, 2), sh(`rm -r m2.data; mv image m2.data`), startAlone(2), startAlone(0)},
+		steps:   []step{stop(0, 2), sh(`rm -r m2.data; mv image m2.data`), startAlone(2), start(0)},
 		finding: twoClusters,
 		cure:    []step{rejoin(2)},
 	},
