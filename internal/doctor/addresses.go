@@ -57,6 +57,7 @@ func (f *Findings) checkAddresses(members []*Member) {
 
 // checkClientURLs finds a member that responds at the host of its peer URL, but at none of its client URLs. An
 // endpoint on another host, or localhost on either side, suggests a mapped port, beyond which the URLs may work.
+// It only warns, because a public address need not be reachable from inside.
 func (f *Findings) checkClientURLs(m *Member) {
 	isLocal := func(u string) bool {
 		return slices.Contains([]string{"", "localhost", "127.0.0.1", "::1", "0.0.0.0", "::"}, hostOf(u))
@@ -64,7 +65,7 @@ func (f *Findings) checkClientURLs(m *Member) {
 	direct := slices.ContainsFunc(m.PeerURLs, func(u string) bool { return hostOf(u) == hostOf(m.Endpoint) })
 	mapped := !direct || isLocal(m.Endpoint) || slices.ContainsFunc(m.ClientURLs, isLocal)
 	if m.Responded() && !mapped && !slices.Contains(m.ClientURLs, m.Endpoint) {
-		f.add(Problem, fmt.Sprintf("%s responds at %s, but not at its advertised client URL %s", m.label(), m.Endpoint, strings.Join(m.ClientURLs, ",")),
+		f.add(Warning, fmt.Sprintf("%s responds at %s, but not at its advertised client URL %s", m.label(), m.Endpoint, strings.Join(m.ClientURLs, ",")),
 			"Restart it with --advertise-client-urls "+shell.Quote(m.Endpoint)+". If the other URL works for clients elsewhere, list both.")
 	}
 }
