@@ -91,7 +91,12 @@ func TestLoneCloneHoldsUpNoEstablishedMember(t *testing.T) {
 		c.Config(2).InitialCluster = nil
 		c.Restart(2)
 		joinAll(c, 0)
-		mustPut(t, begin(t, c, 0).serves(), "/k", "v")
+		c.Restart(0)
+		mustPut(t, c.Nodes[0], "/k", "v")
+		c.Stop(2)
+		c.Config(2).InitialCluster = []cluster.Peer{{URLs: c.Config(1).AdvertisePeerURLs}}
+		c.Stop(0)
+		begin(t, c, 2).failsWith("from before the others joined")
 	})
 }
 

@@ -6,19 +6,35 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // The founder returns with a copy from before the others joined, and takes writes while they are down.
 func TestCopyOfTheOnlyVoterHarmsNobody(t *testing.T) {
 	t.Parallel()
+	t.Run("alone", func(t *testing.T) { testCopyOfTheOnlyVoter(t, false) })
+	t.Run("with a learner", func(t *testing.T) { testCopyOfTheOnlyVoter(t, true) })
+}
+
+func testCopyOfTheOnlyVoter(t *testing.T, withLearner bool) {
 	simtest.Run(t, func(t *testing.T) {
 		c := prepareJoinOnly(t, 3)
 		c.Config(0).InitialCluster = nil
 		c.Restart(0)
+		if withLearner {
+			if _, err := c.Nodes[0].AddLearner(t.Context(), c.Config(1).AdvertisePeerURLs); err != nil {
+				t.Fatal(err)
+			}
+			c.Restart(1)
+			c.Stop(1)
+		}
 		c.Stop(0)
 		old := c.CopyData(0)
 		c.Restart(0, 1, 2)
+		if withLearner {
+			poll.Until(t, "m1 is promoted", func() bool { return c.Nodes[0].PromoteMember(t.Context(), c.Nodes[1].Status().ID) == nil })
+		}
 		c.Stop(2)
 		mustPut(t, c.Nodes[1], "/good", "v")
 		c.Stop(1)

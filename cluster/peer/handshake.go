@@ -41,6 +41,7 @@ const (
 
 	headerBootstrapID = "X-Witan-Founding" // missing while the sender does not know it
 	headerRank        = "X-Witan-Rank"     // a report of package leadrank
+	headerVotes       = "X-Witan-Votes"
 )
 
 // Claim holds the boot count and the proofs that the other side of a connection has sent.
@@ -55,6 +56,8 @@ type Claim struct {
 	Posts bool
 	// URLs are the peer URLs of a member that opens a raft connection, separated by commas. The proofs do not cover them.
 	URLs string
+	// Votes says that its own table lists it as no learner. Releases before 0.6.0 do not tell.
+	Votes bool
 
 	transcript transcript
 	own, other string
@@ -106,7 +109,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	s.boots = boots
 	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
-		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "", URLs: h.Get(headerURLs),
+		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "", URLs: h.Get(headerURLs), Votes: h.Get(headerVotes) != "",
 		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank),
 	}, nil
 }
@@ -188,6 +191,9 @@ func (t *Transport) describeSelf(h http.Header) {
 	}
 	if t.cfg.Receive != nil {
 		h.Set(headerPosts, "1")
+	}
+	if t.cfg.Votes != nil && t.cfg.Votes() {
+		h.Set(headerVotes, "1")
 	}
 	if t.cfg.Founding == nil {
 		return

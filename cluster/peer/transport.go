@@ -59,6 +59,8 @@ type Config struct {
 	// Election is told of each request for a vote that this member sends or receives, except in a transfer of the
 	// leadership. It must not block, and may be nil.
 	Election func(shard, candidate, term uint64)
+	// Votes gives Claim.Votes of this member. It may be nil.
+	Votes func() bool
 	// SnapshotRoom returns how many more bytes of snapshots this member can take. nil means no limit.
 	SnapshotRoom func() int64
 	// NoRoom is called when a snapshot is rejected for lack of room. It must not block, and may be nil.

@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -18,6 +19,10 @@ func (c *Config) Contacts() (urls []string) {
 	return slices.DeleteFunc(urls, func(u string) bool { return slices.Contains(c.PeerURLs, u) })
 }
 
+// ErrEarlyCopy is a part of CheckNoRival's error if the other cluster has grown from the same founding.
+var ErrEarlyCopy = errors.New("the data directory is a copy of that cluster's first member, from before the others joined; " +
+	"put this machine's newest data back, or move the directory aside and start again")
+
 // CheckNoRival returns an error if a cluster of at least minSize members runs at a contact. It is for the only
 // member of a cluster, and holds only if own has been that member's table throughout the call.
 func (c *Config) CheckNoRival(ctx context.Context, id *datadir.Identity, own []peer.Member, minSize int) error {
@@ -26,7 +31,11 @@ func (c *Config) CheckNoRival(ctx context.Context, id *datadir.Identity, own []p
 		self := !r.foreignTo(id) && reflect.DeepEqual(r.Members, own)
 		// A member whose stored URLs lack TLS is in its first start with the key, and is the one to give way.
 		if !self && len(r.Members) >= minSize && slices.ContainsFunc(urlsOf(r.Members), c.hasSchemeOf) {
-			return fmt.Errorf("cluster: this member has never had a peer, and does not serve beside the cluster that --join names at %s (%s)", r.url, describeMembers(r.Members))
+			err := fmt.Errorf("cluster: this member has never had a peer, and does not serve beside the cluster that --join names at %s (%s)", r.url, describeMembers(r.Members))
+			if len(r.Members) > 1 && r.Founding != 0 && r.Founding == id.BootstrapID {
+				err = fmt.Errorf("%w; %w", err, ErrEarlyCopy)
+			}
+			return err
 		}
 	}
 	return nil

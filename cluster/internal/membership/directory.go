@@ -128,7 +128,7 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return fmt.Errorf("%w: %w", peer.ErrForeignData, ErrRolledBack)
 	case !known && !isContact && (d.published.Load() || d.id.Joined) && !c.Knows(d.id.Instance):
 		return fmt.Errorf("cluster: %x is not a member of this cluster", member)
-	case !known && d.isOnlyVoter() && c.Knows(d.id.Instance):
+	case (!known || r.IsLearner && c.Votes) && d.isOnlyVoter() && c.Knows(d.id.Instance):
 		return ErrStranger
 	case r.Instance != 0: // it has proved that it runs from a directory of this bootstrap
 		d.LearnBootstrapID(c.Founding)
@@ -139,8 +139,14 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 	return d.checkPromise(&r, c.Release.Supported)
 }
 
-// ErrStranger refuses a member that the only voter does not know, and that so cannot have joined in its past.
-var ErrStranger = errors.New("cluster: this member is its cluster's only voter and does not know the caller; unless it is starting, its data directory is an old copy")
+// ErrStranger refuses a member that has joined, or was promoted, without the knowledge of the only voter.
+var ErrStranger = errors.New("cluster: this member is the only voter, and has not added or promoted the caller; if that lasts, its data directory is an old copy")
+
+// Votes reports whether the table lists this member, and not as a learner.
+func (d *Directory) Votes() bool {
+	self, known := d.state.Record(d.id.MemberID)
+	return known && !self.IsLearner
+}
 
 func (d *Directory) isOnlyVoter() bool {
 	d.state.mu.RLock()

@@ -2,10 +2,12 @@ package startup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
@@ -38,8 +40,11 @@ func (s *starter) checkNoRival(ctx context.Context, minSize int) error {
 	case <-changed: // the response may be from a member that has just joined
 		return s.checkNoRival(ctx, minSize)
 	default:
-		return rivalError{fmt.Errorf("%w; %s; %s", err, s.describeDataDir(), rivalAdvice)}
 	}
+	if errors.Is(err, bootstrap.ErrEarlyCopy) {
+		return rivalError{err}
+	}
+	return rivalError{fmt.Errorf("%w; %s; %s", err, s.describeDataDir(), rivalAdvice)}
 }
 
 // rivalAdvice leaves the choice to the operator: the order of the starts decides who gives way, not the data.

@@ -20,7 +20,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
 		Silence:  silenceTicks * s.cfg.GroupSet.Timing.Tick,
 		Origin:   peer.Origin{Instance: id.Instance, Boots: id.Boots},
-		Instance: directory.Instance, Admit: s.admit, Refused: s.refused, Replicas: h,
+		Instance: directory.Instance, Votes: directory.Votes, Admit: s.admit, Refused: s.refused, Replicas: h,
 		Logger: s.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
 }

@@ -34,6 +34,7 @@ const heldAdvice = "start the other members, which decide; if only this machine 
 type dispute struct {
 	news      wakeup.Signal // a refusal by either side
 	strangers chan stranger // see hearStrangers
+	estranged sync.Map      // the ids of the strangers that hearStrangers has confirmed
 	calledOld atomic.Bool
 	once      sync.Once              // a start is held at most once
 	held      atomic.Pointer[string] // the name of the member on whose word this one takes no raft messages, or nil
@@ -60,6 +61,8 @@ func (s *starter) admit(member uint64, c *peer.Claim) error {
 		case s.dispute.strangers <- stranger{member, c}:
 		default: // it calls again
 		}
+	} else if _, estranged := s.dispute.estranged.Load(member); estranged && err == nil {
+		return membership.ErrStranger
 	}
 	return err
 }
