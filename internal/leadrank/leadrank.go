@@ -2,7 +2,7 @@
 // then by priority. An operator's Hold overrides the ranks.
 //
 // Each member times its own syncs, and adds a report to the handshakes and responses of its peer port.
-// It also counts the failures of its peers. Nothing is stored, and nothing is sent periodically.
+// It also counts the failures of its peers. Nothing is stored, and a report causes no traffic of its own.
 package leadrank
 
 import (
