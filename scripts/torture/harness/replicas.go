@@ -49,26 +49,32 @@ type samples struct {
 	listings []history.Listing
 }
 
-// sampleHashes samples every replica and reports whether the replicas of each group are at the same
-// raft index.
+// sampleHashes samples every replica and reports whether the replicas of each group have been seen at
+// the same raft index. That may take several samples: while the group clock runs, a distant member is always an entry behind.
 func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
 	digests, err := r.Subject.Digests(ctx)
 	s.digests = append(s.digests, digests...)
 	if err != nil {
 		return false, err
 	}
-	positions := map[int]map[uint64]bool{}
+	type position struct {
+		group     int
+		raftIndex uint64
+	}
+	replicas, seen, together := map[int]int{}, map[position]map[string]bool{}, map[int]bool{}
 	for _, d := range digests {
-		if positions[d.Group] == nil {
-			positions[d.Group] = map[uint64]bool{}
+		replicas[d.Group]++
+	}
+	for _, d := range s.digests {
+		p := position{d.Group, d.RaftIndex}
+		if seen[p] == nil {
+			seen[p] = map[string]bool{}
 		}
-		positions[d.Group][d.RaftIndex] = true
+		if seen[p][d.Member] = true; len(seen[p]) == replicas[d.Group] {
+			together[d.Group] = true
+		}
 	}
-	together := len(positions) >= r.Config.StoreGroups()
-	for _, p := range positions {
-		together = together && len(p) == 1
-	}
-	return together, nil
+	return len(together) >= max(len(replicas), r.Config.StoreGroups()), nil
 }
 
 // sampleListings takes a local listing from every member and reports whether all are at the same
