@@ -94,7 +94,7 @@ func (c *chainFiles) runFrom(base Name) replayRun {
 	whole := sort.Search(len(rest), func(i int) bool { return rest[i].seq != base.Seq+uint64(i) })
 	end := base.Seq + uint64(whole)
 	if whole < len(rest) || end <= c.bases[len(c.bases)-1].Seq { // a base is saved after its piece
-		run.fault = fmt.Errorf("%s%010d-*.piece: %w", c.pieceFolder(end), end, errMissing)
+		run.fault = fmt.Errorf("%s-*.piece: %w", c.piecePrefix(end), errMissing)
 	}
 	for seq, err := range c.badPieces {
 		if base.Seq <= seq && seq < end {

@@ -13,10 +13,7 @@ func certificatesOf(metrics string) []Certificate {
 	for _, s := range seriesOf(metrics, "witan_tls_expires_soon") {
 		soon[s.key] = s.value > 0
 	}
-	isSet := map[string]bool{}
-	for _, s := range seriesOf(metrics, "witan_access_setting_info") {
-		isSet[s.labels["flag"]] = s.labels["value"] == "set"
-	}
+	isSet := setFlagsOf(metrics)
 	all := []Certificate{}
 	for _, s := range seriesOf(metrics, "witan_tls_expiry_timestamp_seconds") {
 		side, kind := s.labels["side"], s.labels["kind"]

@@ -31,3 +31,16 @@ func (f *Findings) checkAccessSettings(members []*Member) {
 		}
 	}
 }
+
+// setFlagsOf says, for the flags of which the metrics tell no value, whether each is set.
+func setFlagsOf(metrics string) map[string]bool {
+	isSet := map[string]bool{}
+	for _, s := range seriesOf(metrics, "witan_access_setting_info") {
+		isSet[s.labels["flag"]] = s.labels["value"] == "set"
+	}
+	return isSet
+}
+
+func hasClusterKey(members []*Member) bool {
+	return slices.ContainsFunc(members, func(m *Member) bool { return setFlagsOf(m.metricsText)["cluster-key"] })
+}

@@ -55,17 +55,6 @@ func ifItExits(members []*Member) string {
 	return advice + `follow "Replace a lost member" in docs/members.md.`
 }
 
-func hasClusterKey(members []*Member) bool {
-	for _, m := range members {
-		for _, s := range seriesOf(m.metricsText, "witan_access_setting_info") {
-			if s.labels["flag"] == "cluster-key" && s.labels["value"] == "set" {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // peersOn returns a member that hears from m, if any, and whether one reports that it does not.
 func peersOn(m *Member, members []*Member) (heard *Member, missed bool) {
 	for _, other := range members {
