@@ -17,9 +17,11 @@ const (
 	ClusterGroups = 2
 	// ClusterContinuity has the commands that keep watches right across compactions and restores.
 	ClusterContinuity = 3
+	// ClusterRetention keeps the past versions of v2's keys, and lets the group clocks advance in long steps.
+	ClusterRetention = 4
 
 	// Cluster is the newest version that this build supports.
-	Cluster = ClusterContinuity
+	Cluster = ClusterRetention
 )
 
 // CheckCluster returns an error if a cluster version is newer than this build.
@@ -159,6 +161,7 @@ var All = []Format{
 	{"archive", ArchivePlain, fifth, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
 
 	{"archive", Archive, sixth, ClusterContinuity, "compression with zstd"},
+	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
