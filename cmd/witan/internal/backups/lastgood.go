@@ -5,9 +5,16 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/internal/agefile"
 )
+
+// verified is a backup that was read to its end. Like a backup that was just saved, it is trusted for one interval.
+type verified struct {
+	name  string
+	until time.Time
+}
 
 // spareLastGood returns remove without the newest backup that can be read to its end, or nothing if there is none.
 // It is for a retention without a new backup, since those that remain may have been damaged. all is sorted oldest first.
@@ -27,6 +34,9 @@ func (s *Scheduler) spareLastGood(ctx context.Context, all, remove []stored) []s
 
 // check reads a backup. The member has no key for an encrypted backup, and can only tell that it is not empty.
 func (s *Scheduler) check(ctx context.Context, name string) error {
+	if s.lastGood.name == name && time.Now().Before(s.lastGood.until) {
+		return nil
+	}
 	f, err := s.target.Get(ctx, name)
 	if err != nil {
 		return err
@@ -36,5 +46,9 @@ func (s *Scheduler) check(ctx context.Context, name string) error {
 		_, err := io.CopyN(io.Discard, f, 1)
 		return err
 	}
-	return s.verify(ctx, f)
+	if err := s.verify(ctx, f); err != nil {
+		return err
+	}
+	s.lastGood = verified{name, time.Now().Add(s.interval)}
+	return nil
 }

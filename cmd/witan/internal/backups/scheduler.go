@@ -53,6 +53,7 @@ type Scheduler struct {
 	node       *cluster.Node
 	log        zerolog.Logger
 	metrics    backupMetrics
+	lastGood   verified // only Run uses it
 }
 
 // NewScheduler returns a Scheduler for node and registers its metrics. Run starts it.

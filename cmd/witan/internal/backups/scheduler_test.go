@@ -155,6 +155,29 @@ type appendOnly struct{ Dir }
 
 func (appendOnly) Remove(context.Context, string) error { return os.ErrPermission }
 
+// A retention that fails is repeated every minute, and a backup may have gigabytes.
+func TestLastGoodBackupIsReadOncePerInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, reads := Dir{Root: t.TempDir()}, 0
+		for _, b := range parse(t, time.Now(), "7@-2 8@-1") {
+			if err := os.WriteFile(dir.Path(b.name), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := Scheduler{target: appendOnly{dir}, prefix: prefix, keep: 1, interval: time.Hour}
+		s.verify = func(context.Context, io.Reader) error { reads++; return nil }
+		for range 90 {
+			if err := s.prune(t.Context(), stored{index: 9, created: time.Now()}); !errors.Is(err, os.ErrPermission) {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+		}
+		if reads != 2 {
+			t.Errorf("the backup was read %d times in 90 minutes", reads)
+		}
+	})
+}
+
 func TestFailingRetention(t *testing.T) {
 	dir, all := Dir{Root: t.TempDir()}, parse(t, time.Now(), "7@-2 8@-1")
 	for _, b := range all {
