@@ -154,12 +154,14 @@ func (c Connection) transport(app *App, config *tls.Config) http.RoundTripper {
 type ownTableTransport struct{ explainingTransport }
 
 func (t ownTableTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if strings.Contains(req.URL.Path, "/v2/auth/") {
+	if isAuthRoute(req) {
 		req = req.Clone(req.Context())
 		req.Header.Set(loneauth.TableHeader, "v2")
 	}
 	return t.explainingTransport.RoundTrip(req)
 }
+
+func isAuthRoute(req *http.Request) bool { return strings.Contains(req.URL.Path, "/v2/auth/") }
 
 // sync returns the given endpoints, followed by the advertised ones. Keeping the
 // given ones makes gateways, tunnels and mapped ports work without --no-sync. Advertised

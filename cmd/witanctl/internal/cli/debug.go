@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/witan-kv/witan/internal/loneauth"
 	"github.com/witan-kv/witan/internal/unixsocket"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -29,6 +30,9 @@ func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	line := "cURL Command: curl -X " + r.Method + " " + curlTarget(*r.URL)
 	if user, _, ok := r.BasicAuth(); ok {
 		line += " -u " + ShellQuote(user)
+	}
+	if isAuthRoute(r) { // as ownTableTransport does
+		line += " -H " + ShellQuote(loneauth.TableHeader+": v2")
 	}
 	switch body, kind := requestBody(r), r.Header.Get("Content-Type"); {
 	case body == "":
