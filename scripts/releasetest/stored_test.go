@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
@@ -122,12 +123,12 @@ func expectV3Locked(t *testing.T, m *procs.Member) {
 	}
 }
 
-// expectUnified checks that a cluster which comes from a release reaches version 3, and has the setting on only if it
-// was founded with that version.
+// expectUnified checks that a cluster which comes from a release reaches the newest version, and has the setting on only if it
+// was founded with version 3.
 func expectUnified(t *testing.T, r release, m *procs.Member) {
 	t.Helper()
-	poll.Until(t, "the cluster has version 3", func() bool {
-		return strings.Contains(succeed(t, m, "GET", "/v2/stats/groups", ""), `"clusterVersion":3`)
+	poll.Until(t, "the cluster has the newest version", func() bool {
+		return strings.Contains(succeed(t, m, "GET", "/v2/stats/groups", ""), `"clusterVersion":`+strconv.Itoa(formats.Cluster))
 	})
 	if answer := succeed(t, m, "GET", "/v2/auth/unified", ""); !strings.Contains(answer, `"unified":`+strconv.FormatBool(r.has("version3"))) {
 		t.Errorf("the setting: %.300s", answer)
