@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +21,19 @@ func (p usesPort) expectKeys(status int, keys ...string) {
 	}
 }
 
+// leaveNames leaves n idle names, by writing and deleting a key in each. pattern has a %d.
+func (p usesPort) leaveNames(pattern string, n int) {
+	p.t.Helper()
+	var ops []string
+	for i := range n {
+		ops = append(ops, fmt.Sprintf(`{"op":"set","key":%q,"value":""},{"op":"delete","key":%[1]q}`, fmt.Sprintf(pattern, i)))
+		if len(ops) == 50 || i == n-1 {
+			p.with(asJSON).expect(batchOf(1, strings.Join(ops, ",")), 200)
+			ops = nil
+		}
+	}
+}
+
 func TestUnusedNames(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
@@ -27,7 +41,7 @@ func TestUnusedNames(t *testing.T) {
 		m := u.serve(0, httpapi.Config{})
 		first := m.expect("POST /v2/locks/n", 201)
 		m.expect("DELETE "+first.url, 200)
-		m.expect("POST /v2/barriers/n?count=1", 200)
+		m.expect("POST /v2/locks/again?ttl=1", 201)
 		m.expect("POST /v2/barriers/paused?count=1", 200)
 		m.expect("PUT /v2/topics/subscribed/subscribers/s", 200)
 		for _, line := range []string{
@@ -37,11 +51,13 @@ func TestUnusedNames(t *testing.T) {
 			"PUT /v2/keys/locks/plain/k?ttl=1", "POST /v2/keys/queues/plain/jobs?ttl=1", "POST /v2/keys/topics/plain?ttl=1",
 			"PUT /v2/keys/locks/noted/_note", "POST /v2/locks/noted?ttl=1", "PUT /v2/keys/barriers/once/open",
 			"PUT /v2/keys/queues/plain/claims/1?value=me&ttl=1", "PUT /v2/keys/queues/noted/tries/max", "POST /v2/queues/noted/jobs",
+			"PUT /v2/keys/topics/noted/_last?value=mine", "PUT /v2/keys/topics/noted/_links?dir=true",
 		} {
 			m.expect(line, 201)
 		}
 		m.expect("DELETE /v2/queues/cancelled/jobs/"+m.expect("POST /v2/queues/cancelled/jobs", 201).ID, 200)
 		m.expect("DELETE "+m.expect("POST /v2/queues/noted/claims", 201).url, 200)
+		m.expect("POST /v2/queues/noted/claims", 204)
 		m.expect("POST /v2/queues/purged/jobs", 201)
 		m.expect("DELETE /v2/queues/purged?all=true", 200)
 		m.expect("POST /v2/barriers/once?count=2", 200)
@@ -50,17 +66,27 @@ func TestUnusedNames(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		m.expect("PUT /v2/keys/topics/n/_links?dir=true", 201)
 
-		busy := m.expect("POST /v2/locks/busy?ttl=1", 201)
-		for range 3 {
-			time.Sleep(5 * time.Second)
-			m.expect("POST /v2/locks/busy?ttl=1", 201)
-		}
-		m.expect("GET /v2/keys/locks/busy", 200, fmt.Sprintf(`"createdIndex":%d}}`, busy.Token))
-		m.expectKeys(404, "/locks/n", "/elections/n", "/barriers/n", "/queues/n", "/topics/n", "/locks/a/b", "/queues/cancelled", "/queues/purged")
-		needed := []string{"/locks/held", "/locks/noted", "/queues/noted/tries/max", "/queues/later", "/topics/subscribed", "/barriers/once", "/services/web"}
-		m.expectKeys(200, append(needed, "/barriers/paused", "/locks/plain", "/queues/plain", "/topics/plain")...)
-		expectSame(t, "queues", m.expect("GET /v2/queues", 200).Queues, "later")
-		expectSame(t, "topics", m.expect("GET /v2/topics", 200).Topics, "subscribed")
+		// A few idle names stay, and queues and topics are shown.
+		const sweepTime = 30 * time.Second
+		time.Sleep(sweepTime)
+		idle := []string{"/locks/n", "/queues/n", "/topics/n", "/locks/a/b", "/queues/cancelled", "/queues/purged"}
+		m.expectKeys(200, idle...)
+		expectSame(t, "queues", m.expect("GET /v2/queues", 200).Queues, "cancelled later n noted plain purged")
+		expectSame(t, "topics", m.expect("GET /v2/topics", 200).Topics, "n noted plain subscribed")
+
+		// Each collection keeps the 1,000 that were used last.
+		const orders = "/locks/%d/" + contenderID
+		waiter := m.begin("POST /v2/queues/purged/batch/claims?also=cancelled&wait=true")
+		m.leaveNames(orders, 1000)
+		m.leaveNames("/queues/%d/_requests/r", 1000)
+		m.leaveNames("/topics/%d/_requests/r", 1000)
+		m.expect("POST /v2/locks/again?ttl=1", 201)
+		time.Sleep(sweepTime)
+		m.expectKeys(404, append(idle, "/locks/0")...)
+		m.expectKeys(200, "/locks/1", "/locks/again", "/queues/0", "/topics/0", "/locks/plain", "/queues/plain", "/topics/plain")
+		expectSame(t, "locks", m.expect("GET /v2/locks", 200).Locks, "held")
+		m.expect("POST /v2/queues/cancelled/jobs?maxDepth=1", 201)
+		waiter.expect(201)
 		m.expect("GET /v2/topics/n/messages?after="+fmt.Sprint(first.Token), 200, `"missed":1`)
 
 		// All members restart before they have swept.
@@ -75,17 +101,18 @@ func TestUnusedNames(t *testing.T) {
 		}
 		u.Restart(0, 1, 2)
 		m = u.serve(1, httpapi.Config{})
-		time.Sleep(15 * time.Second)
-		m.expectKeys(404, "/locks/n", "/queues/n")
-		m.expectKeys(200, "/locks/plain", "/queues/plain", "/topics/plain")
+		time.Sleep(sweepTime)
+		m.expectKeys(404, "/locks/1", "/queues/0")
+		m.expectKeys(200, "/locks/2", "/locks/again", "/locks/n", "/queues/1", "/queues/n", "/locks/plain", "/queues/plain", "/topics/plain")
 
 		// The advice of doctor.
 		for _, dir := range []string{"locks", "queues", "topics", "barriers"} {
 			m.expect("PUT /v2/keys/"+dir+"/_sweep", 201)
 		}
 		m.expect("PUT /v2/keys/locks/younger?dir=true", 201)
-		time.Sleep(15 * time.Second)
-		m.expectKeys(404, "/locks/plain", "/queues/plain", "/topics/plain", "/locks/_sweep")
-		m.expectKeys(200, append(needed, "/locks/younger", "/barriers/paused")...)
+		time.Sleep(sweepTime)
+		m.expectKeys(404, "/locks/plain", "/queues/plain", "/topics/plain", "/locks/_sweep", "/locks/n")
+		m.expectKeys(200, "/locks/held", "/locks/noted", "/locks/younger", "/elections/n", "/queues/noted/tries/max", "/queues/later",
+			"/topics/subscribed", "/topics/noted/_last", "/barriers/once", "/barriers/paused", "/services/web")
 	})
 }

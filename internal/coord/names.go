@@ -4,14 +4,18 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// This file says which keys make up a name, and which of them are needed. Members remove the names that
-// hold nothing needed (docs/limits.md).
+// This file says which keys make up a name, and which of them are needed. A name that holds nothing
+// needed is idle (docs/limits.md).
 
-// SweepName is a key that asks for that removal where nothing else shows that the rules have used a
-// directory. In one of the Collections it stands for all names that are older than the key.
+// MaxIdleNames is how many idle names each of the Collections keeps. Members remove the longest idle beyond that.
+const MaxIdleNames = 1000
+
+// SweepName is a key that marks a directory as a name where nothing else shows that the rules have used it.
+// In one of the Collections it marks all older directories, and has every idle name removed.
 const SweepName = "_sweep"
 
 // Collections are the directories below which names are kept.
@@ -75,6 +79,18 @@ func (n Name) Needs(node Node) bool {
 	return true
 }
 
+// IsOwnValue reports whether a key that no name Needs has a value as the rules write it there.
+func IsOwnValue(key, value string) bool {
+	if strings.HasPrefix(nameOf(key), "_") { // only the index of such a key counts
+		return value == ""
+	}
+	if strings.HasSuffix(path.Dir(key), "/"+reasonsDir) {
+		value, _, _ = strings.Cut(value, " ")
+	}
+	_, err := strconv.ParseUint(value, 10, 64)
+	return err == nil
+}
+
 // ShowsUse reports whether a key below n.Dir is a trace of the rules. Only hidden names count, because a
 // program of its own may well have a directory "claims". Other names are known by IsContender and IsClaim.
 func (n Name) ShowsUse(key string) bool {
@@ -85,7 +101,7 @@ func (n Name) ShowsUse(key string) bool {
 	return false
 }
 
-// leaveTrace makes sure that a queue goes once it is empty. Jobs alone look like any in-order keys, and a purge
+// leaveTrace lets a queue count as idle once it is empty. Jobs alone look like any in-order keys, and a purge
 // removes the other traces. After a failure only an empty directory stays.
 func (q Queue) leaveTrace(ctx context.Context) {
 	key := q.dir(SweepName)

@@ -26,6 +26,12 @@ func ParseID(name string) (index uint64, ok bool) {
 	return index, err == nil
 }
 
+// isIssuedID reports whether a name begins with an ID, as that of each job which the rules have added.
+func isIssuedID(name string) bool {
+	_, ok := ParseID(name[:min(len(name), idDigits)])
+	return ok
+}
+
 // Part is what a key is to its queue or topic.
 type Part uint8
 

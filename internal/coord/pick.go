@@ -201,7 +201,7 @@ func (w *worker) sweep(ctx context.Context, oldest string, claimed map[string]bo
 		if err != nil || oldest != "" && n.Name() >= oldest || len(ids) == maxSwept {
 			break
 		}
-		if !n.Dir && !claimed[n.Name()] {
+		if !n.Dir && !claimed[n.Name()] && isIssuedID(n.Name()) { // any other key may be a user's
 			ids = append(ids, n.Name())
 		}
 	}

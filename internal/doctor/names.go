@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// fewUnusedNames are not worth a note: a name that was just in use looks the same.
-const fewUnusedNames = 9
+// fewUnusedNames are not worth a note: members keep 1,000, and a name that was just in use looks the same.
+const fewUnusedNames = 1200
 
 // WithUnusedNames adds that at least n names in dir hold nothing. Writing the key mark has them removed. f is not changed.
 func (f Findings) WithUnusedNames(dir, mark string, n int) Findings {
 	if f = slices.Clone(f); n > fewUnusedNames {
-		f.add(Note, fmt.Sprintf("at least %d names below %s are unused; if they stay for a minute, an earlier release or /v2/keys has left them", n, dir),
+		f.add(Note, fmt.Sprintf("at least %d names below %s are unused; members remove only those whose use they have seen", n, dir),
 			fmt.Sprintf("To remove the empty ones, which is safe while clients work, run: witanctl --api 2 set %s now", mark))
 	}
 	return f

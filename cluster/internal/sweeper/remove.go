@@ -1,6 +1,7 @@
 package sweeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -19,51 +20,51 @@ const (
 	maxWork = 64 << 20
 )
 
-// batch removes some names.
-type batch struct {
-	names []candidate
-	ops   []store.Command
-	work  int
-}
-
-// sweep removes those of the names that are unused.
-func (s *Sweeper) sweep(ctx context.Context, names []candidate) {
-	var b batch
-	for i, c := range names {
-		switch {
-		case ctx.Err() != nil:
-			return
-		case c.Dir == c.Collection:
-			s.survey(ctx, c)
-		default:
-			s.plan(&b, c)
+// sweep leaves the first keep names that are idle, and removes the other idle ones from the end. The events of
+// a removal drop its candidates, so after an error the next sweep tries them again.
+func (s *Sweeper) sweep(ctx context.Context, names []candidate, keep int) (failure error) {
+	for ; keep > 0; names = names[1:] {
+		if len(names) <= keep || ctx.Err() != nil {
+			return ctx.Err()
 		}
-		if len(b.ops) >= batchOps || b.work >= maxWork || i == len(names)-1 {
-			s.commit(ctx, b)
-			b = batch{}
+		if ops, _ := s.plan(names[0]); ops != nil {
+			keep--
 		}
 	}
+	for len(names) > 0 && ctx.Err() == nil {
+		var batch []store.Command
+		for total := 0; len(names) > 0 && len(batch) < batchOps && total < maxWork; names = names[:len(names)-1] {
+			ops, work := s.plan(names[len(names)-1])
+			batch, total = append(batch, ops...), total+work
+		}
+		if err := s.commit(ctx, batch); isRejection(err) {
+			failure = err
+		} else if err != nil {
+			return err
+		}
+	}
+	return cmp.Or(failure, ctx.Err())
 }
 
-// plan adds the removal of a name to b, if this member's copy shows it unused. Otherwise the name's next
-// event brings it back.
-func (s *Sweeper) plan(b *batch, c candidate) {
+// isRejection reports whether a batch has failed because one of its names has changed. Other batches can succeed.
+func isRejection(err error) bool {
+	_, rejected := errors.AsType[*store.Error](err)
+	return rejected
+}
+
+// plan returns the removal of a name, if this member's copy shows it idle. Otherwise it forgets the candidate.
+func (s *Sweeper) plan(c candidate) (ops []store.Command, work int) {
 	nodes, work := s.unneeded(c.Name)
 	used := len(nodes) > 0 && (nodes[0].CreatedIndex <= c.used ||
 		slices.ContainsFunc(nodes[1:], func(n store.Node) bool { return c.ShowsUse(n.Key.String()) }))
-	switch {
-	case s.isPending(c.Dir): // it has just changed
-		s.add(c)
-	case !used:
-	case time.Since(c.expired) < lateWaiterTime && slices.ContainsFunc(nodes, func(n store.Node) bool { return !n.Dir }):
-		c.changed = c.expired.Add(lateWaiterTime)
-		s.add(c)
-	default:
-		for _, n := range slices.Backward(nodes) {
-			b.ops = append(b.ops, removal(&n)...)
-		}
-		b.names, b.work = append(b.names, c), b.work+work
+	if !used || !s.isUnchanged(c) {
+		s.forget(c)
+		return nil, 0
 	}
+	for _, n := range slices.Backward(nodes) {
+		ops = append(ops, removal(&n)...)
+	}
+	return ops, work
 }
 
 // removal returns the operations that delete n if it is unchanged and empty. No delete is recursive, so
@@ -89,7 +90,8 @@ func (s *Sweeper) unneeded(name coord.Name) (nodes []store.Node, work int) {
 		case e == nil:
 			return nodes, r.Tree.Work()
 		case e.Skipped:
-		case name.Needs(coord.Node{Key: e.Node.Key.String(), Dir: e.Node.Dir, Expires: e.Node.HasTTL}):
+		case name.Needs(coord.Node{Key: e.Node.Key.String(), Dir: e.Node.Dir, Expires: e.Node.HasTTL}),
+			e.Large > 0, !e.Node.Dir && !coord.IsOwnValue(e.Node.Key.String(), e.Node.Value):
 			return nil, 0
 		default:
 			nodes = append(nodes, e.Node)
@@ -98,19 +100,9 @@ func (s *Sweeper) unneeded(name coord.Name) (nodes []store.Node, work int) {
 	return nil, 0
 }
 
-// commit applies b. After a failure its names are due again, except for one that the store has rejected.
-func (s *Sweeper) commit(ctx context.Context, b batch) {
-	if len(b.ops) == 0 {
-		return
+func (s *Sweeper) commit(ctx context.Context, batch []store.Command) (err error) {
+	if len(batch) > 0 {
+		_, err = s.keys.Do(ctx, &store.Command{Op: store.OpBatch, Batch: batch, Time: time.Now().UnixMilli()}, 0)
 	}
-	_, err := s.keys.Do(ctx, &store.Command{Op: store.OpBatch, Batch: b.ops, Time: time.Now().UnixMilli()}, 0)
-	if err == nil {
-		return
-	}
-	e, rejected := errors.AsType[*store.Error](err)
-	for _, c := range b.names {
-		if !rejected || !store.ParseKey(c.Dir).Contains(b.ops[e.Op].Key) {
-			s.add(c)
-		}
-	}
+	return err
 }

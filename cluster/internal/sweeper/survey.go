@@ -26,7 +26,7 @@ func (s *Sweeper) resume(ctx context.Context) {
 	for _, collection := range coord.Collections {
 		if dir := store.ParseKey(collection); s.hasDir(dir) {
 			s.replay(ctx, dir, replayed[collection])
-			s.add(candidate{Name: coord.Name{Collection: collection, Dir: collection}, changed: time.Now()})
+			s.askSurvey(collection)
 		}
 	}
 }
@@ -58,29 +58,54 @@ func (s *Sweeper) replay(ctx context.Context, dir store.Key, indexes uint64) {
 	}
 }
 
-// survey sweeps all names of a collection, and then removes the key coord.SweepName that may have asked for it.
-func (s *Sweeper) survey(ctx context.Context, all candidate) {
-	dir := store.ParseKey(all.Dir)
-	done := batch{names: []candidate{all}}
+func (s *Sweeper) askSurvey(collection string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.surveys[collection] = time.Now()
+	s.wake.Wake()
+}
+
+// takeSurvey reports, once, whether a survey was asked for before a time.
+func (s *Sweeper) takeSurvey(collection string, before time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	asked, due := s.surveys[collection]
+	if due = due && asked.Before(before); due {
+		delete(s.surveys, collection)
+	}
+	return due
+}
+
+// survey makes candidates of all names of a collection. It sweeps after each page, which bounds their memory.
+// If the key coord.SweepName has asked for it, no idle name stays, and the key goes last.
+func (s *Sweeper) survey(ctx context.Context, collection string, since time.Time) (err error) {
+	dir, keep, used := store.ParseKey(collection), coord.MaxIdleNames, uint64(0)
+	var done []store.Command
 	switch mark, rejected := s.group.Store.Read(dir.Child(coord.SweepName), false); {
 	case mark.Tree != nil:
 		mark.Tree.Close()
 	case rejected == nil:
-		all.used, done.ops = mark.Event.Node.ModifiedIndex, removal(mark.Event.Node)
-	case !leavesTraces(all.Collection):
-		return
+		keep, used, done = 0, mark.Event.Node.ModifiedIndex, removal(mark.Event.Node)
+	case !leavesTraces(collection):
+		return nil
 	}
-	for page := s.namesAfter(all, dir); len(page) > 0 && ctx.Err() == nil; page = s.namesAfter(all, store.ParseKey(page[len(page)-1].Dir)) {
-		s.sweep(ctx, page)
+	for page := s.namesAfter(dir, dir); len(page) > 0; page = s.namesAfter(dir, page[len(page)-1].Key) {
+		for _, n := range page { // it ranks just before its creation, so that any event of the name counts instead
+			s.add(candidate{Name: coord.Name{Collection: collection, Dir: n.Key.String()}, index: n.CreatedIndex - 1, used: used})
+		}
+		if err = s.sweep(ctx, s.quiet(collection, since), keep); err != nil && !isRejection(err) {
+			break
+		}
 	}
-	if ctx.Err() == nil {
-		s.commit(ctx, done)
+	if err != nil {
+		return err
 	}
+	return s.commit(ctx, done)
 }
 
 // namesAfter returns a page of the names of a collection.
-func (s *Sweeper) namesAfter(all candidate, after store.Key) (page []candidate) {
-	r, rejected := s.group.Store.Read(store.ParseKey(all.Dir), false)
+func (s *Sweeper) namesAfter(dir, after store.Key) (page []store.Node) {
+	r, rejected := s.group.Store.Read(dir, false)
 	if rejected != nil || r.Tree == nil {
 		return nil
 	}
@@ -93,7 +118,7 @@ func (s *Sweeper) namesAfter(all candidate, after store.Key) (page []candidate) 
 		if err != nil || e == nil {
 			break
 		}
-		page = append(page, candidate{Name: coord.Name{Collection: all.Collection, Dir: e.Node.Key.String()}, used: all.used})
+		page = append(page, store.Node{Key: e.Node.Key, CreatedIndex: e.Node.CreatedIndex})
 	}
 	return page
 }

@@ -61,7 +61,7 @@ func (c *call) respondPage(field string, list any, after string) error {
 }
 
 // listNames responds with a page of the directories in c.dir whose names contain the option q. describe
-// adds its work to the counter, and returns nil for a name that is not in use.
+// adds its work to the counter, and returns nil for a name that is not shown.
 func listNames[T any](c *call, field string, counter *coord.Counter, describe func(name, dir string) (*T, error)) error {
 	p := c.paging()
 	part, _ := c.text("q")
@@ -84,7 +84,7 @@ func listNames[T any](c *call, field string, counter *coord.Counter, describe fu
 			return err
 		} else if row != nil {
 			list = append(list, row)
-			counter.Work += nameWork // not for unused names, or those of earlier releases would fill the page
+			counter.Work += nameWork // not for idle locks, which would push the held ones off the page
 		}
 	}
 	return c.respondPage(field, list, "")
@@ -118,23 +118,13 @@ func listElections(c *call) error {
 
 func listQueues(c *call) error {
 	counter := c.counter()
-	return listNames(c, "queues", counter, func(name, dir string) (*queueCounts, error) {
-		before := counter.Work
-		counts, err := c.countQueue(counter, name, dir)
-		if counter.Work == before { // no key was counted
-			return nil, err
-		}
-		return counts, err
-	})
+	return listNames(c, "queues", counter, func(name, dir string) (*queueCounts, error) { return c.countQueue(counter, name, dir) })
 }
 
 func listTopics(c *call) error {
 	counter := c.counter()
 	return listNames(c, "topics", counter, func(name, dir string) (*topicCounts, error) {
 		counts, _, err := c.countTopic(counter, name, dir)
-		if err != nil || counts.MessageCount+counts.SubscriberCount == 0 {
-			return nil, err
-		}
-		return counts, nil
+		return counts, err
 	})
 }
