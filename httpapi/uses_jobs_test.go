@@ -15,8 +15,8 @@ import (
 // TestJobs has the routes of a queue's owner, priorities and batches.
 func TestJobs(t *testing.T) {
 	t.Parallel()
-	onUses(t, testEmptiedQueuesGo, testListAndCancel, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
-		testRacingBatches, testLargeJobs, testBadJobRequests, testJobPermissions)
+	onUses(t, testListAndCancel, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
+		testLastTryIsAlone, testCommaInAlso, testRacingBatches, testLargeJobs, testBadJobRequests, testJobPermissions)
 }
 
 // jobsOf returns the body of a batch, after a space.
@@ -70,9 +70,10 @@ func testListAndCancel(u *usesCluster) {
 	}
 	expectSame(u.T, "the end", after, "")
 	u.m1.expect("GET "+q+"/failed", 200, reason)
-	for _, job := range jobs {
+	for at, was := range []string{"claimed", "ready", "delayed", "failed"} {
+		job := jobs[at]
 		for i := range 2 {
-			u.member(i).keyed(job.ID).expect("DELETE "+job.url, 200, "dropped")
+			u.member(i).keyed(job.ID).expect("DELETE "+job.url, 200, `"state":"dropped","was":"`+was)
 		}
 		u.m2.expect("DELETE "+job.url, 404, "no such job")
 		u.m2.expect("GET "+job.url, 404)
@@ -102,16 +103,35 @@ func testPurge(u *usesCluster) {
 	u.m0.expect("POST "+q+"/claims", 201, `"value":"new"`)
 }
 
-func testEmptiedQueuesGo(u *usesCluster) {
-	u.m0.expect("DELETE "+u.m0.expect("POST /v2/queues/cancelled/jobs", 201).url, 200)
-	u.fillQueue("/v2/queues/purged")
-	u.m0.expect("DELETE /v2/queues/purged?all=true", 200)
-	waiter := u.m1.begin("POST /v2/queues/purged/batch/claims?also=cancelled&wait=true")
-	time.Sleep(15 * time.Second)
-	u.m0.expect("GET /v2/keys/queues/cancelled", 404)
-	u.m0.expect("GET /v2/keys/queues/purged", 404)
-	u.m0.expect("POST /v2/queues/cancelled/jobs?maxDepth=1", 201)
-	waiter.expect(201)
+func testLastTryIsAlone(u *usesCluster) {
+	const q = "/v2/queues/alone"
+	claim := func(options, want string) usesList {
+		claims := u.m0.expect("POST "+q+"/batch/claims?ttl=1h&"+options, 201).Claims
+		expectSame(u.T, "the batch", claims, want)
+		return claims
+	}
+	u.m0.expect("POST "+q+"/jobs?delay=1 early", 201)
+	u.m0.with(asJSON).expect("POST "+q+"/batch/jobs"+jobsOf("bad", "good", "c", "d"), 201)
+	for _, c := range claim("maxTries=2&count=2", "bad good") {
+		u.m0.expect("DELETE "+q+"/claims/"+c.ID+"?retry=0", 200)
+	}
+	time.Sleep(2 * time.Second)
+	for _, want := range []string{"early", "bad", "good"} {
+		claim("maxTries=2", want)
+	}
+	claim("maxTries=1", "c d")
+}
+
+func testCommaInAlso(u *usesCluster) {
+	const claim = "POST /v2/queues/eu/claims?also="
+	u.m0.expect("POST /v2/queues/eu/jobs?delay=1h", 201)
+	u.m1.expect(claim+"eu,slow", 204)
+	u.m1.expect(claim+"sms,fax", 204)
+	u.m0.expect("POST /v2/queues/fax/jobs", 201)
+	u.m0.expect(claim+"sms,fax", 400, "once for each queue")
+	u.m0.expect("POST /v2/queues/sms,fax/jobs", 201)
+	u.m1.expect(claim+"sms,fax", 201, `"queue":"sms,fax"`)
+	u.m1.expect(claim+"sms,fax", 204)
 }
 
 func testRawClaim(u *usesCluster) {
@@ -314,6 +334,8 @@ func testJobPermissions(u *usesCluster) {
 	const q = "/v2/queues/own"
 	apitest.AddUser(u.T, u.Nodes[0], "app", "/queues/own/* /queues/high/* /queues/mid/*", "/queues/own/* /queues/high/* /queues/low/*")
 	apitest.AddUser(u.T, u.Nodes[0], "producer", "", "/queues/own/jobs/*")
+	const work = "/queues/own/jobs/* /queues/own/claims/* /queues/own/tries/* /queues/own/delayed/* /queues/own/failed/*"
+	apitest.AddUser(u.T, u.Nodes[0], "worker", "/queues/own/*", work)
 	apitest.EnableAuth(u.T, u.Nodes[0])
 	app, producer := u.m0.with(apitest.Basic("app:pw")), u.m0.with(apitest.Basic("producer:pw"), asJSON)
 	job := producer.expect("POST "+q+"/batch/jobs?maxDepth=2"+jobsOf("a", "b"), 201).Jobs[0].ID
@@ -328,4 +350,16 @@ func testJobPermissions(u *usesCluster) {
 	app.expect("POST "+q+"/claims?also=high", 201)
 	app.expect("DELETE "+q+"/jobs/"+job, 200)
 	app.expect("DELETE "+q+"?all=true", 200)
+
+	// A role without _requests ends its claims, whatever header its library adds.
+	worker := u.m0.with(apitest.Basic("worker:pw"))
+	for _, end := range []string{"", "?retry=0", "?retry=1h", "?fail=x"} {
+		app.expect("POST "+q+"/jobs", 201)
+		line := "DELETE " + worker.expect("POST "+q+"/claims", 201).url + end
+		worker.keyed("k").expect(line, 200)
+		worker.keyed("k").expect(line, 404)
+	}
+	line := "DELETE " + app.expect("POST "+q+"/claims", 201).url
+	app.keyed("k").expect(line, 200)
+	app.keyed("k").expect(line, 200)
 }

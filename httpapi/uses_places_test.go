@@ -51,6 +51,13 @@ func testOptionsInJSON(u *usesCluster) {
 		port.expect(`POST /v2/queues/json/jobs {"delay":600}`, 201)
 		port.expect(`POST /v2/topics/json/messages {"keep":600}`, 201)
 	}
+	for _, rest := range []string{" value=a", " host=a&ttl=600", "?ttl=600 value=a&ttl=600", " http://a/?b&ttl=600", ` {"q":"a&ttl=600"}`} {
+		u.m0.expect("DELETE "+u.m0.expect("POST /v2/locks/form"+rest, 201).url, 200)
+	}
+	for _, body := range []string{"delay=5", "to=ada&value=1&delay=5", "a&b&delay=5", "a&delay=long"} {
+		u.m0.expect("POST /v2/queues/form/jobs "+body, 201)
+	}
+	u.m0.with("Content-Type: text/plain").expect("POST /v2/queues/form/jobs value=a&delay=5", 201)
 	u.m0.with("Content-Type: text/plain").expect(`POST /v2/locks/json {"ttl":600}`, 201, `"ttl":15`)
 }
 

@@ -3,33 +3,46 @@ package coord
 import (
 	"context"
 	"errors"
+	"strings"
 )
 
-// Cancel removes a job in any state, or returns ErrNoJob. The claim goes in the same batch, so a worker of any
-// release learns of it as of an expiry.
-func (q Queue) Cancel(ctx context.Context, id string) error {
+// Cancel removes a job and returns the state that it had, or ErrNoJob. The claim goes in the same batch, so a
+// worker of any release learns of it as of an expiry.
+func (q Queue) Cancel(ctx context.Context, id string) (was Outcome, _ error) {
 	for unknown := false; ; {
 		job, err := q.Job(ctx, id)
 		if errors.Is(err, ErrNoJob) {
 			if earlier, err := q.recall(ctx, q.Dir, q.Once); earlier != nil || unknown || err != nil {
-				return q.emptied(ctx, err)
+				return cancelledState(earlier, was), q.emptied(ctx, err)
 			}
 		}
 		if err != nil {
-			return err
+			return "", err
 		}
+		was = job.State
 		ops := []Op{{Kind: Delete, Key: job.Key, PrevIndex: job.Modified}}
 		for _, dir := range map[string][]string{jobsDir: {claimsDir, triesDir}, failedDir: {reasonsDir}}[job.dir] {
 			op, err := q.lookup(dir, 1).clearing(ctx, id)
 			if err != nil {
-				return err
+				return "", err
 			}
-			ops = append(ops, op)
+			if ops = append(ops, op); dir == claimsDir && op.Kind == Delete { // also a claim that has just come
+				was = Claimed
+			}
 		}
-		if _, err = q.repeatOnce(ctx, &unknown, id, ops...); !q.cause(err).conflict() {
-			return q.emptied(ctx, err)
+		if earlier, err := q.repeatOnce(ctx, &unknown, id+"/"+string(was), ops...); !q.cause(err).conflict() {
+			return cancelledState(earlier, was), q.emptied(ctx, err)
 		}
 	}
+}
+
+// cancelledState returns the state in the record of a Cancel, or seen if there is no record. That of an older member has no state.
+func cancelledState(earlier *record, seen Outcome) Outcome {
+	if earlier == nil {
+		return seen
+	}
+	_, state, _ := strings.Cut(earlier.note, "/")
+	return Outcome(state)
 }
 
 // Purge removes all jobs and claims in one batch. It leaves the records of requests, so that a repeat

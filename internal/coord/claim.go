@@ -123,6 +123,9 @@ func (q Queue) takePlain(ctx context.Context, id string) ([]*Job, error) {
 
 // prepare returns jobs without leases, and the batch that claims them. The batch counts the tries, so that a worker's
 // death counts too. prepare sets aside the jobs that have no try left, and notes in taken those that others have got.
+//
+// A job gets its last try alone. A job that kills its worker uses up a try of each job in its batch, and the same
+// batch would form again until all had failed. With MaxTries 1 that rule would leave no batches at all.
 func (w *worker) prepare(ctx context.Context, ids []string, taken map[string]bool) (jobs []*Job, ops []Op, _ error) {
 	in, size := w.inspector(len(ids)), 0
 	ops = make([]Op, 0, 3*len(ids))
@@ -142,7 +145,8 @@ func (w *worker) prepare(ctx context.Context, ids []string, taken map[string]boo
 		case spent:
 			continue
 		}
-		if size += len(job.Value); size > maxClaimedBytes && jobs != nil {
+		alone := tries > 0 && tries+1 == w.MaxTries
+		if size += len(job.Value); (alone || size > maxClaimedBytes) && jobs != nil {
 			break
 		}
 		claim := w.newClaim(id, tries+1)
@@ -152,6 +156,9 @@ func (w *worker) prepare(ctx context.Context, ids []string, taken map[string]boo
 		}
 		jobs = append(jobs, &Job{Claim: claim, Value: job.Value})
 		ops = append(ops, Op{Kind: Create, Key: claim.Key, Value: claim.Value, TTL: claim.TTL}, Op{Kind: Check, Key: job.Key, PrevIndex: job.Modified}, counting)
+		if alone {
+			break
+		}
 	}
 	if jobs == nil && len(taken) > 0 {
 		return nil, nil, errOvertaken

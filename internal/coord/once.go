@@ -27,9 +27,12 @@ type Once struct {
 
 func (o Once) given() bool { return o.Name != "" }
 
+// Key returns the key of the record.
+func (o Once) Key(dir string) string { return child(dir, "_requests/"+o.Name) }
+
 // write returns the operation that writes the record, with a note about the effect.
 func (o Once) write(kind Kind, dir, note string) Op {
-	return Op{Kind: kind, Key: child(dir, "_requests/"+o.Name), Value: o.Fingerprint + " " + note, TTL: RecordTTL}
+	return Op{Kind: kind, Key: o.Key(dir), Value: o.Fingerprint + " " + note, TTL: RecordTTL}
 }
 
 // forget returns the operation that removes the record, if it still has the note.
@@ -53,7 +56,7 @@ func (s Store) recall(ctx context.Context, dir string, o Once) (*record, error) 
 	if !o.given() {
 		return nil, nil
 	}
-	page, err := s.Get(ctx, o.write(Create, dir, "").Key, Read{Limit: 1})
+	page, err := s.Get(ctx, o.Key(dir), Read{Limit: 1})
 	if err != nil || !page.Found {
 		return nil, err
 	}
@@ -69,7 +72,7 @@ func (s Store) keepRecord(ctx context.Context, dir string, o Once) error {
 	if !o.given() {
 		return nil
 	}
-	e := Entry{Store: s, Key: o.write(Update, dir, "").Key, TTL: RecordTTL + time.Minute}
+	e := Entry{Store: s, Key: o.Key(dir), TTL: RecordTTL + time.Minute}
 	page, err := s.Get(ctx, e.Key, Read{Limit: 1, Stale: true})
 	if page.Found && page.Node.TTL < Seconds(RecordTTL+placeTTL) {
 		_, err = e.Refresh(ctx)

@@ -2,7 +2,9 @@ package uses
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/witan-kv/witan/internal/coord"
 )
@@ -28,6 +30,9 @@ func awaitBarrier(c *call) error {
 	if b.Count == 0 {
 		c.fail(`"count" is missing: say how many must wait at the same time`)
 	} else if err := b.Validate(); err != nil {
+		if len(b.Expected) == 1 && strings.Contains(b.Expected[0], ",") {
+			err = fmt.Errorf(`%w; give "expect" once for each name`, err)
+		}
 		c.fail("%v", err)
 	}
 	if err := c.begin(); err != nil {

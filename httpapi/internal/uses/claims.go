@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
@@ -16,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/store"
 )
 
 // claim is the JSON of a claim. Only the response that makes it has the job's value.
@@ -59,6 +61,26 @@ func (c *call) also() (dirs []string) {
 	return dirs
 }
 
+// rejectList rejects also=mail,bulk if no queue has that name, but a part of it names a queue that the claim would
+// miss. It is not served as a list: a name may have commas, and that queue's worker must get no jobs of another.
+func (c *call) rejectList(dir string, also []string) error {
+	for part := range strings.SplitSeq(path.Base(dir), ",") {
+		missed := path.Join(coord.QueuesDir, strings.TrimSpace(part))
+		if !strings.Contains(dir, ",") || path.Dir(missed) != coord.QueuesDir || missed == c.dir || slices.Contains(also, missed) {
+			continue
+		}
+		if page, _ := c.store.Get(c.ctx, missed, coord.Read{Limit: 1, KeysOnly: true, Stale: true}); !page.Found { // or not the caller's
+			continue
+		}
+		if page, err := c.store.Get(c.ctx, dir, coord.Read{Limit: 1, KeysOnly: true}); page.Found || err != nil {
+			return err
+		}
+		return invalid(fmt.Sprintf(`there is no queue %.80q, but there is %.40q: give "also" once for each queue, as in also=a&also=b. `+
+			`If the comma is part of the name, create the directory %.90q`, path.Base(dir), path.Base(missed), dir))
+	}
+	return nil
+}
+
 // takeJobs reads the options of a request that claims jobs, and claims them. If there is none, it responds and returns nil.
 func (c *call) takeJobs(count int) ([]*coord.Job, error) {
 	q := c.queue()
@@ -69,8 +91,11 @@ func (c *call) takeJobs(count int) ([]*coord.Job, error) {
 	}
 	for _, dir := range also { // now, and not only once the queues before it are empty
 		claims := coord.Queue{Dir: dir}.ClaimsDir()
-		_, err := c.store.Get(c.ctx, dir, coord.Read{Limit: 1, KeysOnly: true, Stale: true})
-		if err = cmp.Or(err, c.checkWrites(claims), c.checkWrites(q.ClaimsDir())); err != nil {
+		page, err := c.store.Get(c.ctx, dir, coord.Read{Limit: 1, KeysOnly: true, Stale: true})
+		if err = cmp.Or(err, c.checkWrites(claims), c.checkWrites(q.ClaimsDir())); err == nil && !page.Found {
+			err = c.rejectList(dir, also)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -158,10 +183,25 @@ func renewClaim(c *call) error {
 	return c.respond(http.StatusOK, claimOf(held, n.Created))
 }
 
-func endClaim(c *call) error {
+// endingOnce is once for the end of a claim. Programs that are older than the header's meaning here may send one
+// key for many claims, or have no access to the records. Then the key is ignored: a claim ends only once anyway.
+func (c *call) endingOnce() (coord.Once, error) {
+	once := c.once()
+	if once.Name == "" {
+		return once, nil
+	}
+	once.Name = digest(once.Name, c.id)
+	grant, err := c.server.config.Guard.CallerOf(c.ctx).Grant(c.ctx)
+	if record := store.ParseKey(once.Key(c.dir)); err != nil || !grant.Writes(record).Node || !grant.Reads(record).Node {
+		return coord.Once{}, err
+	}
+	return once, nil
+}
+
+func endClaim(c *call) (err error) {
 	q := c.queue()
-	if q.Once = c.once(); q.Once.Name != "" { // older releases ignore the key here, so a client may use one for many claims
-		q.Once.Name = digest(q.Once.Name, c.id)
+	if q.Once, err = c.endingOnce(); err != nil {
+		return err
 	}
 	delay, retry := c.duration("retry", 0)
 	reason, fail := c.text("fail")

@@ -39,19 +39,21 @@ func (c *call) jobOf(j coord.JobInfo) job {
 type producers struct{ depths coord.Depths }
 
 func (p *producers) addJob(c *call) error {
-	ids, err := p.push(c, c.body())
+	value := c.body()
+	ids, err := p.push(c, value, value)
 	if err != nil {
 		return err
 	}
 	return c.created(ids[0], item{ID: ids[0]})
 }
 
-// push reads the options of a request that adds jobs, and adds them.
-func (p *producers) push(c *call, values ...string) ([]string, error) {
+// push reads the options of a request that adds jobs, and adds them. body is "" for a batch.
+func (p *producers) push(c *call, body string, values ...string) ([]string, error) {
 	q := c.queue()
 	q.Once = c.once()
 	delay, _ := c.duration("delay", 0)
 	limit := c.number("maxDepth", 0, maxNumber)
+	c.rejectValueWithOptions(body)
 	if limit > 0 && len(values) > limit {
 		c.fail(`%d jobs never fit a "maxDepth" of %d`, len(values), limit)
 	}
@@ -123,10 +125,14 @@ func cancelJob(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	if err := q.Cancel(c.ctx, c.id); err != nil {
+	was, err := q.Cancel(c.ctx, c.id)
+	if err != nil {
 		return orNoJob(err)
 	}
-	return c.respond(http.StatusOK, jobState{c.id, "dropped"})
+	return c.respond(http.StatusOK, struct {
+		jobState
+		Was coord.Outcome `json:"was,omitempty"`
+	}{jobState{c.id, "dropped"}, was})
 }
 
 func orNoJob(err error) error {

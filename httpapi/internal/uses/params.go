@@ -3,9 +3,7 @@ package uses
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -179,41 +177,6 @@ func (c *call) until() time.Time {
 		c.fail(`"timeout" needs wait=true`)
 	}
 	return coord.NoWait
-}
-
-// rejectOptionsIn rejects a body that is meant as options, as curl sends with -d ttl=60 or --json '{"ttl":60}'.
-// It would describe the holder, and the lock would end before the work does.
-func (c *call) rejectOptionsIn(body string) {
-	const advice = "but options belong in the query; to store it as the value, send it as text/plain"
-	contentType := c.r.Header.Get("Content-Type")
-	form := strings.HasPrefix(contentType, "application/x-www-form-urlencoded")
-	if name, _, assigns := strings.Cut(body, "="); form && assigns && slices.Contains(c.known, name) {
-		c.fail("the body is a form with %q, %s", name, advice)
-	}
-	if form || strings.HasPrefix(contentType, "application/json") {
-		if name := c.optionInJSON(body); name != "" {
-			c.fail("the body is JSON with %q, %s", name, advice)
-		}
-	}
-}
-
-// optionInJSON returns an option that the query lacks, if body is an object of nothing but options. An object with
-// any other field is the holder's own document.
-func (p *params) optionInJSON(body string) (lacking string) {
-	const longest = 1024 // far more than all options take
-	var fields map[string]json.RawMessage
-	if len(body) > longest || !strings.Contains(body, "{") || json.Unmarshal([]byte(body), &fields) != nil {
-		return ""
-	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if name = strings.ToLower(name); !slices.Contains(p.known, name) { // Consul writes TTL
-			return ""
-		}
-		if lacking == "" && !slices.ContainsFunc(p.given, func(o option) bool { return o.name == name }) {
-			lacking = name
-		}
-	}
-	return lacking
 }
 
 // checkPart rejects a text that would not be exactly one part of a key, or would not stay text.

@@ -4,6 +4,7 @@
 // request, runs a rule with the caller's permissions, and writes the result.
 //
 //	call.go, params.go   one request: its names, options and errors
+//	bodies.go            bodies that were meant as options
 //	keys.go              the Backend as coord.Keys
 //	locks.go and others  the handlers of one use
 //	lists.go             the pages of names, with counts

@@ -67,7 +67,16 @@ func (q Queue) Job(ctx context.Context, id string) (JobInfo, error) {
 }
 
 // Cancel removes a job in any state, or returns [ErrNoJob]. The job's worker loses its lease. Witan only.
-func (q Queue) Cancel(ctx context.Context, id string) error { return q.rules().Cancel(ctx, id) }
+func (q Queue) Cancel(ctx context.Context, id string) error {
+	_, err := q.CancelWithState(ctx, id)
+	return err
+}
+
+// CancelWithState is Cancel, and returns the [JobInfo.State] that the job had. After "claimed", the work may have happened.
+func (q Queue) CancelWithState(ctx context.Context, id string) (string, error) {
+	was, err := q.rules().Cancel(ctx, id)
+	return string(was), err
+}
 
 // Purge removes the jobs in all states at once. Their workers lose their leases. Witan only.
 func (q Queue) Purge(ctx context.Context) error { return q.rules().Purge(ctx) }

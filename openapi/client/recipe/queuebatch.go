@@ -84,7 +84,7 @@ func (q Queue) pushRequest(ctx context.Context, values []string, delay time.Dura
 }
 
 // PopBatch waits for a job, and claims up to count jobs, at most [MaxBatch]. A count above 1 needs witan; the
-// leases then notice a removal only at their next renewal.
+// leases then notice a removal only at their next renewal. A job that was tried before gets its last try alone.
 //
 // also has the directories of more queues, which gives priorities: it waits on all, and takes from the
 // first that has a job. [Job.Dir] says which.
