@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
@@ -67,7 +68,7 @@ func retryCommand(app *cli.App) *cobra.Command {
 		Use:   "retry NAME {ID... | --all}",
 		Short: "Put jobs that are set aside back",
 		Long:  "Put jobs that are set aside back into their old places, with all their tries, and print their ids.",
-		Example: `  witanctl queue retry mail 00000000000000000042
+		Example: `  witanctl queue retry mail 42
   witanctl queue retry mail --all`,
 		Args: nameAnd(0, math.MaxInt),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -88,9 +89,10 @@ func retryCommand(app *cli.App) *cobra.Command {
 					ids = append(ids, job.ID)
 				}
 			}
+			retry := func(ctx context.Context, id string) (string, error) { return "", q.Retry(ctx, id) }
 			for _, id := range ids {
 				// With --all, somebody else may have put a job back meanwhile.
-				if err := changeJob(ctx, app, q, id, q.Retry); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
+				if err := changeJob(ctx, app, q, id, retry); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
 					return err
 				}
 			}
@@ -101,12 +103,20 @@ func retryCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-// changeJob applies change to a job of q, and prints its id.
-func changeJob(ctx context.Context, app *cli.App, q recipe.Queue, id string, change func(context.Context, string) error) error {
+// changeJob applies change to a job of q, and prints its id. change may return the state that the job had.
+func changeJob(ctx context.Context, app *cli.App, q recipe.Queue, id string, change func(context.Context, string) (string, error)) error {
 	ctx, cancel := app.Bounded(ctx)
 	defer cancel()
-	if err := change(ctx, id); err != nil {
+	id, was, err := withJobID(ctx, id, change)
+	if err != nil {
 		return fmt.Errorf("job %s of %s: %w", cli.Printable(id), cli.Printable(q.Dir), err)
 	}
-	return app.Result(map[string]string{"id": id}, "%s", cli.Printable(id))
+	result := map[string]string{"id": id}
+	if was != "" {
+		result["was"] = was
+	}
+	if was == string(coord.Claimed) {
+		app.Warnf("Job %s was running, so its work may have happened.", cli.Printable(id))
+	}
+	return app.Result(result, "%s", cli.Printable(id))
 }

@@ -3,14 +3,17 @@ package coordinate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
@@ -25,6 +28,18 @@ func jobJSON(job recipe.JobInfo) any {
 		shown.Bytes = []byte(job.Value)
 	}
 	return shown
+}
+
+// withJobID calls f with an id as it is typed, since a job can have any name. If there is no such job, it adds
+// the leading zeros. It returns the id that it has used last.
+func withJobID[T any](ctx context.Context, id string, f func(context.Context, string) (T, error)) (string, T, error) {
+	result, err := f(ctx, id)
+	missing := errors.Is(err, recipe.ErrNoJob) || errors.Is(err, recipe.ErrNotFailed)
+	if index, invalid := strconv.ParseUint(id, 10, 64); missing && invalid == nil && coord.ID(index) != id {
+		id = coord.ID(index)
+		result, err = f(ctx, id)
+	}
+	return id, result, err
 }
 
 func jobsCommand(app *cli.App) *cobra.Command {
@@ -60,11 +75,11 @@ func showJobCommand(app *cli.App) *cobra.Command {
 		Use:     "show NAME ID",
 		Short:   "Show a job",
 		Long:    "Print a job's state, tries and age, then an empty line and its value.",
-		Example: "  witanctl queue show mail 00000000000000000042",
+		Example: "  witanctl queue show mail 42",
 		Args:    nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				job, err := newQueue(c, args[0]).Job(ctx, args[1])
+				_, job, err := withJobID(ctx, args[1], newQueue(c, args[0]).Job)
 				if err != nil {
 					return err
 				}
@@ -88,8 +103,8 @@ func cancelCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "cancel NAME ID...",
 		Short:   "Remove jobs in any state",
-		Long:    "Remove jobs, also delayed and failed ones. The worker of a claimed job loses its claim.",
-		Example: "  witanctl queue cancel mail 00000000000000000042",
+		Long:    "Remove jobs, also delayed and failed ones. The worker of a claimed job loses its claim, and a warning says that the job was running.",
+		Example: "  witanctl queue cancel mail 42",
 		Args:    nameAnd(1, math.MaxInt),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := app.Client(cmd.Context())
@@ -98,7 +113,7 @@ func cancelCommand(app *cli.App) *cobra.Command {
 			}
 			q := newQueue(c, args[0])
 			for _, id := range args[1:] {
-				if err := changeJob(cmd.Context(), app, q, id, q.Cancel); err != nil {
+				if err := changeJob(cmd.Context(), app, q, id, q.CancelWithState); err != nil {
 					return err
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -51,58 +52,51 @@ func pushCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			q := newQueue(c, args[0])
+			if q.MaxDepth = int(maxDepth); lines {
+				return pushLines(cmd.Context(), app, q, args[1:], delay.Duration)
+			}
 			if len(args) == 1 {
 				input, err := app.ReadInput(cmd.Context(), "-")
 				if err != nil || len(input) == 0 {
-					return cmp.Or(err, cli.Usagef("a value is required, as an argument or on standard input"))
+					return cmp.Or(err, errNoValue)
 				}
 				args = append(args, string(input))
 			}
-			values := args[1:]
-			if lines {
-				text, err := cli.DecodeText([]byte(args[1]))
-				if err != nil {
-					return err
-				}
-				values = strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' || r == '\r' })
-			}
-			q := newQueue(c, args[0])
-			q.MaxDepth = int(maxDepth)
-			return push(cmd.Context(), app, q, values, delay.Duration)
+			return push(cmd.Context(), app, q, args[1:], delay.Duration, strconv.Itoa)
 		},
 	}
-	cmd.Flags().BoolVar(&lines, "lines", false, "add each line that is not empty as a job, in batches")
+	cmd.Flags().BoolVar(&lines, "lines", false, "add each line of standard input or VALUE that is not empty as a job, as it arrives")
 	cmd.Flags().Var(&maxDepth, "max-depth", "exit with 75 rather than let the queue have more jobs than this")
 	cmd.Flags().Var(&delay, "delay", "hand the job out only after this time")
 	return cmd
 }
 
-// pushedBytes is the size of values in a batch. However JSON escapes them, they fit the default of --max-batch-bytes.
-const pushedBytes = 128 << 10
-
-// push adds jobs in batches. It prints the id of each job that is added, also if a later batch fails.
-func push(ctx context.Context, app *cli.App, q recipe.Queue, values []string, delay time.Duration) error {
-	for len(values) > 0 {
-		n := 1
-		for size := len(values[0]); n < min(len(values), recipe.MaxBatch, cmp.Or(q.MaxDepth, recipe.MaxBatch)); n++ {
-			if size += len(values[n]); size > pushedBytes {
-				break
-			}
-		}
-		bounded, cancel := app.Bounded(ctx)
-		ids, err := q.PushBatch(bounded, values[:n], delay)
-		if cancel(); errors.Is(err, recipe.ErrFull) {
-			return cli.Failf(exitNotAcquired, "%w; jobs not added: %d", err, len(values))
-		}
-		for _, id := range ids {
-			err = cmp.Or(err, app.Result(map[string]string{"id": id}, "%s", id))
-		}
-		if err != nil {
-			return err
-		}
-		values = values[n:]
+// push adds a batch of jobs, and prints their ids. If the queue is full, notAdded turns the size of the batch
+// into the number of all jobs that are left.
+func push(ctx context.Context, app *cli.App, q recipe.Queue, batch []string, delay time.Duration, notAdded func(int) string) error {
+	ctx, cancel := app.Bounded(ctx)
+	defer cancel()
+	ids, err := q.PushBatch(ctx, batch, delay)
+	if errors.Is(err, recipe.ErrFull) {
+		return cli.Failf(exitNotAcquired, "%w; jobs not added: %s", err, notAdded(len(batch)))
 	}
-	return nil
+	for _, id := range ids {
+		err = cmp.Or(err, app.Result(map[string]string{"id": id}, "%s", id))
+	}
+	return err
+}
+
+// warnOfList warns of --also mail,bulk. That is a valid name, whose queue may be created later.
+func warnOfList(ctx context.Context, app *cli.App, c *client.Client, dir string) {
+	if !strings.Contains(dir, ",") {
+		return
+	}
+	ctx, cancel := app.Bounded(ctx)
+	defer cancel()
+	if _, err := c.Get(ctx, dir, nil); client.IsMissing(err) {
+		app.Warnf("There is no queue %q. If that is a list, give --also once for each queue.", dir)
+	}
 }
 
 func popCommand(app *cli.App) *cobra.Command {
@@ -147,6 +141,7 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 					return cli.Usagef("--also needs the name of a queue")
 				}
 				dirs[i] = newQueue(c, name).Dir
+				warnOfList(cmd.Context(), app, c, dirs[i])
 			}
 			jobs, err := acquire(cmd, h,
 				func(ctx context.Context) ([]*recipe.Job, error) { return q.PopBatch(ctx, n, dirs...) },
