@@ -11,8 +11,8 @@ copy() {
   awk -v text="$3" '/^```/ { if (sh && index(block, text)) { printf "%s", block; found = 1; exit }; sh = /sh$/; block = ""; next }
     { block = block $0 "\n" } END { exit !found }' "$_here/../../docs/guides/$2.md" | program "$1" || fail "$2.md has no script with $3"
 }
-copy nightly locks-queues ./report
-copy worker locks-queues ./work
+copy nightly locks-queues /v2/locks/nightly
+copy worker locks-queues /mail/claims
 copy producer locks-queues @letter
 copy candidate leader-election ./scheduler
 copy deploy coordination ./restart
