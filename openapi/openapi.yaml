@@ -1050,7 +1050,7 @@ paths:
         - &also
           name: also
           in: query
-          description: Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
+          description: Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
           schema: { type: array, maxItems: 9, items: { type: string } }
         - &maxTries
           name: maxTries
@@ -1159,7 +1159,7 @@ paths:
       tags: [queues]
       operationId: claimJobs
       summary: Claim up to 100 jobs
-      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one.
+      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
       parameters:
         - name: count
           in: query
@@ -4372,6 +4372,7 @@ components:
       properties:
         job: { type: string }
         state: { type: string, enum: [done, ready, delayed, failed, dropped] }
+        was: { type: string, description: "After a cancel, the state that the job had. If it is `claimed`, the work may have happened." }
       example: { job: '00000000000000000012', state: ready }
     JobPage:
       type: object
