@@ -19,11 +19,11 @@ type keySet struct {
 	pairs []pair // sorted by key
 	lists lists  // whose items are returned in the order of their indexes
 
-	published publishedFunc // may be nil
+	published *publishedFuncs // may be nil
 }
 
 // keyFuncs returns the template functions that read keys. Without orderLists all results are in the order of text.
-func keyFuncs(values map[string]string, orderLists bool, published publishedFunc) template.FuncMap {
+func keyFuncs(values map[string]string, orderLists bool, published *publishedFuncs) template.FuncMap {
 	s := keySet{published: published}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		s.pairs = append(s.pairs, pair{key, values[key]})
@@ -41,6 +41,7 @@ func keyFuncs(values map[string]string, orderLists bool, published publishedFunc
 		"ls":        s.ls,
 		"lsdir":     s.lsdir,
 		"service":   s.service,
+		"services":  s.services,
 	}
 }
 

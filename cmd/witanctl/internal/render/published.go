@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// This file adds the other API's instances to the function service. A template that does not call it asks for nothing.
+// This file adds the other API's instances to the functions service and services. Other templates ask for nothing.
 
 // registry is how one source reaches /v2/services.
 type registry struct {
@@ -83,9 +83,8 @@ func (src *source) covers(dir string) bool {
 	return slices.ContainsFunc(src.roots, func(root string) bool { return strings.HasPrefix(dir+"/", strings.TrimSuffix(root, "/")+"/") })
 }
 
-// published returns the instances of a directory, given those among the snapshot's own keys. It reads each list
-// once, and awaitChange then follows that list too.
-func (s *snapshot) published(ctx context.Context, dir string, own []service.Instance) (_ []service.Instance, err error) {
+// published returns the instances of a directory, given those among the snapshot's own keys.
+func (s *snapshot) published(ctx context.Context, dir string, own []service.Instance) ([]service.Instance, error) {
 	absolute := strings.TrimSuffix(s.prefix, "/") + dir
 	name, ok := servicelist.NameOf(absolute)
 	if ok && s.registry.app.V3() {
@@ -102,12 +101,9 @@ func (s *snapshot) published(ctx context.Context, dir string, own []service.Inst
 	if s.covers(service.Dir) {
 		asked = ""
 	}
-	l, ok := s.lists[asked]
-	if !ok {
-		if l, err = s.registry.get(ctx, asked); err != nil {
-			return nil, err
-		}
-		s.lists[asked] = l
+	l, err := s.list(ctx, asked)
+	if err != nil {
+		return nil, err
 	}
 	listed := l.Instances(name)
 	switch {
@@ -124,6 +120,30 @@ func (s *snapshot) published(ctx context.Context, dir string, own []service.Inst
 	s.registry.hadInstances = s.registry.hadInstances || inV3
 	s.found = s.found || len(listed) > 0 || s.registry.hadInstances
 	return listed, nil
+}
+
+// publishedNames returns the names in the list of all services.
+func (s *snapshot) publishedNames(ctx context.Context) (names []string, err error) {
+	if strings.TrimSuffix(s.prefix, "/") != "" || !s.covers(service.Dir) {
+		return nil, errors.New("the template must read all services: use --keys " + service.Dir + " and no prefix")
+	}
+	l, err := s.list(ctx, "")
+	for _, listed := range l.Services {
+		names = append(names, listed.Name)
+	}
+	s.found = s.found || s.registry.hadInstances
+	return names, err
+}
+
+// list returns a service, or all if name is "". It reads each list once, and awaitChange then follows that list too.
+func (s *snapshot) list(ctx context.Context, name string) (l servicelist.List, err error) {
+	l, ok := s.lists[name]
+	if !ok {
+		if l, err = s.registry.get(ctx, name); err == nil {
+			s.lists[name] = l
+		}
+	}
+	return l, err
 }
 
 // awaitList returns nil when a list of the snapshot may be out of date.

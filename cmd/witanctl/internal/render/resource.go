@@ -29,7 +29,7 @@ type resource struct {
 
 	confd bool // it is from confd's directory, and gets confd's behavior where that differs
 
-	published publishedFunc // for one rendering; may be nil
+	published *publishedFuncs // for one rendering; may be nil
 }
 
 // pongoCall matches a call of a key function in remco's syntax, which a Go template would copy to the file or reject obscurely.

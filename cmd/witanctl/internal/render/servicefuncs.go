@@ -2,6 +2,7 @@ package render
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/witan-kv/witan/internal/service"
@@ -24,7 +25,7 @@ func (s keySet) service(name string, tags ...string) (_ []service.Instance, err 
 		}
 	}
 	if s.published != nil {
-		all, err = s.published(dir, all)
+		all, err = s.published.instances(dir, all)
 	}
 	instances := []service.Instance{}
 	for _, in := range all {
@@ -35,5 +36,36 @@ func (s keySet) service(name string, tags ...string) (_ []service.Instance, err 
 	return instances, err
 }
 
-// publishedFunc returns the instances of a directory in both APIs, given those among the template's keys.
-type publishedFunc func(dir string, own []service.Instance) ([]service.Instance, error)
+// services returns the sorted names for which service returns an instance. Like a host, such a name has no character
+// that means something in a configuration file.
+func (s keySet) services(tags ...string) ([]string, error) {
+	candidates := s.lsdir(service.Dir)
+	if s.published != nil {
+		listed, err := s.published.names()
+		if err != nil {
+			return nil, err
+		}
+		candidates = append(candidates, listed...)
+	}
+	slices.Sort(candidates)
+	names := []string{}
+	for _, name := range slices.Compact(candidates) {
+		if service.CheckName(name) != nil || !service.IsDomain(name) {
+			continue
+		}
+		instances, err := s.service(name, tags...)
+		if err != nil {
+			return nil, err
+		}
+		if len(instances) > 0 {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
+// publishedFuncs add the services of both APIs to a template's own keys.
+type publishedFuncs struct {
+	instances func(dir string, own []service.Instance) ([]service.Instance, error)
+	names     func() ([]string, error)
+}

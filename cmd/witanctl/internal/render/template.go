@@ -229,8 +229,11 @@ func (t *templateRun) renderOnce(ctx context.Context, space kvclient.Client, res
 }
 
 func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error {
-	r.published = func(dir string, own []service.Instance) ([]service.Instance, error) {
-		return s.published(ctx, dir, own)
+	r.published = &publishedFuncs{
+		instances: func(dir string, own []service.Instance) ([]service.Instance, error) {
+			return s.published(ctx, dir, own)
+		},
+		names: func() ([]string, error) { return s.publishedNames(ctx) },
 	}
 	content, err := r.render(ctx, s.values)
 	if !s.found && !t.allowMissing && r.readsKeys(ctx) {
