@@ -208,3 +208,16 @@ groups:
         annotations:
           summary: 'Gateway {{ $labels.instance }} has no healthy member.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witangatewaywithoutmembers
+
+      # A member without a leader may have stale keys. Services whose names are protected share one alert.
+      - alert: WitanServiceDown
+        expr: >-
+          count by (job, service) (
+            (witan_service_instances == 0 or witan_unnamed_services{state="down"} > 0)
+            and on (job, instance) witan_has_leader == 1
+          )
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ with $labels.service }}The service {{ . }}{{ else }}A service{{ end }} has no instance.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanservicedown

@@ -342,3 +342,26 @@ tests:
       - expr: *fired
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="WitanGatewayWithoutMembers", instance="bad"}', value: 1 }]
+
+  - name: WitanServiceDown
+    interval: 1m
+    input_series:
+      - { series: 'witan_has_leader{job="witan", instance="a"}', values: 1x30 }
+      - { series: 'witan_has_leader{job="witan", instance="cut-off"}', values: 0x30 }
+      - { series: 'witan_service_instances{job="witan", instance="a", service="bad"}', values: 0x3 stale }
+      - { series: 'witan_service_instances{job="witan", instance="a", service="good"}', values: 0 0 1x28 }
+      - { series: 'witan_service_instances{job="witan", instance="cut-off", service="bad"}', values: 1x30 }
+      - { series: 'witan_service_instances{job="witan", instance="cut-off", service="good"}', values: 0x30 }
+      - { series: 'witan_unnamed_services{job="witan", instance="a", state="up"}', values: 5x30 }
+      - { series: 'witan_unnamed_services{job="witan", instance="a", state="down"}', values: 0x4 1x25 }
+    promql_expr_test:
+      - expr: &down count by (service) (ALERTS{alertname="WitanServiceDown", alertstate="firing"})
+        eval_time: 1m
+      - expr: *down
+        eval_time: 2m
+        exp_samples: [{ labels: '{service="bad"}', value: 1 }]
+      - expr: *down
+        eval_time: 6m
+      - expr: *down
+        eval_time: 7m
+        exp_samples: [{ labels: '{}', value: 1 }]

@@ -32,12 +32,9 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			entry = "v3 entry"
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
-			advice = `docs/services.md, "When one API is open", says which keys count.`
+			advice = `docs/both-apis.md, "When one API is open", says which keys count.`
 		}
-		if s.IsOpen() && s.API == service.V2 {
-			advice = "If a v3 setting below /services/ was taken for an instance, move it and delete the v3 role " + service.MarkerRole + ". " + advice
-		}
-		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Reason)), advice)
+		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Explanation())), advice)
 	}
 	if rest > 0 {
 		f.add(Warning, fmt.Sprintf("%d more entries below %s are left out of the services", rest, service.Dir), `GET /v2/services lists them as "skipped".`)

@@ -14,9 +14,9 @@ import (
 // Dir is the directory that has a subdirectory for each service.
 const Dir = "/services"
 
-// MarkerRole is a v3 role without users or permissions. It records that v3 has had an instance, because v3 has no
-// directories, and an expired key leaves no trace after a compaction. Unlike a key, a role shows in no client's
-// range or watch, and only root can delete it.
+// MarkerRole is a v3 role without users or permissions. It records that v3 has had an instance with a lease,
+// because v3 has no directories, and an expired key leaves no trace after a compaction. Unlike a key, a role shows
+// in no client's range or watch, and only root can delete it.
 const MarkerRole = "witan-services"
 
 // The APIs that an instance can be from.
@@ -67,9 +67,30 @@ type Skipped struct {
 	Key    string `json:"key"`
 	Reason string `json:"reason"`
 	API    string `json:"api,omitempty"` // as in Instance
+
+	// Cause says why the cluster keeps services in the other API, and how to undo that. It is "" unless IsOpen.
+	Cause string `json:"cause,omitempty"`
+}
+
+// Explanation returns the reason, followed by the cause.
+func (s Skipped) Explanation() string {
+	if s.Cause == "" {
+		return s.Reason
+	}
+	return s.Reason + causeSeparator + s.Cause
+}
+
+const causeSeparator = ". The cause: "
+
+// OpenV2In finds the Explanation of OpenV2 in the cause of a rejected request. The rejection has the code of any
+// missing login, which clients rely on, so only its text tells.
+func OpenV2In(rejection string) (Skipped, bool) {
+	_, rest, found := strings.Cut(rejection, OpenV2)
+	return Skipped{Key: Dir, Reason: OpenV2, API: V2, Cause: strings.TrimPrefix(rest, causeSeparator)}, found
 }
 
 // The reasons for leaving out keys that anybody may write. One Skipped stands for all such keys.
+// Released clients compare these texts.
 const (
 	OpenV2       = "the cluster keeps services in v3, and --unprotected-api=v2 lets everybody write v2's keys; register in v3, or remove that flag"
 	OpenV3       = "the cluster keeps services in v2, and --unprotected-api=v3 lets everybody write v3's keys; register in v2, or remove that flag"

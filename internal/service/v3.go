@@ -7,15 +7,28 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/publicsuffix"
 )
 
 // This file tells v3's instances from the settings and secrets that programs for etcd also keep below /services/.
-// DNS has no passwords, so a doubtful value is a setting.
+// DNS has no passwords, so a doubtful value is left out.
+//
+// A host name without a port is the hard case: "1 = pg1.example.edu" is an instance, and "smtp = mx.example.edu" is
+// a setting that must get none of the service's traffic. Releases have served both and neither, so only the ID can
+// keep the programs of all releases working. Where the ID does not tell, the operator gets a warning.
 
 // ErrSetting is why a v3 key is no instance. It quotes nothing of the value, which may be a secret.
 var ErrSetting = errors.New("it has no lease, and its value is not plainly an address; if it is an instance, attach a lease or write HOST:PORT")
 
-// topLevelDomains end the names that pass for a host without a port. To accept any ending would let in app.log and john.doe.
+// ErrDoubtful is like ErrSetting, for a key that may well be meant as an instance.
+var ErrDoubtful = errors.New("it has no lease, and may be a host name or a setting; if it is an instance, attach a lease or write HOST:PORT; " +
+	"if it is a setting, move it below /services/NAME/_config/")
+
+// privateDomains end the names of many private networks, and are on no public list.
+var privateDomains = []string{"corp", "home", "intra", "intranet", "localdomain", "private"}
+
+// topLevelDomains end the names that pass for a host under any ID. To accept any ending would let in app.log and john.doe.
 var topLevelDomains = []string{"com", "net", "org", "io", "internal", "local", "localhost", "lan", "svc", "consul", "example", "test"}
 
 // ParseV3 is Parse for a key of v3, whose value may also be an endpoint of etcd. Without a lease, the value must
@@ -29,8 +42,14 @@ func ParseV3(id, value string, leased bool) (Instance, error) {
 		if err != nil || isSocket(in.Address) || in.Host != "" && !mayHoldSecret(in.Address) {
 			return in, err
 		}
-	case err == nil && !strings.HasPrefix(trimValue(value), "{") && in.hasPlainAddress():
+	case err != nil || strings.HasPrefix(trimValue(value), "{"):
+	case in.hasPlainAddress():
 		return in, nil
+	case in.Address != in.Host || in.HostKind() != NameHost || strings.Contains(id, "/"):
+	case isOtherDomain(in.Host) && (id == in.Host || isSerial(id)):
+		return in, nil
+	case isOtherDomain(in.Host) || strings.Trim(id, decimalDigits) == "":
+		return Instance{}, ErrDoubtful
 	}
 	return Instance{}, ErrSetting
 }
@@ -71,6 +90,20 @@ func isPlainDomain(host string) bool {
 	isCountry := len(last) == 2 && strings.Trim(last, "abcdefghijklmnopqrstuvwxyz") == ""
 	return host == "localhost" || len(labels) > 1 && slices.Contains(topLevelDomains, last) || len(labels) > 2 && isCountry
 }
+
+// isOtherDomain reports whether host looks like db.corp or pg1.example.edu. A public ending needs three labels,
+// because run.sh and data.zip have such endings too.
+func isOtherDomain(host string) bool {
+	labels := strings.Split(strings.TrimSuffix(host, "."), ".")
+	last := labels[len(labels)-1]
+	_, public := publicsuffix.PublicSuffix(last)
+	return len(labels) > 1 && slices.Contains(privateDomains, last) || len(labels) > 2 && public
+}
+
+const decimalDigits = "0123456789"
+
+// isSerial reports whether id is like 1, pg1 or a, as instances are named and settings seldom are.
+func isSerial(id string) bool { return len(id) == 1 || strings.TrimRight(id, decimalDigits) != id }
 
 func isSocket(address string) bool {
 	return (strings.HasPrefix(address, "unix:/") || strings.HasPrefix(address, "/") && strings.HasSuffix(address, ".sock")) && !mayHoldSecret(address)

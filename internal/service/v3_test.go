@@ -26,6 +26,17 @@ func TestV3KeyWithoutALease(t *testing.T) {
 		expect("a", value, ErrSetting)
 	}
 	expect("10.0.0.5:80", "", nil)
+	for host := range strings.FieldsSeq("pg1.example.edu pg2.acme.cloud db.corp nas.home.arpa.") {
+		expect("12", host, nil)
+		expect("pg1", host, nil)
+		expect("a", host, nil)
+		expect(host, "", nil)
+		expect("smtp_host", host, ErrDoubtful)
+		expect("config/1", host, ErrSetting)
+	}
+	expect("1", "web1", ErrDoubtful)
+	expect("file1", "data.zip", ErrSetting)
+	expect("http2", "true", ErrSetting)
 	expect("enabled", "", ErrSetting)
 	expect("eu/a", "web1:80", nil)
 	expect("config/smtp_host", "smtp.example.com", ErrSetting)

@@ -77,7 +77,7 @@ func Get(ctx context.Context, c Client, name string) (List, error) {
 // mentions a skipped v3 key only for a service without instances.
 func (l List) Warning() string {
 	if i := slices.IndexFunc(l.Skipped, service.Skipped.IsOpen); i >= 0 {
-		return fmt.Sprintf("instances of %s are left out: %s", l.Skipped[i].API, l.Skipped[i].Reason)
+		return fmt.Sprintf("instances of %s are left out: %s", l.Skipped[i].API, l.Skipped[i].Explanation())
 	}
 	i := slices.IndexFunc(l.Skipped, func(s service.Skipped) bool { return s.API == service.V3 })
 	if i >= 0 && l.name != "" && len(l.Instances(l.name)) == 0 {

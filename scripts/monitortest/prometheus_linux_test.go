@@ -42,6 +42,7 @@ func TestE2EPrometheus(t *testing.T) {
 	members := witantest.StartCluster(t, 3, "--groups", "3", "--backup-dir", backups, "--backup-interval", "3s", "--backup-continuous")
 	gateway := witantest.StartGateway(t, members[0], "--proxy-failure-wait", "500", "--auto-tls") // for the metrics of TLS
 	load := startCounter(t, "/load", gateway.URL)
+	begin(t, "PUT", gateway.URL+"/v2/services/web/a:1?ttl=3600", "")
 	stopV3 := useV3(t, members[2].URL)
 	p := startPrometheus(t, append(members.URLs(), gateway.URL)...)
 	p.await(t, `count(rate(witan_build_info[1m])) == 4`)

@@ -46,6 +46,9 @@ func (m *memberSource) Next(ctx context.Context, confirmAfter time.Duration) (s 
 	s.Listing, err = m.follower.Read(ctx, confirmAfter > 0)
 	if err == nil && s.View == "" {
 		err = rejectedUser(m.user, "does not exist or may read no service")
+		if why := m.follower.Exclusion(); why != "" {
+			err = fmt.Errorf("%w: %s", err, why)
+		}
 	}
 	return s, err
 }

@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -40,8 +41,8 @@ func findV2(ctx context.Context, src Source, depth int, matches func(*store.Node
 	return "", ctx.Err()
 }
 
-// findV3 returns the service of v3's first instance, or "".
-func findV3(ctx context.Context, src Source) (name string, err error) {
+// findV3 returns the first matching key below v3Root, or "".
+func findV3(ctx context.Context, src Source, matches func(v3Key) bool) (found string, err error) {
 	space, _, err := openV3(ctx, src, allOfV3)
 	if space == nil || err != nil {
 		return "", err
@@ -49,31 +50,41 @@ func findV3(ctx context.Context, src Source) (name string, err error) {
 	key, end := allOfV3.v3Keys()
 	var failed error
 	_, err = space.Walk(ctx, &pb.RangeRequest{Key: key, RangeEnd: end, Serializable: true}, func(at v3kv.Cursor) bool {
-		name, failed = v3ServiceAt(at)
-		return name == "" && failed == nil
+		var k v3Key
+		if k, failed = v3KeyAt(at); failed == nil && matches(k) {
+			found = strings.Clone(k.key)
+		}
+		return found == "" && failed == nil
 	})
-	return name, cmp.Or(failed, err)
+	return found, cmp.Or(failed, err)
 }
 
-// v3ServiceAt is v3ServiceOf for the key of a walk.
-func v3ServiceAt(at v3kv.Cursor) (string, error) {
+// v3Key is a key below v3Root.
+type v3Key struct {
+	key    string
+	value  []byte
+	leased bool
+}
+
+func v3KeyAt(at v3kv.Cursor) (v3Key, error) {
 	value, err := at.Value()
-	if err != nil {
-		return "", err
-	}
-	return v3ServiceOf(at.Key(), value, at.KeyValue().Lease), nil
+	return v3Key{at.Key(), value, at.KeyValue().Lease != 0}, err
 }
 
-// v3ServiceOf returns the service of a key below v3Root, or "" if the key is no instance.
-func v3ServiceOf(key string, value []byte, lease int64) string {
-	name, id, shown := allOfV3.splitV3(key)
-	if !shown || id == "" || service.CheckName(name) != nil || isV3Dir(key, value) {
-		return ""
+func (k v3Key) isInstance() bool { return k.check() == nil }
+
+func (k v3Key) isDoubtful() bool { return !k.leased && errors.Is(k.check(), service.ErrDoubtful) }
+
+var errNoInstanceKey = errors.New("an instance is " + v3Root + "NAME/ID")
+
+// check returns why k is no instance, or nil.
+func (k v3Key) check() error {
+	name, id, shown := allOfV3.splitV3(k.key)
+	if !shown || id == "" || service.CheckName(name) != nil || isV3Dir(k.key, k.value) {
+		return errNoInstanceKey
 	}
-	if _, err := service.ParseV3(id, string(value), lease != 0); err != nil {
-		return ""
-	}
-	return name
+	_, err := service.ParseV3(id, string(k.value), k.leased)
+	return err
 }
 
 // isV3Dir reports whether a key stands for a directory, as it does for templates.

@@ -74,7 +74,8 @@ func (f *Follower) Await(ctx context.Context) {
 				retry = time.After(recheckInterval)
 			}
 		}
-		if f.query.Name != "" && f.policy.guard.OpenAPI() == access.V3 { // the directory of any service changes the rights
+		// The rights depend on the guarded API's keys of all services, which the watchers may not cover.
+		if open := allRights(f.policy.guard).excludedAPI(); open == service.V2 || open == service.V3 && f.query.Name != "" {
 			retry = time.After(recheckInterval)
 		}
 		if f.catchUp(ctx, 1); f.v2 == nil || len(f.changed) > 0 {
@@ -106,6 +107,14 @@ func (f *Follower) Read(ctx context.Context, quorum bool) (service.Listing, erro
 		return service.Listing{}, err
 	}
 	return f.read(ctx, Query{Rights: f.query.Rights, Quorum: quorum}, &budget.Share{})
+}
+
+// Exclusion says why the last Read has left out the instances of an open API, or is "".
+func (f *Follower) Exclusion() string {
+	if f.query.Rights.excludedAPI() == "" {
+		return ""
+	}
+	return f.query.Rights.exclusion().Explanation()
 }
 
 // watch opens the watchers, from v2's index next and after v3's revision. 0 means from now on. It returns the

@@ -73,7 +73,7 @@ func (s *Server) serveInstance(w http.ResponseWriter, r *http.Request) error {
 	h[reply.HeaderIndex] = []string{strconv.FormatUint(c.index, 10)}
 	var warning string
 	if r.Method != http.MethodDelete && in.API == service.V2 && c.rights.unguarded(c.key) {
-		warning = "the instance is left out: " + c.rights.whyExcluded()
+		warning = "the instance is left out: " + c.rights.exclusion().Explanation()
 	}
 	reply.JSON(w, status, struct {
 		service.Instance
@@ -94,7 +94,7 @@ func (c *instanceCall) get(ctx context.Context) (service.Instance, error) {
 		case n == nil:
 			missing = c.notFound(nil)
 		case c.rights.unguarded(c.key):
-			missing = c.notFound(errors.New(c.rights.whyExcluded()))
+			missing = c.notFound(errors.New(c.rights.exclusion().Explanation()))
 		default:
 			in, err := c.instanceOf(n)
 			if err == nil {

@@ -20,10 +20,11 @@ import (
 )
 
 // Policy decides whether keys that anybody may write are instances, while the other API's keys need a user
-// (docs/services.md, "When one API is open"). They are, unless the cluster keeps services in the guarded API.
+// (docs/both-apis.md, "When one API is open"). They are, unless the cluster keeps services in the guarded API.
 //
-// Invariant: the evidence for that is replicated, outlasts the instances, and cannot be changed through the open
-// API. If it cannot be read, the services are protected.
+// Invariant: the evidence for that is replicated, and cannot be changed through the open API. If it cannot be read,
+// the services are protected. It outlasts an instance that can expire, or a crash would hand the service to anybody.
+// A v3 key without a lease goes only when a user deletes it, and may be a setting, so it counts only while it exists.
 //
 // A member has one Policy. It is safe for concurrent use.
 type Policy struct {
@@ -33,14 +34,15 @@ type Policy struct {
 
 	mu sync.Mutex
 
-	// Whether the roles in these tables are evidence. There can be thousands of roles.
-	v2               *auth.Table
-	v3               *v3auth.Table
-	v2Roles, v3Roles bool
+	// The roles in these tables that are evidence, or "". There can be thousands of roles.
+	v2             *auth.Table
+	v3             *v3auth.Table
+	v2Role, v3Role string
 
-	// While v2 is open and v3's roles are no evidence, watcher waits for v3's first instance.
-	watcher     v3kv.Watcher
-	sawInstance bool // protects the services until Run has added service.MarkerRole
+	// While v2 is open and v3's roles are no evidence, watcher follows v3's instances until one has a lease.
+	watcher  v3kv.Watcher
+	unleased string // the key of an instance without a lease, or "" if there is none
+	leased   string // the key of an instance with a lease; it protects the services until Run has added service.MarkerRole
 }
 
 // NewPolicy returns the Policy of a member. The caller must start Run.
@@ -56,70 +58,115 @@ func (p *Policy) RightsOf(ctx context.Context, g access.Grant) Rights {
 // relax lets the open API's keys count, unless the services are protected.
 func (p *Policy) relax(ctx context.Context, r Rights) Rights {
 	ctx = context.WithoutCancel(ctx) // the reads are local, and the end of a long poll must not change the rights
-	if api := r.excludedAPI(); api == service.V2 && !p.keptInV3(ctx) || api == service.V3 && !p.keptInV2(ctx) {
+	switch r.excludedAPI() {
+	case service.V2:
+		r.evidence = p.keptInV3(ctx)
+	case service.V3:
+		r.evidence = p.keptInV2(ctx)
+	default:
+		return r
+	}
+	if r.evidence.kind == noEvidence {
 		r.open, r.guests = "", auth.Grant{}
 	}
 	return r
 }
 
-// keptInV2 reports whether a v2 role is meant to register instances, or v2 has the directory of a service.
-func (p *Policy) keptInV2(ctx context.Context) bool {
+// keptInV2 looks for a v2 role that is meant to register instances, and for the directory of a service.
+func (p *Policy) keptInV2(ctx context.Context) evidence {
 	p.mu.Lock()
 	p.readRoles()
-	byRole := p.v2Roles
+	role := p.v2Role
 	p.mu.Unlock()
-	if byRole {
-		return true
+	if role != "" {
+		return evidence{roleInV2, role}
 	}
-	name, err := findV2(ctx, p.source, 1, func(n *store.Node) bool { return n.Dir })
-	return name != "" || err != nil
+	switch name, err := findV2(ctx, p.source, 1, func(n *store.Node) bool { return n.Dir }); {
+	case err != nil:
+		return evidence{kind: unreadable}
+	case name != "":
+		return evidence{directoryInV2, root.Child(name).String()}
+	}
+	return evidence{}
 }
 
-// keptInV3 reports whether a v3 role is meant to register instances, or v3 has had an instance.
-func (p *Policy) keptInV3(ctx context.Context) bool {
+// keptInV3 looks for a v3 role that is meant to register instances, for the marker, and for an instance.
+func (p *Policy) keptInV3(ctx context.Context) evidence {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.readRoles(); p.v3Roles {
-		p.stopWatching()
-		return true
+	if p.readRoles(); p.v3Role != "" {
+		if p.stopWatching(); p.v3Role == service.MarkerRole {
+			return evidence{kind: markerInV3}
+		}
+		return evidence{roleInV3, p.v3Role}
 	}
-	if !p.sawInstance {
-		saw, err := p.pollV3(ctx)
-		if !saw && err == nil {
-			return false
+	if p.leased == "" {
+		leased, err := p.pollV3(ctx)
+		switch {
+		case err != nil:
+			p.stopWatching()
+			return evidence{kind: unreadable}
+		case leased == "" && p.unleased == "":
+			return evidence{}
+		case leased == "":
+			return evidence{keyInV3, p.unleased}
 		}
 		p.stopWatching()
-		if p.sawInstance = saw; saw {
-			p.wake.Wake()
-		}
+		p.leased = leased
+		p.wake.Wake()
 	}
-	return true
+	return evidence{kind: markerInV3}
 }
 
-// pollV3 reports whether v3 has got an instance. It reads the keys only when it needs a new watcher. The caller holds mu.
-func (p *Policy) pollV3(ctx context.Context) (bool, error) {
-	if p.watcher != nil {
-		if events, err := p.watcher.Poll(nil, math.MaxInt64, p.wake); err == nil {
-			return slices.ContainsFunc(events, func(e *mvccpb.Event) bool {
-				return e.Type == mvccpb.PUT && v3ServiceOf(string(e.Kv.Key), e.Kv.Value, e.Kv.Lease) != ""
-			}), nil
-		}
-		p.stopWatching()
+// pollV3 returns the key of an instance with a lease if v3 has got one, and else updates p.unleased. It reads the
+// keys only for a new watcher, and when p.unleased has gone. The caller holds mu.
+func (p *Policy) pollV3(ctx context.Context) (leased string, err error) {
+	if p.watcher == nil {
+		return p.watchV3(ctx)
 	}
+	events, err := p.watcher.Poll(nil, math.MaxInt64, p.wake)
+	if err != nil {
+		p.stopWatching()
+		return p.watchV3(ctx)
+	}
+	var gone bool
+	for _, e := range events {
+		switch k := (v3Key{string(e.Kv.Key), e.Kv.Value, e.Kv.Lease != 0}); {
+		case e.Type != mvccpb.PUT || !k.isInstance():
+			gone = gone || k.key == p.unleased
+		case k.leased:
+			return k.key, nil
+		default:
+			p.unleased, gone = k.key, false
+		}
+	}
+	if gone {
+		p.unleased, err = findV3(ctx, p.source, v3Key.isInstance)
+	}
+	return "", err
+}
+
+// watchV3 is pollV3 for a Policy without a watcher.
+func (p *Policy) watchV3(ctx context.Context) (leased string, err error) {
 	space, _, err := openV3(ctx, p.source, allOfV3)
 	if space == nil || err != nil {
-		return false, err
+		return "", err
 	}
 	key, end := allOfV3.v3Keys()
 	watcher, err := space.Watch(&pb.WatchCreateRequest{Key: key, RangeEnd: end})
 	if err != nil {
-		return false, err
+		return "", err
 	}
-	name, err := findV3(ctx, p.source)
+	leased, err = findV3(ctx, p.source, func(k v3Key) bool {
+		if p.unleased == "" && !k.leased && k.isInstance() {
+			p.unleased = strings.Clone(k.key)
+		}
+		return k.leased && k.isInstance()
+	})
 	if p.watcher = watcher; err == nil {
 		p.wake.Wake() // a watcher wakes Run only after its first Poll
 	}
-	return name != "", err
+	return leased, err
 }
 
 // stopWatching forgets v3's instances. The caller holds mu.
@@ -127,26 +174,28 @@ func (p *Policy) stopWatching() {
 	if p.watcher != nil {
 		p.watcher.Close()
 	}
-	p.watcher, p.sawInstance = nil, false
+	p.watcher, p.unleased, p.leased = nil, "", ""
 }
 
-// readRoles updates v2Roles and v3Roles. Only permissions to write count, because DNS and Prometheus are told to read
-// /services/ wherever the instances are. The caller holds mu.
+// readRoles updates v2Role and v3Role. Only permissions to write count, because DNS and Prometheus are told to read
+// /services/ wherever the instances are. Of several roles, all members name the last. The caller holds mu.
 func (p *Policy) readRoles() {
 	v2, v3, _ := p.guard.V3Users().LocalAuthTables()
 	if v2 == p.v2 && v3 == p.v3 {
 		return
 	}
-	p.v2, p.v3, p.v2Roles, p.v3Roles = v2, v3, false, false
+	p.v2, p.v3, p.v2Role, p.v3Role = v2, v3, "", ""
+	registersInV2 := func(pattern string) bool { return namesInstances(strings.TrimSuffix(pattern, "*")) }
 	for name, role := range v2.Roles {
-		p.v2Roles = p.v2Roles || name != auth.Guest && slices.ContainsFunc(role.Write, func(pattern string) bool {
-			return namesInstances(strings.TrimSuffix(pattern, "*"))
-		})
+		if name != auth.Guest && slices.ContainsFunc(role.Write, registersInV2) {
+			p.v2Role = max(p.v2Role, name)
+		}
 	}
+	registersInV3 := func(granted v3auth.Permission) bool { return granted.Write && namesInstances(string(granted.Key)) }
 	for name, role := range v3.Roles {
-		p.v3Roles = p.v3Roles || name == service.MarkerRole || slices.ContainsFunc(role.Permissions, func(granted v3auth.Permission) bool {
-			return granted.Write && namesInstances(string(granted.Key))
-		})
+		if name == service.MarkerRole || slices.ContainsFunc(role.Permissions, registersInV3) {
+			p.v3Role = max(p.v3Role, name)
+		}
 	}
 }
 

@@ -21,11 +21,12 @@ const (
 	warnInterval = 10 * time.Minute
 )
 
-// Run adds service.MarkerRole after v3's first instance, and logs instances that are left out, until ctx ends. Neither can
-// wait for a reader, since there may be none. Run sleeps while both APIs are equally guarded.
+// Run adds service.MarkerRole after v3's first instance with a lease, and logs instances that are left out, until ctx
+// ends. Neither can wait for a reader, since there may be none. Run sleeps while both APIs are equally guarded.
 func (p *Policy) Run(ctx context.Context, log zerolog.Logger) {
 	defer p.guard.OnChange(p.wake.Wake)()
 	defer p.reset()
+	p.warnOfDoubtful(ctx, log)
 	var nextSearch time.Time
 	for ctx.Err() == nil {
 		r := allRights(p.guard)
@@ -59,13 +60,24 @@ func (p *Policy) reset() {
 // mark adds service.MarkerRole if it is due. It fails if another member was faster or there is no quorum; Run then looks again.
 func (p *Policy) mark(ctx context.Context, log zerolog.Logger) {
 	p.mu.Lock()
-	due := p.sawInstance
+	key := p.leased
 	p.mu.Unlock()
-	if !due {
+	if key == "" {
 		return
 	}
 	if _, err := p.guard.V3Users().ChangeFlatAuth(ctx, &v3auth.Command{Op: v3auth.OpAddRole, Role: service.MarkerRole}, nil); err == nil {
-		log.Info().Str("role", service.MarkerRole).Msg("added a v3 role to record that the cluster keeps services in v3")
+		log.Info().Str("role", service.MarkerRole).Str("key", key).Msg("added a v3 role to record that the cluster keeps services in v3")
+	}
+}
+
+// warnOfDoubtful logs the first key that may be a lost instance. Once at the start is enough, because only an upgrade
+// can take such a key out of a service; doctor finds those that are written later.
+func (p *Policy) warnOfDoubtful(ctx context.Context, log zerolog.Logger) {
+	if !p.guard.Unified() {
+		return
+	}
+	if key, _ := findV3(ctx, p.source, v3Key.isDoubtful); key != "" {
+		log.Warn().Str("key", key).Str("reason", service.ErrDoubtful.Error()).Msg("a v3 key that may be an instance is not served")
 	}
 }
 
@@ -74,14 +86,16 @@ func (p *Policy) warnOfExcluded(ctx context.Context, r Rights, log zerolog.Logge
 	begun := time.Now()
 	var name string // also "" after a failure, which the next search makes up for
 	if r.excludedAPI() == service.V3 {
-		name, _ = findV3(ctx, p.source)
+		if key, _ := findV3(ctx, p.source, v3Key.isInstance); key != "" {
+			name, _, _ = allOfV3.splitV3(key)
+		}
 	} else {
 		name, _ = findV2(ctx, p.source, 2, func(n *store.Node) bool { return !n.Dir && r.unguarded(n.Key) })
 	}
 	if name == "" {
 		return begun.Add(checkFactor * time.Since(begun))
 	}
-	log.Warn().Str("api", r.excludedAPI()).Str("service", name).Str("reason", r.whyExcluded()).
+	log.Warn().Str("api", r.excludedAPI()).Str("service", name).Str("reason", r.exclusion().Explanation()).
 		Msg("instances that anybody may write are left out of the services")
 	return begun.Add(warnInterval)
 }

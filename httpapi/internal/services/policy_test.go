@@ -34,6 +34,7 @@ type fixture struct {
 	config   httpapi.Config
 	members  []string
 	warnings atomic.Int32
+	doubts   atomic.Int32
 }
 
 func start(t *testing.T, unprotected string) *fixture {
@@ -53,6 +54,9 @@ func start(t *testing.T, unprotected string) *fixture {
 func (f *fixture) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "left out of the services") {
 		f.warnings.Add(1)
+	}
+	if strings.Contains(string(line), "may be an instance is not served") {
+		f.doubts.Add(1)
 	}
 	return len(line), nil
 }
@@ -84,6 +88,16 @@ func (f *fixture) expect(when string, served bool) {
 	for _, member := range f.members {
 		if body := f.list(member, ""); strings.Contains(body, openAddress) != served || strings.Contains(body, "keeps services in") == served {
 			f.T.Fatalf("%s: %s", when, body)
+		}
+	}
+}
+
+// expectCause checks that a guest learns why its instance is left out, but not a name of the guarded API.
+func (f *fixture) expectCause(cause, secret string) {
+	f.T.Helper()
+	for _, target := range []string{"/v2/services", "/v2/services/web/a"} {
+		if _, body := apitest.Request(f.T, f.members[0], "GET", target, ""); !strings.Contains(body, cause) || strings.Contains(body, secret) {
+			f.T.Errorf("%s: %s", target, body)
 		}
 	}
 }
@@ -121,6 +135,7 @@ func TestOpenV2CountsUntilV3KeepsServices(t *testing.T) {
 
 				f.GrantV3("/services/db/", "/services/db0")
 				f.expect("with a role that registers", false)
+				f.expectCause("a v3 role", `"app`)
 				if _, body := apitest.Request(t, f.members[0], "PUT", register[len("PUT "):], openAddress); !strings.Contains(body, "keeps services in v3") {
 					t.Errorf("a registration gets %s", body)
 				}
@@ -140,8 +155,21 @@ func TestOpenV2CountsUntilV3KeepsServices(t *testing.T) {
 					return err
 				})
 				f.expect("with an instance", false)
+				f.expectCause("a v3 key", "/services/db/a")
+				f.put("/services/cache/image", "redis:7", 0)
+				f.expect("with a setting that looks like a second instance", false)
+				f.must(f.space.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("/services/cache/image")}, nil))
+				f.expect("without that setting", false)
+				f.put("/services/db/a", "off", 0)
+				f.expect("after keys that had no lease", true)
+
+				f.must(f.space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 2, TTL: 600}))
+				f.put("/services/db/a", "db1:1", 0)
+				f.put("/services/db/b", "db2", 2)
+				f.expect("with a lease behind a key without one", false)
 				f.ChangeV3(v3auth.Command{Op: v3auth.OpDeleteRole, Role: "witan-services"})
 				f.expect("with an instance from before", false)
+				f.expectCause("witanctl v3 role delete witan-services", "/services/db")
 				if got := int(f.warnings.Load()); got != len(f.members) {
 					t.Errorf("%d servers have logged %d warnings", len(f.members), got)
 				}
@@ -154,6 +182,8 @@ func TestOpenV3CountsUntilV2KeepsServices(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		f := start(t, "v3")
+		f.put("/services/db/primary", "db.corp", 0)
+		time.Sleep(time.Second)
 		f.serve(1)
 		do := func(op store.Op, key string) error {
 			_, err := f.Do(t.Context(), store.Command{Op: op, Key: store.ParseKey(key), Recursive: op == store.OpDelete}, 0)
@@ -161,10 +191,15 @@ func TestOpenV3CountsUntilV2KeepsServices(t *testing.T) {
 		}
 		f.put("/services/web/a", openAddress, 0)
 		apitest.AddUser(t, f, "dns", "/services/*", "")
-		f.expect("with a reader in v2", true)
+		if f.expect("with a reader in v2", true); f.doubts.Load() == 0 {
+			t.Error("a server has started without a warning about db.corp")
+		}
 		f.expectWake(func() error { return do(store.OpSet, "/services/db/db1:1") })
 		f.must(nil, do(store.OpDelete, "/services/db/db1:1"))
 		f.expect("with an empty directory", false)
+		if body := f.list(f.members[0], ""); !strings.Contains(body, `the v2 directory \"/services/db\"`) {
+			t.Errorf("root gets %s", body)
+		}
 		f.must(nil, do(store.OpDelete, "/services/db"))
 		f.expect("without the directory", true)
 		apitest.AddUser(t, f, "app", "", "/services/db/*")

@@ -42,7 +42,8 @@ type Query struct {
 	Tags   []string // an instance must have all; a service without such instances is left out
 	Quorum bool     // linearizable; otherwise from the member's own copy, which needs no quorum
 
-	examples bool // keep only the first instance of each service.HostKind in a service and API, to save memory
+	examples bool   // keep only the first instance of each service.HostKind in a service and API, to save memory
+	census   census // if not nil, it counts the instances, and the listing has only the names of the services
 }
 
 // key returns the directory that is read.
@@ -100,7 +101,7 @@ type collector struct {
 	bytes int
 
 	api          string // of the keys that are being added; "" unless the cluster is unified
-	hasUnguarded bool   // Skipped has the one entry for all unguarded keys of v2
+	hasUnguarded bool   // Skipped has the one entry for all unguarded keys
 }
 
 // collect turns the result of open into the listing, and charges its memory to the share.
@@ -152,10 +153,10 @@ func (c *collector) add(e *store.Entry, tree *store.Tree) error {
 	case e.Skipped || !c.query.Rights.shows(n.Key) || level == 0 && n.Dir:
 		return nil
 	case c.query.Rights.unguarded(n.Key):
-		if n.Dir { // it stays when its instances have moved to v3
-			return nil
+		if !n.Dir { // a directory stays when its instances have moved to v3
+			c.skipUnguarded()
 		}
-		return c.skipUnguarded()
+		return nil
 	case level < 2 && !n.Dir:
 		return c.skip(key, "it is a value, and must be a directory: an instance is "+service.Dir+"/NAME/ID")
 	case level == 1:
@@ -199,12 +200,19 @@ func ttlOf(n *store.Node) int64 {
 func (c *collector) addService(key, name string) error {
 	c.dropUnmatched()
 	c.Services = append(c.Services, service.Service{Name: name, Instances: []service.Instance{}})
+	if c.query.census != nil {
+		c.query.census.addService(name, c.api)
+	}
 	return c.charge(key, "")
 }
 
 // addInstance adds to the last service, which was added just before its keys.
 func (c *collector) addInstance(key, value string, in service.Instance) error {
 	last := &c.Services[len(c.Services)-1]
+	if c.query.census != nil {
+		c.query.census.addInstance(last.Name, c.api, in)
+		return nil
+	}
 	sameKind := func(other service.Instance) bool { return other.HostKind() == in.HostKind() }
 	if !in.HasTags(c.query.Tags...) || c.query.examples && slices.ContainsFunc(last.Instances, sameKind) {
 		return nil
@@ -215,17 +223,19 @@ func (c *collector) addInstance(key, value string, in service.Instance) error {
 }
 
 func (c *collector) skip(key, reason string) error {
+	if c.query.census != nil {
+		return nil
+	}
 	c.Skipped = append(c.Skipped, service.Skipped{Key: key, Reason: reason, API: c.api})
 	return c.charge(key, reason)
 }
 
 // skipUnguarded names no single key, or guests could fill the listing up to its limit.
-func (c *collector) skipUnguarded() error {
-	if c.hasUnguarded {
-		return nil
+func (c *collector) skipUnguarded() {
+	if !c.hasUnguarded {
+		c.hasUnguarded = true
+		c.Skipped = append(c.Skipped, c.query.Rights.exclusion())
 	}
-	c.hasUnguarded = true
-	return c.skip(service.Dir, c.query.Rights.whyExcluded())
 }
 
 // dropUnmatched removes the last service if the tags have left it no instance.

@@ -25,9 +25,10 @@ type Rights struct {
 	v3      v3auth.Grant // nothing unless unified
 	unified bool
 
-	// Both are zero unless the services are protected.
-	open   string     // the API that --unprotected-api opens, or ""
-	guests auth.Grant // what guests may do in v2, if they may write nothing in v3
+	// These are zero unless the services are protected.
+	open     string     // the API that --unprotected-api opens, or ""
+	guests   auth.Grant // what guests may do in v2, if they may write nothing in v3
+	evidence evidence
 }
 
 // allRights returns the strict rights of a reader who may read every key.
@@ -55,15 +56,16 @@ func (r Rights) excludedAPI() string {
 	return r.open
 }
 
-// whyExcluded returns the reason for excludedAPI, with the remedy.
-func (r Rights) whyExcluded() string {
+// exclusion returns the entry that stands for all keys of excludedAPI that are left out.
+func (r Rights) exclusion() service.Skipped {
+	s := service.Skipped{Key: service.Dir, Reason: service.OpenToGuests, API: service.V2, Cause: r.cause()}
 	switch r.open {
 	case service.V2:
-		return service.OpenV2
+		s.Reason = service.OpenV2
 	case service.V3:
-		return service.OpenV3
+		s.Key, s.Reason, s.API = v3Root, service.OpenV3, service.V3
 	}
-	return service.OpenToGuests
+	return s
 }
 
 // denied returns the rejection of a caller who may read no instance. A client of the open API learns why.
@@ -71,7 +73,7 @@ func (r Rights) denied() error {
 	if r.open == "" {
 		return access.Denied()
 	}
-	return apierror.New(apierror.Denied, access.Denied().Cause+": "+r.whyExcluded())
+	return apierror.New(apierror.Denied, access.Denied().Cause+": "+r.exclusion().Explanation())
 }
 
 // shows reports whether the v2 key k belongs to a service that may be read. A key above the services may be

@@ -29,5 +29,8 @@ func Readable(r Rights, l service.Listing) (readable service.Listing) {
 		}
 	}
 	readable.Skipped = slices.DeleteFunc(slices.Clone(l.Skipped), func(s service.Skipped) bool { return !reads(s.API, s.Key) })
+	if i := slices.IndexFunc(readable.Skipped, service.Skipped.IsOpen); i >= 0 {
+		readable.Skipped[i].Cause = r.cause()
+	}
 	return readable
 }

@@ -86,10 +86,12 @@ func (c *collector) addV3(ctx context.Context, space v3kv.Space) (int64, error) 
 		case !shown:
 			return true
 		case c.query.Rights.open == access.V3:
-			if name, failed = v3ServiceAt(at); name != "" {
-				failed = c.skip(v3Root, service.OpenV3)
+			var k v3Key
+			if k, failed = v3KeyAt(at); failed == nil && k.isInstance() {
+				c.skipUnguarded()
+				return false
 			}
-			return name == "" && failed == nil
+			return failed == nil
 		}
 		failed = c.addV3Key(at, name, id)
 		return failed == nil
@@ -107,11 +109,11 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 	case err != nil || isDir && key == v3Root:
 		return err
 	case id == "" && !isDir || service.CheckName(name) != nil:
-		return c.skip(key, "an instance is "+v3Root+"NAME/ID")
+		return c.skip(key, errNoInstanceKey.Error())
 	}
 	text, leased := string(value), at.KeyValue().Lease != 0
 	in, err := service.ParseV3(id, text, leased)
-	if !isDir && errors.Is(err, service.ErrSetting) { // settings alone make no service
+	if !isDir && (errors.Is(err, service.ErrSetting) || errors.Is(err, service.ErrDoubtful)) { // settings alone make no service
 		return c.skip(key, err.Error())
 	}
 	if len(c.Services) == 0 || c.Services[len(c.Services)-1].Name != name {

@@ -89,8 +89,10 @@ func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members
 		ctx, cancel := app.Bounded(ctx)
 		defer cancel()
 		err := c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
-		if err != nil && strings.Contains(err.Error(), service.OpenV2) && hasV2Instance(ctx, c) { // the list needs a user, but v2's keys do not
-			listing.Skipped = []service.Skipped{{Key: service.Dir, Reason: service.OpenV2, API: service.V2}}
+		if rejected, ok := errors.AsType[*client.Error](err); ok {
+			if open, ok := service.OpenV2In(rejected.Cause); ok && hasV2Instance(ctx, c) { // the list needs a user, but v2's keys do not
+				listing.Skipped = []service.Skipped{open}
+			}
 		}
 	}
 	return listing

@@ -134,6 +134,12 @@ var Rows = []Row{
 		finding: `cannot remove old backups`,
 		cure:    []step{endFault},
 	},
+	{
+		Name:   "dead-service",
+		steps:  []step{sh(`curl -X PUT "$M0/v2/services/checkout/a?ttl=2" -d 192.0.2.99:80`)},
+		alerts: []string{"WitanServiceDown"},
+		cure:   []step{sh(`witanctl rmdir /services/checkout`)},
+	},
 	// A member reports the next two for an hour, or until it restarts.
 	{
 		Name:    "archive-gap",

@@ -80,15 +80,15 @@ export const services = {
   }),
 };
 
-/** @typedef {{key: string, reason: string, api?: Api}[]} Skipped */
+/** @typedef {{key: string, reason: string, cause?: string, api?: Api}[]} Skipped */
 
 /**
  * @param {Skipped} skipped
  * @returns {HTMLElement[]}
  */
 function leftOut(skipped) {
-  return skipped.slice(0, MOST_SKIPPED).map(({ key, reason, api = "v2" }) =>
-    notice("warn", keyLink(api, key), `${api === "v3" ? " in v3" : ""} is left out: ${printable(reason)}`));
+  return skipped.slice(0, MOST_SKIPPED).map(({ key, reason, cause, api = "v2" }) =>
+    notice("warn", keyLink(api, key), `${api === "v3" ? " in v3" : ""} is left out: ${printable(cause ? `${reason}. The cause: ${cause}` : reason)}`));
 }
 
 /**
