@@ -33,6 +33,9 @@ type instance struct {
 
 	check                       string
 	checkInterval, checkTimeout time.Duration
+	checkFailures               int
+
+	stopDelay time.Duration
 }
 
 // attributeFlags are --weight, --tag and --meta.
@@ -69,7 +72,9 @@ func registerCommand(app *cli.App) *cobra.Command {
 		Short: "Register an instance of a service while it runs",
 		Long: `Keep ADDRESS in v2's /services/NAME while the command runs, or until interrupted.
 With --check it is listed only while the check passes. After an interrupt the
-address is removed first, and then the command is stopped.
+address is removed first, and then the command is stopped. --stop-delay gives
+balancers the time to notice. Signal only witanctl (KillMode=mixed in systemd),
+or the command gets its signal at once.
 
 A weight that "witanctl weight" sets stays until register ends. docs/services.md
 has the format of the key, and the ways to read it. If DNS can have no name or
@@ -81,6 +86,18 @@ address for the instance, register says so on standard error, and goes on.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
 				return cli.Usagef("--check-interval and --check-timeout must be above 0")
+			}
+			if in.checkFailures < 1 {
+				return cli.Usagef("--check-failures must be at least 1")
+			}
+			if in.checkFailures > 1 && in.check == "" {
+				return cli.Usagef("--check-failures needs --check")
+			}
+			if in.stopDelay < 0 {
+				return cli.Usagef("--stop-delay must not be negative")
+			}
+			if in.stopDelay > 0 && !in.command.Given() {
+				return cli.Usagef("--stop-delay needs a command after --")
 			}
 			if scheme, _, _ := strings.Cut(in.check, "://"); !slices.Contains([]string{"", "tcp", "http", "https"}, scheme) && child.Supported() != nil {
 				return fmt.Errorf("--check: %w", child.Supported())
@@ -106,6 +123,8 @@ address for the instance, register says so on standard error, and goes on.`,
 	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
 	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
 	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "time after which a health check has failed")
+	cmd.Flags().IntVar(&in.checkFailures, "check-failures", 1, "failed checks in a row after which the address is removed")
+	cmd.Flags().DurationVar(&in.stopDelay, "stop-delay", 0, "time between removing the address and stopping the command")
 	return cmd
 }
 
@@ -133,14 +152,19 @@ func (in *instance) warnOfGuests(ctx context.Context) {
 		return
 	}
 	// Without a user of v3, the list is denied where --unprotected-api=v2 allows the write.
-	switch l, err := servicelist.Get(ctx, in.registry.Client, name); {
-	case err != nil && strings.Contains(err.Error(), service.OpenV2):
-		in.app.Warnf("Warning: the instance is left out: %s.", service.OpenV2)
+	l, err := servicelist.Get(ctx, in.registry.Client, name)
+	if rejected, ok := errors.AsType[*client.Error](err); ok {
+		if open, ok := service.OpenV2In(rejected.Cause); ok {
+			in.app.Warnf("Warning: the instance is left out: %s.", cli.Printable(open.Explanation()))
+			return
+		}
+	}
+	switch {
 	case errors.Is(err, client.ErrUnauthorized):
 		in.app.Warnf("Warning: cannot check that the instance is listed: %s", cli.Message(err))
 	case err == nil && l.Unified() && !l.Counts(service.V2):
 		in.app.Warnf(`Warning: register writes a key of v2. The cluster keeps services in v3, so the instance is left out if anybody may write that key. ` +
-			`Remove --unprotected-api=v2, or restrict the role guest; see docs/services.md, "When one API is open".`)
+			`Remove --unprotected-api=v2, or restrict the role guest; "witanctl doctor" names the cause.`)
 	}
 }
 
@@ -159,6 +183,12 @@ func (in *instance) run(ctx context.Context) error {
 	}()
 	if err = in.keepListed(alive); err != nil {
 		p.Stop(in.command.KillTimeout)
+	} else if in.stopDelay > 0 && ctx.Err() != nil {
+		in.app.Warnf("Stopping %s in %s.", cli.Printable(in.command.Argv[0]), in.stopDelay)
+		select {
+		case <-time.After(in.stopDelay):
+		case <-p.Done():
+		}
 	}
 	in.command.Await(ctx, in.app, p)
 	return cmp.Or(err, p.Wait())
@@ -172,12 +202,12 @@ func (in *instance) keepListed(ctx context.Context) error {
 	for failure := in.probe(ctx); ctx.Err() == nil; {
 		if failure != nil {
 			in.app.Warnf("%s is not listed, its check fails: %v", in.address, failure)
-			failure = in.awaitHealth(ctx, true)
+			failure = in.awaitPass(ctx)
 			continue
 		}
 		in.app.Warnf("%s passes its check", in.address)
 		healthy, cancel := context.WithCancelCause(ctx)
-		go func() { cancel(in.awaitHealth(healthy, false)) }()
+		go func() { cancel(in.awaitFailures(healthy)) }()
 		err := in.register(healthy)
 		cancel(nil)
 		if err != nil {
@@ -195,10 +225,22 @@ func (in *instance) register(ctx context.Context) (err error) {
 	return err
 }
 
-// awaitHealth repeats the check until it passes or fails as wanted, and returns its result.
-func (in *instance) awaitHealth(ctx context.Context, passing bool) error {
+// awaitPass repeats the check until it passes. It fails only when ctx ends.
+func (in *instance) awaitPass(ctx context.Context) error {
 	for cli.Sleep(ctx, in.checkInterval) {
-		if err := in.probe(ctx); (err == nil) == passing {
+		if in.probe(ctx) == nil {
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
+// awaitFailures repeats the check until it has failed --check-failures times in a row, and returns the last failure.
+func (in *instance) awaitFailures(ctx context.Context) error {
+	for failures := 0; cli.Sleep(ctx, in.checkInterval); {
+		if err := in.probe(ctx); err == nil {
+			failures = 0
+		} else if failures++; failures == in.checkFailures {
 			return err
 		}
 	}
