@@ -31,9 +31,6 @@ expect_shares() {
   done
 }
 
-# status ADDRESS prints the status of one request.
-status() { curl -s --max-time 60 -o /dev/null -w '%{http_code}\n' "http://$1/"; }
-
 step "Start witan with DNS, and register two web servers: one with curl, one with witanctl"
 start_witan_with_dns
 backend web1 "$web1"
@@ -52,7 +49,7 @@ resolvers witan
   nameserver witan1 $dns:$dns_port
   accepted_payload_size 4096
   timeout resolve 500ms
-  hold nx 1s
+  hold nx 1h
   hold timeout 1h
   hold other 1h
   hold refused 1h
@@ -73,17 +70,15 @@ events {}
 http {
   access_log off;
   client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp; uwsgi_temp_path temp; scgi_temp_path temp;
-  {{- \$serving := false}}
   upstream web {
-    server $net.4:1 down; # nginx refuses an empty upstream
-    {{- range service "web"}}{{if .Weight}}{{\$serving = true}}
-    server {{.HostPort}} weight={{.Weight}};
-    {{- end}}{{end}}
+    {{- range service "web"}}
+    server {{.HostPort}} {{if .Weight}}weight={{.Weight}}{{else}}down{{end}};
+    {{- end}}
   }
   server {
     listen $nginx;
     proxy_next_upstream off;
-    location / { {{if \$serving}}proxy_pass http://web;{{else}}return 503;{{end}} }
+    location / { proxy_pass http://web; }
   }
 }
 END
@@ -93,7 +88,7 @@ run 'witanctl template nginx.tmpl nginx.conf --keys /services/web --once'
 run 'grep weight nginx.conf'
 start nginx 'nginx -e stderr -p $tmp -c nginx.conf'
 for address in "$haproxy" "$nginx"; do await "an answer from $address" 'curl -fsS http://$address/'; done
-start template 'witanctl template nginx.tmpl nginx.conf --keys /services/web --reload "nginx -e stderr -p $tmp -c nginx.conf -s reload"'
+start template 'witanctl template nginx.tmpl nginx.conf --keys /services/web --check "nginx -e stderr -p $tmp -t -c {{.src}}" --reload "nginx -e stderr -p $tmp -c nginx.conf -s reload"'
 
 step "Send requests through both, from now on without a break"
 spawn haproxy-load "load $haproxy"
@@ -129,19 +124,20 @@ for balancer in haproxy nginx; do
   assert "none of $(wc -l <$balancer-load.log) requests through $balancer failed" '! grep -vx "web[123]" $balancer-load.log'
 done
 
-step "The pool becomes empty: both answer 503, and send nothing to the servers that have left"
+step "The last registration is lost while its server runs: both keep their last pool"
 run 'witanctl weight web $web2 0'
 stop register2
+spawn haproxy-load "load $haproxy"
+spawn nginx-load "load $nginx"
+await "nginx's file without the second server" '! grep -F $web2 nginx.conf'
+expect_shares 'web3=60'
 run 'curl -fsS -X DELETE $url/v2/services/web/web3'
-for address in "$haproxy" "$nginx"; do
-  await "503 from $address" '[ "$(status $address)" = 503 ]'
-  run 'curl -sSI http://$address/ | grep HTTP'
-  expect ' 503 '
-done
+retry 'dig @$dns -p $dns_port web.service.witan | grep -o NXDOMAIN'
+await_log template 'no servers are inside upstream'
+before=$(wc -l <haproxy-load.log)
+await "more requests" '(($(wc -l <haproxy-load.log) > before + 600))'
+expect_shares 'web3=60'
 
-step "A server comes back, and so does the service"
+step "A server registers, and replaces that pool"
 start register2 'witanctl register web $web2 --ttl 2m'
-for address in "$haproxy" "$nginx"; do
-  retry 'curl -fsS http://$address/'
-  expect '^web2$'
-done
+expect_shares 'web2=60'
