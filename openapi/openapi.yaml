@@ -4172,6 +4172,7 @@ components:
         api: { type: string, enum: [v2, v3], description: The API that has the key. Absent unless the cluster is unified. }
         key: { type: string }
         reason: { type: string }
+        cause: { type: string, description: "For the keys of an open API: why the cluster keeps services in the other API, and how to undo that." }
     TargetGroups:
       type: array
       description: One group for each instance that has a host.

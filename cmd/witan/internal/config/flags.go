@@ -44,7 +44,7 @@ type Config struct {
 	ListenClient    List   `flag:"listen-client-urls" default:"http://localhost:2379" help:"URLs to serve clients on"`
 	AdvertiseClient List   `flag:"advertise-client-urls" default:"http://localhost:2379" help:"client URLs told to others"`
 	ListenMetrics   List   `flag:"listen-metrics-urls" help:"URLs to serve /metrics, /health, /livez, /readyz and /version on, and nothing else"`
-	MetricsUser     string `flag:"metrics-user" help:"user whose permissions decide which queues and topics /metrics shows while auth is enabled; empty means guests"`
+	MetricsUser     string `flag:"metrics-user" help:"user whose permissions decide which queues, topics and services /metrics names while auth is enabled; empty means guests"`
 	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to serve the other members on"`
 	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"log entries between two snapshots"`
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
