@@ -106,6 +106,7 @@ func parseParams(r *http.Request) (params, error) {
 		return params{}, status.Error(codes.NotFound, "Not Found: the path of a key begins with exactly "+route.V3Keys+"/")
 	}
 	q := parseQuery(r.URL.RawQuery)
+	q.dropSearchDefaults()
 	if inQuery, given := q.values["key"]; given { // proxies clean paths, but leave the query alone
 		if key != "" {
 			q.fail(`the key is given twice: with "key" the path is only %s`, route.V3Keys)
@@ -121,7 +122,7 @@ func parseParams(r *http.Request) (params, error) {
 	}
 	p.op = opOf(r.Method, p.prefix, q.bool("wait"), q.bool("count"))
 	for _, name := range q.names {
-		if _, given := q.values[name]; given && parameters[name].ops&p.op == 0 {
+		if q.has(name) && parameters[name].ops&p.op == 0 {
 			q.fail("%q is only for %s", name, parameters[name].what)
 		}
 	}

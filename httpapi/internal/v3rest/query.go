@@ -15,7 +15,7 @@ import (
 // query reads the values of parameters, and keeps the first error.
 type query struct {
 	names  []string          // in their order
-	values map[string]string // without those that bool has found to be false
+	values map[string]string // without those that bool or dropSearchDefaults has found to ask for nothing
 	err    error
 }
 
@@ -78,9 +78,24 @@ func (q *query) choice(name string, allowed ...string) string {
 	return text
 }
 
+// dropSearchDefaults forgets the options of a search that have their documented defaults. Generated clients
+// and /docs/ send those with every read.
+func (q *query) dropSearchDefaults() {
+	for _, option := range [...][2]string{{"in", "both"}, {"match", "substring"}, {"case", "exact"}} {
+		if q.values[option[0]] == option[1] {
+			delete(q.values, option[0])
+		}
+	}
+}
+
+func (q *query) has(name string) bool {
+	_, given := q.values[name]
+	return given
+}
+
 // search returns nil if the query has no parameter of a search.
 func (q *query) search() *search.Query {
-	if !slices.ContainsFunc(q.names, func(name string) bool { return name == "q" || name == "in" || name == "match" || name == "case" }) {
+	if !q.has("q") && !q.has("in") && !q.has("match") && !q.has("case") {
 		return nil
 	}
 	found, err := search.Parse(q.values["q"], q.choice)

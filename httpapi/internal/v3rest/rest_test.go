@@ -88,6 +88,10 @@ func testBadRESTParameters(t *testing.T, node *cluster.Node) {
 		apitest.Expect(t, address, tt.line, "", 400, tt.want, tt.header)
 	}
 	apitest.Expect(t, address, "DELETE /v3/keys/a", "prefix=true", 400, "has no body")
+	for _, query := range []string{"", "prefix=true", "prefix=true&count=true", "prefix=true&delimiter=/", "wait=true&revision=1"} {
+		apitest.Request(t, address, "PUT", "/v3/keys/a", "")
+		apitest.Expect(t, address, "GET /v3/keys/a?in=both&match=substring&case=exact&"+query, "", 200, "") // the defaults
+	}
 }
 
 // A write leaves no lease of its own behind, and never ends one that a client has made or uses.
