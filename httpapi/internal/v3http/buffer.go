@@ -32,7 +32,7 @@ func NewBuffer(w http.ResponseWriter) *Buffer {
 	return b
 }
 
-// NewBufferTo returns an empty Buffer for one message of a stream. It does not support Finish.
+// NewBufferTo returns an empty Buffer that sends its parts to w. It does not support Finish.
 func NewBufferTo(w io.Writer) *Buffer {
 	b := buffers.Get().(*Buffer)
 	b.to = w

@@ -20,7 +20,7 @@ func (st *stream) sendLarge(r *largerev.Response) error {
 	memory := st.server.config.Memory
 	share := memory.Share()
 	defer share.Close()
-	if size := r.EventBytes/3*4 + (r.Events+1)*eventText; memory.Used()+int64(size) <= memory.Limit()/2 && share.Take(size) {
+	if size := r.EventBytes/3*4 + (r.Events+1)*eventText; takeSpare(memory, &share, size) {
 		line := bytes.NewBuffer(make([]byte, 0, size))
 		if err := writeLarge(line, r); err != nil {
 			return err

@@ -5,20 +5,20 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-
-	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
 // rangeWriter is the v3kv.RangeWriter of a request. It writes the text that encode would.
 type rangeWriter struct {
-	w    http.ResponseWriter
+	out  wholeWriter
 	o    object // its buffer is nil before Begin
 	rest *pb.RangeResponse
 	keys int // that are written
 }
 
-func (w *rangeWriter) Begin(rest *pb.RangeResponse, _ int) error {
-	w.o, w.rest = object{b: v3http.NewBuffer(w.w)}, rest
+// Begin reserves the memory for the whole text, or none. Each part waits for memory of its own, and is smaller than
+// the text. So it fits into the half of the budget that texts leave, and never waits for its own response.
+func (w *rangeWriter) Begin(rest *pb.RangeResponse, kvBytes int) error {
+	w.o, w.rest = object{b: w.out.begin(kvBytes + kvBytes/2)}, rest
 	w.o.name("header")
 	encode(w.o.b, rest.Header.ProtoReflect())
 	return nil
@@ -51,5 +51,5 @@ func (w *rangeWriter) finish(r *http.Request, err error) {
 	}
 	w.o.int64("count", w.rest.Count)
 	w.o.end()
-	w.o.b.Finish(r, http.StatusOK)
+	w.out.finish(r, w.o.b)
 }

@@ -7,7 +7,8 @@
 //	stream.go              calls with streams, over a request's body and its response
 //	websocket.go           the same over a WebSocket
 //	decode.go, encode.go   messages as JSON
-//	rangewriter.go         the response to a large range, in parts
+//	whole.go               a response as one chunk of HTTP
+//	rangewriter.go         the response to a large range, which is read in parts
 //	largewatch.go          the same for a large revision
 package v3json
 
@@ -134,7 +135,9 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
-	parts, call := &rangeWriter{w: w}, &budget.Request{Context: ctx}
+	parts := &rangeWriter{out: wholeWriter{w: w, memory: s.config.Memory, share: s.config.Memory.Share()}}
+	out, call := &parts.out, &budget.Request{Context: ctx}
+	defer out.share.Close()
 	response, err := m.unary(m.service, v3kv.WithRangeWriter(call, parts), func(request any) error {
 		err := s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
 		call.Held = httpserver.BodyMemory(r) + share.Held()
@@ -147,8 +150,8 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	if err != nil {
 		return err
 	}
-	b := v3http.NewBuffer(w)
+	b := out.begin(0)
 	encode(b, response.(proto.Message).ProtoReflect())
-	b.Finish(r, http.StatusOK)
+	out.finish(r, b)
 	return nil
 }
