@@ -186,9 +186,9 @@ func (t *waiter) longPoll(ctx context.Context) error {
 // that revision were sent, so it comes with the last event of a revision, and with each heartbeat.
 func (t *waiter) sendEvents(ctx context.Context) error {
 	heartbeat := max(cmp.Or(t.heartbeat, defaultHeartbeat), minHeartbeat)
+	t.startEventStream()
 	b := v3http.NewBuffer(t.w)
 	defer b.Release()
-	t.startEventStream()
 	b.Text(httpserver.EventStreamRetry)
 	endEvent(b, t.watcher.Position())
 	for b.Send() == nil && http.NewResponseController(t.w).Flush() == nil {
@@ -239,7 +239,8 @@ func (t *waiter) startEventStream() {
 	if !t.begun {
 		t.begun = true
 		t.w.Header().Set("X-Accel-Buffering", "no")
-		reply.StartEventStream(t.w, t.r)
+		httpserver.StartEventStream(t.w)
+		t.w = reply.ASCIIEvents(t.w)
 	}
 }
 
