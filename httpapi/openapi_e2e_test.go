@@ -24,6 +24,7 @@ import (
 func TestE2EClients(t *testing.T) {
 	m := witantest.Start(t)
 	t.Run("oapi-codegen", func(t *testing.T) { testStockGenerator(t, m.URL) })
+	t.Run("ogen", func(t *testing.T) { testOgen(t, m.URL) })
 	t.Run("perl", func(t *testing.T) {
 		witantest.Program(t, "mojo") // installed with the Debian package libopenapi-client-perl
 		expectOutput(t, `setKey 201 set a&b
@@ -70,6 +71,24 @@ election: host-a <nil> 404
 `, "go", "run", client, program, url)
 }
 
+// testOgen generates a client from the whole document as it is served, and runs testdata/ogen with it. That
+// directory is a module, so that witan does not depend on ogen.
+func testOgen(t *testing.T, url string) {
+	dir := t.TempDir()
+	_, document := apitest.Request(t, strings.TrimPrefix(url, "http://"), "GET", "/openapi.yaml", "")
+	if err := errors.Join(os.CopyFS(dir, os.DirFS("testdata/ogen")), os.WriteFile(filepath.Join(dir, "openapi.yaml"), []byte(document), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("CGO_ENABLED", "0")
+	output(t, "go", "-C", dir, "run", "github.com/ogen-go/ogen/cmd/ogen", "-loglevel", "error", "-package", "main", "-target", ".", "openapi.yaml")
+	expectOutput(t, `v2: 100 a&b
+v3: blue blue blue
+discovery: 10.0.0.5
+election: true host-a
+queue: welcome ada
+`, "go", "-C", dir, "run", "-gcflags=-N -l -dwarf=false -c=1", ".", url) // optimising its 180,000 lines takes long
+}
+
 // output runs a program that must succeed, and returns its standard output.
 func output(t *testing.T, program string, args ...string) string {
 	t.Helper()
@@ -90,7 +109,7 @@ func expectOutput(t *testing.T, want, program string, args ...string) {
 	}
 }
 
-// TestE2EDocsPage sends writes from /docs/ in a browser, below a path of a reverse proxy. The proxy
+// TestE2EDocsPage sends requests from /docs/ in a browser, below a path of a reverse proxy. The proxy
 // appends testdata/docs_page.js to the page's script.
 func TestE2EDocsPage(t *testing.T) {
 	chromium := witantest.Program(t, "chromium")
@@ -123,6 +142,7 @@ func TestE2EDocsPage(t *testing.T) {
 /message typed expires
 /message a=b&c expires
 /message a=b&c expires
+Hello world
 `
 	if got := report.String(); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)

@@ -20,31 +20,50 @@ import (
 //go:embed openapi.yaml
 var document string
 
-// YAML returns the document as it was written, with witan's version filled in.
+// YAML returns the document with witan's version filled in. It has no aliases: SnakeYAML
+// allows only 50, and ogen none inside an example.
 func YAML() string { return asYAML() }
 
 var asYAML = sync.OnceValue(func() string {
-	return strings.Replace(document, "0.0.0 # a server puts its own version here", buildinfo.Version, 1)
+	text, err := yaml.Dump(parse(), yaml.WithIndent(2), yaml.WithLineWidth(-1))
+	if err != nil {
+		panic(fmt.Sprintf("openapi: the document cannot be written: %v", err)) // a test writes it
+	}
+	return string(text)
 })
+
+// parse returns the root of the document as it is served.
+func parse() *yaml.Node {
+	text := strings.Replace(document, "0.0.0 # a server puts its own version here", buildinfo.Version, 1)
+	var doc yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
+		panic(fmt.Sprintf("openapi: the document is not YAML: %v", err)) // a test reads it
+	}
+	return expand(doc.Content[0])
+}
+
+// expand replaces each alias by the node that it names. It drops the comments, which are about the source.
+func expand(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias // it stands earlier, so it is expanded already
+	}
+	n.Anchor, n.HeadComment, n.LineComment, n.FootComment = "", "", "", ""
+	for i, child := range n.Content {
+		n.Content[i] = expand(child)
+	}
+	return n
+}
 
 // JSON returns the document in JSON, for tools that read no YAML. It is made
 // when it is first asked for.
 func JSON() string { return asJSON() }
 
-var asJSON = sync.OnceValue(func() string {
-	var doc yaml.Node
-	if err := yaml.Unmarshal([]byte(YAML()), &doc); err != nil {
-		panic(fmt.Sprintf("openapi: the document is not YAML: %v", err)) // a test reads it
-	}
-	return string(appendJSON(nil, doc.Content[0])) + "\n"
-})
+var asJSON = sync.OnceValue(func() string { return string(appendJSON(nil, parse())) + "\n" })
 
 // appendJSON keeps the order of mappings, because viewers show paths, fields and
 // media types in that order.
 func appendJSON(b []byte, n *yaml.Node) []byte {
 	switch n.Kind {
-	case yaml.AliasNode:
-		return appendJSON(b, n.Alias)
 	case yaml.MappingNode:
 		return append(appendItems(append(b, '{'), n.Content, ",:"), '}')
 	case yaml.SequenceNode:

@@ -15,8 +15,9 @@ info:
 
     ## Conventions
 
-    witan serves etcd's v2 API with additions, and its v3 API over HTTP. The two have separate keys and users: what is written below `/v2` is
-    not found below `/v3`, nor the other way round. While only one API has auth enabled, its users guard the keys of the other too; in a cluster that is not unified, those keys are refused.
+    witan serves etcd's v2 API with additions, and its v3 API over HTTP. The two have separate keys: what is written below `/v2` is
+    not found below `/v3`, nor the other way round. A cluster from `witan init` has one set of users for both.
+    Without a cluster key, each API has its own users. While only one API has auth enabled, its users guard the keys of the other too; in a cluster that is not unified, those keys are refused.
 
     **v3** has two sections: *flat keys* for plain values at `/v3/keys`, and *v3* for etcd's calls, with users and leases.
     The following conventions are those of v2.
@@ -87,7 +88,7 @@ tags:
     description: The members of the cluster. They can be changed while it runs.
   - name: auth
     description: >-
-      The users and roles of the v2 API; v3 has its own. While auth is enabled, only the role root may see or change them.
+      Users and roles. Without a cluster key they are those of v2, and v3 has its own. While auth is enabled, only the role root may see or change them.
       With a cluster key, these routes act on v3's users while those guard v2's keys, unless the request has the header `X-Witan-Auth-Table: v2`.
   - name: health
     description: For load balancers, supervisors and monitoring.
@@ -178,7 +179,7 @@ paths:
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [keys]
       operationId: headKey
@@ -212,7 +213,7 @@ paths:
         '500': { $ref: '#/components/responses/Headers' }
         '503': { $ref: '#/components/responses/Headers' }
         '504': { $ref: '#/components/responses/Headers' }
-        default: { $ref: '#/components/responses/Headers' }
+        default: { $ref: '#/components/responses/OtherHeaders' }
     put:
       tags: [keys]
       operationId: setKey
@@ -248,8 +249,8 @@ paths:
         - $ref: '#/components/parameters/ifAbsent'
       requestBody: { $ref: '#/components/requestBodies/Change' }
       responses: &writeResponses
-        '200': { $ref: '#/components/responses/Event' }
-        '201': { $ref: '#/components/responses/Event' }
+        '200': { $ref: '#/components/responses/Changed' }
+        '201': { $ref: '#/components/responses/Changed' }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
@@ -259,7 +260,7 @@ paths:
         '413': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     post:
       tags: [keys]
       operationId: createInOrder
@@ -332,7 +333,7 @@ paths:
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     delete:
       tags: [keys]
       operationId: deleteRoot
@@ -381,7 +382,7 @@ paths:
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [keys]
       operationId: headEvents
@@ -455,7 +456,7 @@ paths:
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [keys]
       operationId: headSearch
@@ -525,7 +526,7 @@ paths:
         '401': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [services]
       operationId: headServices
@@ -569,7 +570,7 @@ paths:
         '401': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [services]
       operationId: headService
@@ -582,7 +583,7 @@ paths:
   /v2/services/{name}/{id}:
     parameters:
       - *serviceName
-      - { name: id, in: path, required: true, description: 'Below a service, the ID that the instance has chosen.', schema: { type: string }, example: a }
+      - { name: id, in: path, required: true, description: 'The ID that the instance has chosen.', schema: { type: string }, example: a }
     put:
       tags: [services]
       operationId: registerInstance
@@ -685,7 +686,7 @@ paths:
         - $ref: '#/components/parameters/holdTTL'
         - name: limit
           in: query
-          description: In taking a lock, how many may hold it at the same time, by default 1.
+          description: How many may hold the lock at the same time, by default 1.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
@@ -711,7 +712,7 @@ paths:
       parameters: &lockParameters
         - name: limit
           in: query
-          description: In reading a lock, how many holders and how many waiters to show, by default 100.
+          description: How many holders and how many waiters to show, by default 100.
           schema: { type: integer, minimum: 1, maximum: 10000 }
       responses:
         '200':
@@ -728,7 +729,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: Below a lock or an election, the `id` of the holder or the leader.
+        description: The `id` of the holder or the leader.
         schema: { type: string }
         example: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
     get:
@@ -752,7 +753,7 @@ paths:
       parameters: &renewParameters
         - name: ttl
           in: query
-          description: In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+          description: The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
           schema: { type: string }
       responses: &renewResponses
         '200':
@@ -909,20 +910,20 @@ paths:
         - name: count
           in: query
           required: true
-          description: At a barrier, how many must wait at the same time.
+          description: How many must wait at the same time.
           schema: { type: integer, minimum: 1, maximum: 1000 }
           example: 3
         - name: name
           in: query
-          description: In the query of a barrier, the name of the waiter. Waiters with the same name count as one.
+          description: The name of the waiter. Waiters with the same name count as one.
           schema: { type: string }
         - name: expect
           in: query
-          description: At a barrier, only the waiters with these names count.
+          description: Only the waiters with these names count.
           schema: { type: array, items: { type: string } }
         - name: ttl
           in: query
-          description: At a barrier, how long a waiter still counts after its member has died, by default 15 seconds.
+          description: How long a waiter still counts after its member has died, by default 15 seconds.
           schema: { type: string }
         - { name: wait, in: query, description: A barrier waits unless this is false., schema: { type: boolean } }
         - $ref: '#/components/parameters/waitTimeout'
@@ -1045,7 +1046,7 @@ paths:
         - $ref: '#/components/parameters/holdTTL'
         - name: raw
           in: query
-          description: In claiming a job, respond with the job's bytes as the body, and with the claim in headers.
+          description: Respond with the job's bytes as the body, and with the claim in headers.
           schema: { type: boolean }
         - &also
           name: also
@@ -1163,7 +1164,7 @@ paths:
       parameters:
         - name: count
           in: query
-          description: In a batch of claims, the most jobs to claim.
+          description: The most jobs to claim.
           schema: { type: integer, minimum: 1, maximum: 100, default: 10 }
         - *also
         - *maxTries
@@ -1243,7 +1244,7 @@ paths:
         - name: all
           in: query
           required: true
-          description: In purging a queue, `true` confirms that jobs in every state are removed.
+          description: "`true` confirms that jobs in every state are removed."
           schema: { type: boolean }
           example: true
         - $ref: '#/components/parameters/idempotencyKey'
@@ -1370,11 +1371,11 @@ paths:
       parameters: &messagesParameters
         - name: after
           in: query
-          description: In reading messages, a `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+          description: A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
           schema: { type: string }
         - name: subscriber
           in: query
-          description: In reading messages, begin after this subscriber's position. The status is 404 if it does not exist.
+          description: Begin after this subscriber's position. The status is 404 if it does not exist.
           schema: { type: string }
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/waitForTurn'
@@ -1401,7 +1402,7 @@ paths:
       - name: subscriber
         in: path
         required: true
-        description: In a path, the name of the subscriber, with the rules of `name`.
+        description: The name of the subscriber, with the rules of `name`.
         schema: { type: string }
         example: audit
     put:
@@ -1541,7 +1542,7 @@ paths:
         '413': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /v2/history/{key}:
     parameters:
@@ -1586,7 +1587,7 @@ paths:
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [keys]
       operationId: headHistory
@@ -1646,7 +1647,7 @@ paths:
         '413': *message
         '415': *message
         '500': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
   /v2/members/{id}:
     parameters:
       - name: id
@@ -1672,7 +1673,7 @@ paths:
         '413': *message
         '415': *message
         '500': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
     delete:
       tags: [members]
       operationId: removeMember
@@ -1830,7 +1831,7 @@ paths:
         - { name: prefix, in: query, description: 'In v2 a directory or a key, in v3 the first bytes of the keys. The default is all keys.', schema: { type: string } }
         - { name: depth, in: query, description: How many levels below the prefix the children are., schema: { type: integer, minimum: 1, maximum: 100, default: 1 } }
         - { name: separator, in: query, description: The text that ends a level., schema: { type: string, default: / } }
-        - { name: sort, in: query, description: 'For usage, what makes a child large: its bytes, keys or changes.', schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
+        - { name: sort, in: query, description: 'What makes a child large: its bytes, keys or changes.', schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
         - { name: limit, in: query, description: How many of the largest children are listed., schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
       responses:
         '200': &usageReport
@@ -1867,7 +1868,7 @@ paths:
         With auth it needs the role root. A member takes up to eight samples at a time.
       parameters:
         - { name: duration, in: query, description: From `100ms` to `1m`., schema: { type: string, default: 5s } }
-        - { name: sort, in: query, description: 'For traffic, what makes a row heavy: its requests, bytes, time or watches, or its largest `share` of any of them.', schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
+        - { name: sort, in: query, description: 'What makes a row heavy: its requests, bytes, time or watches, or its largest `share` of any of them.', schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
         - { name: limit, in: query, description: Rows are merged until there are at most so many., schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
       responses:
         '200':
@@ -2036,7 +2037,7 @@ paths:
         '400': *message
         '401': *notRoot
         '404': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
     head:
       tags: [auth]
       operationId: headUser
@@ -2079,7 +2080,7 @@ paths:
         '403': *message
         '404': *message
         '409': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
     delete:
       tags: [auth]
       operationId: deleteUser
@@ -2089,7 +2090,7 @@ paths:
         '401': *notRoot
         '403': *message
         '404': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
   /v2/auth/roles:
     get:
       tags: [auth]
@@ -2134,7 +2135,7 @@ paths:
         '400': *message
         '401': *notRoot
         '404': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
     head:
       tags: [auth]
       operationId: headRole
@@ -2165,7 +2166,7 @@ paths:
         '403': *message
         '404': *message
         '409': *message
-        default: *message
+        default: { $ref: '#/components/responses/OtherMessage' }
     delete:
       tags: [auth]
       operationId: deleteRole
@@ -2349,6 +2350,7 @@ paths:
           description: The document in YAML.
           content:
             application/yaml:
+              x-ogen-raw-response: true # ogen has no decoder for YAML
               schema: { type: object }
     head:
       tags: [documentation]
@@ -2378,7 +2380,7 @@ paths:
       - name: key
         in: path
         required: true
-        description: Below `/v3/keys`, the key or the prefix byte for byte; a first slash is part of it.
+        description: The key or the prefix byte for byte; a first slash is part of it.
         schema: { type: string }
         example: message
     put:
@@ -2394,7 +2396,7 @@ paths:
       parameters: &flatPutParameters
         - name: ttl
           in: query
-          description: Below `/v3/keys`, put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
+          description: Put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
           schema: { type: string }
         - name: lease
           in: query
@@ -2444,27 +2446,27 @@ paths:
           schema: { type: boolean }
         - name: limit
           in: query
-          description: Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+          description: The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
           schema: { type: integer, minimum: 1, maximum: 10000 }
         - name: after
           in: query
-          description: Below `/v3/keys`, the page begins after this key or sub-prefix.
+          description: The page begins after this key or sub-prefix.
           schema: { type: string }
         - name: keysOnly
           in: query
-          description: Below `/v3/keys`, leave out the values of a page or of events.
+          description: Leave out the values of a page or of events.
           schema: { type: boolean }
         - name: delimiter
           in: query
-          description: Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+          description: Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
           schema: { type: string, minLength: 1 }
         - name: leases
           in: query
-          description: Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+          description: Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
           schema: { type: boolean }
         - name: q
           in: query
-          description: Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+          description: The page has only keys in which this text is found. It can be empty and still have a next one.
           schema: { type: string, minLength: 1, maxLength: 1024 }
         - name: in
           in: query
@@ -2480,28 +2482,28 @@ paths:
           schema: { type: string, enum: [exact, ignore], default: exact }
         - name: count
           in: query
-          description: Below `/v3/keys`, return only the number of keys that have the prefix.
+          description: Return only the number of keys that have the prefix.
           schema: { type: boolean }
         - name: wait
           in: query
-          description: Below `/v3/keys`, wait for changes of the key or the prefix.
+          description: Wait for changes of the key or the prefix.
           schema: { type: boolean }
         - name: timeout
           in: query
-          description: Below `/v3/keys`, end a wait after this time, with status 204.
+          description: End a wait after this time, with status 204.
           schema: { type: string }
         - name: heartbeat
           in: query
-          description: Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
+          description: The time after which idle server-sent events get a new id (15 s).
           schema: { type: string }
         - name: Last-Event-ID
           in: header
-          description: Below `/v3/keys` it is a revision, and takes precedence over `revision`.
+          description: With server-sent events, resume after this revision. It takes precedence over `revision`.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/flatIfMatch'
         - $ref: '#/components/parameters/flatIfNoneMatch'
-      responses: &flatReadResponses
-        '200': { $ref: '#/components/responses/FlatRead' }
+      responses:
+        '200': { $ref: '#/components/responses/FlatValue' }
         '204': { $ref: '#/components/responses/FlatNothing' }
         '304': { $ref: '#/components/responses/FlatNothing' }
         '401': { $ref: '#/components/responses/FlatUnauthorized' }
@@ -2535,6 +2537,7 @@ paths:
         in: query
         description: The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
         schema: { type: string }
+        example: message
     put:
       tags: [flat keys]
       operationId: putFlatKeyByQuery
@@ -2549,7 +2552,16 @@ paths:
       summary: List all keys, or wait for any change
       description: It needs `prefix=true`, or `key` to read what that names.
       parameters: *flatReadParameters
-      responses: *flatReadResponses
+      responses:
+        '200': { $ref: '#/components/responses/FlatRead' }
+        '204': { $ref: '#/components/responses/FlatNothing' }
+        '304': { $ref: '#/components/responses/FlatNothing' }
+        '401': { $ref: '#/components/responses/FlatUnauthorized' }
+        '403': { $ref: '#/components/responses/FlatForbidden' }
+        '404': { $ref: '#/components/responses/FlatReadError' }
+        '410': { $ref: '#/components/responses/FlatReadError' }
+        '412': { $ref: '#/components/responses/FlatConflict' }
+        default: { $ref: '#/components/responses/V3Error' }
     head: { tags: [flat keys], operationId: headFlatKeys, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
     delete:
       tags: [flat keys]
@@ -2720,7 +2732,7 @@ paths:
       operationId: v3Unlock
       summary: Release a lock
       x-grpc: /v3lockpb.Lock/Unlock
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' }, example: { key: am9iLzE= } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2730,7 +2742,7 @@ paths:
       operationId: v3Campaign
       summary: Wait until the caller leads an election
       x-grpc: /v3electionpb.Election/Campaign
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' }, example: { name: bWFpbg==, value: aG9zdC1h } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2740,7 +2752,7 @@ paths:
       operationId: v3Proclaim
       summary: Change the value of the leader
       x-grpc: /v3electionpb.Election/Proclaim
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' }, example: { leader: { name: bWFpbg==, key: bWFpbi8x, rev: '2', lease: '1' }, value: aG9zdC1i } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2750,7 +2762,7 @@ paths:
       operationId: v3Leader
       summary: Show the leader of an election
       x-grpc: /v3electionpb.Election/Leader
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: bWFpbg== } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2760,7 +2772,7 @@ paths:
       operationId: v3Observe
       summary: Follow the leaders of an election
       x-grpc: /v3electionpb.Election/Observe
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: bWFpbg== } } } }
       responses:
         '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
@@ -2770,7 +2782,7 @@ paths:
       operationId: v3Resign
       summary: Give up the lead
       x-grpc: /v3electionpb.Election/Resign
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' }, example: { leader: { name: bWFpbg==, key: bWFpbi8x, rev: '2', lease: '1' } } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2780,7 +2792,7 @@ paths:
       operationId: v3MemberList
       summary: List the members
       x-grpc: /etcdserverpb.Cluster/MemberList
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberListRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberListRequest' }, example: { linearizable: true } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberListResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2790,7 +2802,7 @@ paths:
       operationId: v3MemberAdd
       summary: Add a member or a learner
       x-grpc: /etcdserverpb.Cluster/MemberAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddRequest' }, example: { peerURLs: ['http://10.0.0.5:2380'], isLearner: true } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2800,7 +2812,7 @@ paths:
       operationId: v3MemberUpdate
       summary: Change the peer URLs of a member
       x-grpc: /etcdserverpb.Cluster/MemberUpdate
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberUpdateRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberUpdateRequest' }, example: { ID: '5945509546540333359', peerURLs: ['http://10.0.0.4:2380'] } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberUpdateResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2810,7 +2822,7 @@ paths:
       operationId: v3MemberPromote
       summary: Give a learner a vote
       x-grpc: /etcdserverpb.Cluster/MemberPromote
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteRequest' }, example: { ID: '5945509546540333359' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2820,7 +2832,7 @@ paths:
       operationId: v3MemberRemove
       summary: Remove a member
       x-grpc: /etcdserverpb.Cluster/MemberRemove
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberRemoveRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberRemoveRequest' }, example: { ID: '5945509546540333359' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberRemoveResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2840,7 +2852,7 @@ paths:
       operationId: v3Alarm
       summary: List, raise or clear alarms
       x-grpc: /etcdserverpb.Maintenance/Alarm
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AlarmRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AlarmRequest' }, example: { action: GET } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AlarmResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2870,7 +2882,7 @@ paths:
       operationId: v3HashKV
       summary: Hash the keys at a revision, to compare members
       x-grpc: /etcdserverpb.Maintenance/HashKV
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVRequest' }, example: { revision: '0' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2891,7 +2903,7 @@ paths:
       operationId: v3MoveLeader
       summary: Make another member the leader
       x-grpc: /etcdserverpb.Maintenance/MoveLeader
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderRequest' }, example: { targetID: '5945509546540333359' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2973,7 +2985,7 @@ paths:
       operationId: v3Authenticate
       summary: Log in, and get a token
       x-grpc: /etcdserverpb.Auth/Authenticate
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' }, example: { name: alice, password: correct horse } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2983,7 +2995,7 @@ paths:
       operationId: v3UserAdd
       summary: Add a user
       x-grpc: /etcdserverpb.Auth/UserAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddRequest' }, example: { name: alice, password: correct horse } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -2993,7 +3005,7 @@ paths:
       operationId: v3UserGet
       summary: Get the roles of a user
       x-grpc: /etcdserverpb.Auth/UserGet
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetRequest' }, example: { name: alice } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3013,7 +3025,7 @@ paths:
       operationId: v3UserDelete
       summary: Delete a user
       x-grpc: /etcdserverpb.Auth/UserDelete
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteRequest' }, example: { name: alice } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3023,7 +3035,7 @@ paths:
       operationId: v3UserChangePassword
       summary: Change the password of a user
       x-grpc: /etcdserverpb.Auth/UserChangePassword
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordRequest' }, example: { name: alice, password: battery staple } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3033,7 +3045,7 @@ paths:
       operationId: v3UserGrantRole
       summary: Give a role to a user
       x-grpc: /etcdserverpb.Auth/UserGrantRole
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' }, example: { user: alice, role: app } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3043,7 +3055,7 @@ paths:
       operationId: v3UserRevokeRole
       summary: Take a role from a user
       x-grpc: /etcdserverpb.Auth/UserRevokeRole
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' }, example: { name: alice, role: app } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3053,7 +3065,7 @@ paths:
       operationId: v3RoleAdd
       summary: Add a role
       x-grpc: /etcdserverpb.Auth/RoleAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddRequest' }, example: { name: app } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3063,7 +3075,7 @@ paths:
       operationId: v3RoleGet
       summary: Get the permissions of a role
       x-grpc: /etcdserverpb.Auth/RoleGet
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetRequest' }, example: { role: app } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3083,7 +3095,7 @@ paths:
       operationId: v3RoleDelete
       summary: Delete a role
       x-grpc: /etcdserverpb.Auth/RoleDelete
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteRequest' }, example: { role: app } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3093,7 +3105,7 @@ paths:
       operationId: v3RoleGrantPermission
       summary: Give a role a permission on a key or a range
       x-grpc: /etcdserverpb.Auth/RoleGrantPermission
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' }, example: { name: app, perm: { permType: READ, key: Zm9v } } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3103,7 +3115,7 @@ paths:
       operationId: v3RoleRevokePermission
       summary: Take a permission from a role
       x-grpc: /etcdserverpb.Auth/RoleRevokePermission
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' }, example: { role: app, key: Zm9v } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3126,7 +3138,7 @@ paths:
       tags: [v3]
       operationId: postV3beta
       summary: The same as below /v3, for older clients
-      requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object } } } }
+      requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object }, example: { key: Zm9v } } } }
       responses: &v3AnyResponses
         '200': { description: The response., content: { application/json: { schema: { type: object } } } }
         '501': { $ref: '#/components/responses/V3Error' }
@@ -3144,7 +3156,7 @@ paths:
       tags: [health]
       operationId: getVersion
       summary: The version of etcd whose API is served
-      description: A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+      description: A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
       x-curl: |
         $ curl http://127.0.0.1:2379/version
         {"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}
@@ -3466,12 +3478,12 @@ components:
     rawValue:
       name: raw
       in: query
-      description: In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+      description: Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
       schema: { type: boolean }
     valueEncoding:
       name: encoding
       in: query
-      description: In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+      description: Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
       schema: { type: string, enum: [base64] }
     limit:
       name: limit
@@ -3543,7 +3555,7 @@ components:
     knownETags:
       name: If-None-Match
       in: header
-      description: In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+      description: Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
       schema: { type: string }
     lastEventID:
       name: Last-Event-ID
@@ -3593,12 +3605,12 @@ components:
     rawBody:
       name: raw
       in: query
-      description: In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+      description: The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
       schema: { type: boolean }
     writeEncoding:
       name: encoding
       in: query
-      description: In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+      description: "`value` and `prevValue` are in base64, and so are the values of the response. Not in etcd."
       schema: { type: string, enum: [base64] }
     ifMatch:
       name: If-Match
@@ -3608,7 +3620,7 @@ components:
     ifAbsent:
       name: If-None-Match
       in: header
-      description: In a write only `*`, which is the same as `prevExist=false`. Not in etcd.
+      description: Only `*`, which is the same as `prevExist=false`. Not in etcd.
       schema: { type: string }
     seen:
       name: X-Etcd-Index
@@ -3625,12 +3637,12 @@ components:
     waitForTurn:
       name: wait
       in: query
-      description: At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+      description: Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
       schema: { type: boolean }
     waitTimeout:
       name: timeout
       in: query
-      description: At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+      description: The longest wait. By default there is no limit.
       schema: { type: string }
     idempotencyKey:
       name: Idempotency-Key
@@ -3640,7 +3652,7 @@ components:
     nameFilter:
       name: q
       in: query
-      description: In a list of locks, elections, queues or topics, only the names that contain this text.
+      description: Only the names that contain this text.
       schema: { type: string }
     pageLimit:
       name: limit
@@ -3670,17 +3682,17 @@ components:
     flatPrefix:
       name: prefix
       in: query
-      description: Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+      description: "`true` means all keys that begin with the key in the path."
       schema: { type: boolean }
     flatIfMatch:
       name: If-Match
       in: header
-      description: Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+      description: The status is 412 unless the key has this `ETag`, or with `*` exists.
       schema: { type: string }
     flatIfNoneMatch:
       name: If-None-Match
       in: header
-      description: Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+      description: "`*` makes a PUT only create, and the key's `ETag` makes a GET 304."
       schema: { type: string }
 
   headers:
@@ -3787,7 +3799,7 @@ components:
           example: { peerURLs: ['http://10.0.0.4:2380'] }
 
   responses:
-    Event:
+    Changed: # not Event: ogen would give it the type name that it makes of the schema Event
       description: The change.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
@@ -3864,7 +3876,7 @@ components:
         X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
         ETag: { $ref: '#/components/headers/ETag' }
-    Error:
+    Error: &error
       description: An error with a code.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
@@ -3881,7 +3893,7 @@ components:
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
       content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     Unavailable:
-      description: The member is starting, overloaded or short of disk space. Nothing was done; retry, or try another member.
+      description: The member is starting, overloaded or short of disk space. Nothing was done; retry, or try another member. On etcd's routes, a starting member gives most libraries a closed connection instead.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -3901,11 +3913,11 @@ components:
             properties:
               message: { type: string }
           example: { message: Insufficient credentials }
-    Headers:
+    Headers: &onlyHeaders
       description: The headers of the response to a GET.
     Message:
       description: An error with a message.
-      headers:
+      headers: &messageHeaders
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
         Retry-After: { description: 'With 429 and 503, the seconds to wait before a retry.', schema: { type: integer } }
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
@@ -3913,12 +3925,19 @@ components:
         application/json:
           schema:
             type: object
-            properties:
+            properties: &messageProperties
               message: { type: string }
               errorCode: { type: integer }
               cause: { type: string }
               index: { type: integer, format: int64 }
           example: { message: 'No such member: 5282b16e923af92f' }
+    # Copies for `default`. ogen's code does not compile if that shares its response with two statuses of the operation.
+    OtherError: *error
+    OtherHeaders: *onlyHeaders
+    OtherMessage:
+      description: An error with a message.
+      headers: *messageHeaders
+      content: { application/json: { schema: { type: object, x-go-type: Message, properties: *messageProperties } } }
     InstanceInV3:
       description: The instance is a key of v3, and this route changes only keys of v2.
       headers: *indexHeaders
@@ -3956,8 +3975,8 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/FlatKey' }
     FlatRead:
-      description: The value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`. With `prefix` or `wait`, JSON or events.
-      headers:
+      description: With `prefix` or `wait`, JSON or events. Without both, the value of `key`.
+      headers: &flatReadHeaders
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
         X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
@@ -3973,6 +3992,15 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/FlatResult' }
         text/plain: { schema: { type: string } }
+        application/octet-stream: { schema: { type: string, format: binary } }
+        text/event-stream: { schema: { type: string } }
+    FlatValue:
+      description: The value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`. With `prefix` or `wait`, JSON or events.
+      headers: *flatReadHeaders
+      content: # those of FlatRead, but text is first: openapi-python-client decodes every response as the first type
+        text/plain: { schema: { type: string } }
+        application/json:
+          schema: { $ref: '#/components/schemas/FlatResult' }
         application/octet-stream: { schema: { type: string, format: binary } }
         text/event-stream: { schema: { type: string } }
     FlatNothing:
@@ -4037,15 +4065,17 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
     V3StreamRefused:
-      description: An error before the first response of a stream.
+      description: An error before the first response of a stream. It is a `V3Error`, or its `error` is a `V3StreamError`.
       headers:
         Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
       content:
         application/json:
           schema:
-            anyOf:
-              - $ref: '#/components/schemas/V3Error'
-              - { type: object, properties: { error: { $ref: '#/components/schemas/V3StreamError' } } }
+            type: object
+            properties:
+              error: { oneOf: [{ type: string }, { $ref: '#/components/schemas/V3StreamError' }] }
+              message: { type: string }
+              code: { type: integer }
 
   # oapi-codegen declares a type NAMEResponse for each operation NAME, so a schema of that name needs x-go-name.
   schemas:
@@ -4185,8 +4215,8 @@ components:
     Contender:
       type: object
       description: A holder of a lock, a waiter for it, or a leader.
-      required: [id, ttl, token, key, check]
-      properties:
+      required: &contenderRequired [id, ttl, token, key, check]
+      properties: &contenderProperties
         id: { type: string }
         ttl: &secondsLeft { type: integer, format: int64, description: The seconds left. }
         token: &fencingToken { type: integer, format: int64, description: For fencing. Whoever comes later has a higher token. }
@@ -4242,7 +4272,8 @@ components:
       required: [name, leader, candidates]
       properties:
         name: { type: string }
-        leader: &leaderOrNull { type: object, nullable: true, allOf: [{ $ref: '#/components/schemas/Contender' }], description: Null if nobody leads. }
+        # A copy of Contender, because OpenAPI 3.0 cannot make a reference nullable, not even inside allOf.
+        leader: &leaderOrNull { type: object, nullable: true, x-go-type: Contender, required: *contenderRequired, properties: *contenderProperties, description: Null if nobody leads. }
         candidates: { type: integer, description: The leader and those who wait. }
       example: &election
         name: scheduler

@@ -21,7 +21,7 @@ async function until(find) {
  * @returns {Promise<string>} the body of the response
  */
 async function execute(operation, fields) {
-  const block = await until(() => document.getElementById("operations-keys-" + operation));
+  const block = await until(() => document.querySelector(`.opblock[id$="-${operation}"]`));
   if (!block.classList.contains("is-open")) block.querySelector(".opblock-summary-control").click();
   const button = await until(() => block.querySelector("button.execute"));
   for (const [name, text] of Object.entries(fields)) {
@@ -49,6 +49,9 @@ async function run() {
     await execute("setKey", { value: "a=b&c", raw: "true" }),
     await execute("setKey", { raw: "false", refresh: "true" }),
   ];
+  document.querySelector('[data-tag="flat keys"]').click();
+  await execute("putFlatKey", {});
+  answers.push(await execute("getFlatKey", {})); // the page adds the defaults of a search
   return answers.map((text) => {
     const { node } = text.startsWith("{") ? JSON.parse(text) : {};
     return node ? [node.key.replace(/\d+$/, "N"), node.value, node.ttl ? "expires" : "stays"].join(" ") : text;

@@ -53,7 +53,7 @@ func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
 	w.WriteHeader(http.StatusFound)
 }
 
-// handleDocument serves the OpenAPI document in YAML, its source form.
+// handleDocument serves the OpenAPI document in YAML.
 func handleDocument(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set(reply.HeaderContentType, "application/yaml")
 	_, _ = io.WriteString(w, openapi.YAML())

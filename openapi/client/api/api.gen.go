@@ -1142,6 +1142,9 @@ type WaitIndex = int64
 // WriteEncoding defines model for writeEncoding.
 type WriteEncoding string
 
+// Changed defines model for Changed.
+type Changed = Event
+
 // Message defines model for Message.
 type Message struct {
 	Cause     *string `json:"cause,omitempty"`
@@ -1154,6 +1157,12 @@ type Message struct {
 type NotRoot struct {
 	Message *string `json:"message,omitempty"`
 }
+
+// OtherError defines model for OtherError.
+type OtherError = Error
+
+// OtherMessage defines model for OtherMessage.
+type OtherMessage = Message
 
 // Read defines model for Read.
 type Read = Event
@@ -1213,7 +1222,7 @@ type GetReadyParams struct {
 
 // BatchParams defines parameters for Batch.
 type BatchParams struct {
-	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *BatchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
@@ -1243,7 +1252,7 @@ type GetEventsParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1276,7 +1285,7 @@ type HeadEventsParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1297,7 +1306,7 @@ type GetHistoryParams struct {
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
@@ -1324,7 +1333,7 @@ type HeadHistoryParams struct {
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
@@ -1363,10 +1372,10 @@ type GetRootParams struct {
 	// Stream With `wait`, keep the response open and send every change.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
@@ -1408,7 +1417,7 @@ type GetRootParams struct {
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
 	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
@@ -1426,10 +1435,10 @@ type HeadRootParams struct {
 	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
@@ -1468,7 +1477,7 @@ type HeadRootParams struct {
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1498,10 +1507,10 @@ type CreateInOrderInRootParams struct {
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *CreateInOrderInRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
@@ -1544,7 +1553,7 @@ type DeleteKeyParams struct {
 	// PrevValue The value that the key must have.
 	PrevValue *PrevValue `form:"prevValue,omitempty" json:"prevValue,omitempty"`
 
-	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *DeleteKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
@@ -1577,10 +1586,10 @@ type GetKeyParams struct {
 	// Stream With `wait`, keep the response open and send every change.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
@@ -1622,7 +1631,7 @@ type GetKeyParams struct {
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
 	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
@@ -1640,10 +1649,10 @@ type HeadKeyParams struct {
 	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
@@ -1682,7 +1691,7 @@ type HeadKeyParams struct {
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1712,10 +1721,10 @@ type CreateInOrderParams struct {
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *CreateInOrderParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
@@ -1767,10 +1776,10 @@ type SetKeyParams struct {
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *SetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
@@ -1779,7 +1788,7 @@ type SetKeyParams struct {
 	// IfMatch The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch In a write only `*`, which is the same as `prevExist=false`. Not in etcd.
+	// IfNoneMatch Only `*`, which is the same as `prevExist=false`. Not in etcd.
 	IfNoneMatch *IfAbsent `json:"If-None-Match,omitempty"`
 }
 
@@ -1834,7 +1843,7 @@ type SearchParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *SearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
@@ -1903,7 +1912,7 @@ type HeadSearchParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadSearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
@@ -2542,7 +2551,7 @@ type ClientInterface interface {
 
 	// GetVersion The version of etcd whose API is served
 	//
-	// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+	// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3804,7 +3813,7 @@ func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditor
 
 // GetVersion The version of etcd whose API is served
 //
-// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 //
 // Corresponds with GET /version (the `GetVersion` operationId).
 func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -9145,7 +9154,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetVersionWithResponse The version of etcd whose API is served
 	//
-	// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+	// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -10052,7 +10061,7 @@ type DeleteRoleResponse struct {
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *DeleteRoleResponse200Headers
 	// Headers403 the parsed response headers for an HTTP 403 response
@@ -10079,7 +10088,7 @@ func (r DeleteRoleResponse) GetJSON404() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r DeleteRoleResponse) GetJSONDefault() *Message {
+func (r DeleteRoleResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -10150,7 +10159,7 @@ type GetRoleResponse struct {
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetRoleResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -10182,7 +10191,7 @@ func (r GetRoleResponse) GetJSON404() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetRoleResponse) GetJSONDefault() *Message {
+func (r GetRoleResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -10312,7 +10321,7 @@ type PutRoleResponse struct {
 	// JSON409 the response for an HTTP 409 `application/json` response
 	JSON409 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *PutRoleResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -10365,7 +10374,7 @@ func (r PutRoleResponse) GetJSON409() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r PutRoleResponse) GetJSONDefault() *Message {
+func (r PutRoleResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -10543,7 +10552,7 @@ type DeleteUserResponse struct {
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *DeleteUserResponse200Headers
 	// Headers403 the parsed response headers for an HTTP 403 response
@@ -10570,7 +10579,7 @@ func (r DeleteUserResponse) GetJSON404() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r DeleteUserResponse) GetJSONDefault() *Message {
+func (r DeleteUserResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -10641,7 +10650,7 @@ type GetUserResponse struct {
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetUserResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -10673,7 +10682,7 @@ func (r GetUserResponse) GetJSON404() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetUserResponse) GetJSONDefault() *Message {
+func (r GetUserResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -10803,7 +10812,7 @@ type PutUserResponse struct {
 	// JSON409 the response for an HTTP 409 `application/json` response
 	JSON409 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *PutUserResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -10856,7 +10865,7 @@ func (r PutUserResponse) GetJSON409() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r PutUserResponse) GetJSONDefault() *Message {
+func (r PutUserResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -11218,7 +11227,7 @@ type BatchResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *BatchResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -11294,7 +11303,7 @@ func (r BatchResponse) GetJSON503() *Unavailable {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r BatchResponse) GetJSONDefault() *Error {
+func (r BatchResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -11388,7 +11397,7 @@ type GetEventsResponse struct {
 	// JSON504 the response for an HTTP 504 `application/json` response
 	JSON504 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetEventsResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -11436,7 +11445,7 @@ func (r GetEventsResponse) GetJSON504() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetEventsResponse) GetJSONDefault() *Error {
+func (r GetEventsResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -11566,7 +11575,7 @@ type GetHistoryResponse struct {
 	// JSON504 the response for an HTTP 504 `application/json` response
 	JSON504 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetHistoryResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -11614,7 +11623,7 @@ func (r GetHistoryResponse) GetJSON504() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetHistoryResponse) GetJSONDefault() *Error {
+func (r GetHistoryResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -11715,7 +11724,7 @@ type DeleteRootResponse struct {
 	// JSON403 the response for an HTTP 403 `application/json` response
 	JSON403 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers400 the parsed response headers for an HTTP 400 response
 	Headers400 *DeleteRootResponse400Headers
 	// Headers401 the parsed response headers for an HTTP 401 response
@@ -11742,7 +11751,7 @@ func (r DeleteRootResponse) GetJSON403() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r DeleteRootResponse) GetJSONDefault() *Error {
+func (r DeleteRootResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -11880,7 +11889,7 @@ type GetRootResponse struct {
 	// JSON504 the response for an HTTP 504 `application/json` response
 	JSON504 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetRootResponse200Headers
 	// Headers204 the parsed response headers for an HTTP 204 response
@@ -11946,7 +11955,7 @@ func (r GetRootResponse) GetJSON504() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetRootResponse) GetJSONDefault() *Error {
+func (r GetRootResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -12094,9 +12103,9 @@ type CreateInOrderInRootResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Event
+	JSON200 *Changed
 	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Event
+	JSON201 *Changed
 	// JSON400 the response for an HTTP 400 `application/json` response
 	JSON400 *Error
 	// JSON401 the response for an HTTP 401 `application/json` response
@@ -12116,7 +12125,7 @@ type CreateInOrderInRootResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *CreateInOrderInRootResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -12144,12 +12153,12 @@ type CreateInOrderInRootResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r CreateInOrderInRootResponse) GetJSON200() *Event {
+func (r CreateInOrderInRootResponse) GetJSON200() *Changed {
 	return r.JSON200
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r CreateInOrderInRootResponse) GetJSON201() *Event {
+func (r CreateInOrderInRootResponse) GetJSON201() *Changed {
 	return r.JSON201
 }
 
@@ -12199,7 +12208,7 @@ func (r CreateInOrderInRootResponse) GetJSON503() *Unavailable {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r CreateInOrderInRootResponse) GetJSONDefault() *Error {
+func (r CreateInOrderInRootResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -12266,7 +12275,7 @@ type PutRootResponse struct {
 	// JSON403 the response for an HTTP 403 `application/json` response
 	JSON403 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers400 the parsed response headers for an HTTP 400 response
 	Headers400 *PutRootResponse400Headers
 	// Headers401 the parsed response headers for an HTTP 401 response
@@ -12293,7 +12302,7 @@ func (r PutRootResponse) GetJSON403() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r PutRootResponse) GetJSONDefault() *Error {
+func (r PutRootResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -12407,9 +12416,9 @@ type DeleteKeyResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Event
+	JSON200 *Changed
 	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Event
+	JSON201 *Changed
 	// JSON400 the response for an HTTP 400 `application/json` response
 	JSON400 *Error
 	// JSON401 the response for an HTTP 401 `application/json` response
@@ -12429,7 +12438,7 @@ type DeleteKeyResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *DeleteKeyResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -12457,12 +12466,12 @@ type DeleteKeyResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r DeleteKeyResponse) GetJSON200() *Event {
+func (r DeleteKeyResponse) GetJSON200() *Changed {
 	return r.JSON200
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r DeleteKeyResponse) GetJSON201() *Event {
+func (r DeleteKeyResponse) GetJSON201() *Changed {
 	return r.JSON201
 }
 
@@ -12512,7 +12521,7 @@ func (r DeleteKeyResponse) GetJSON503() *Unavailable {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r DeleteKeyResponse) GetJSONDefault() *Error {
+func (r DeleteKeyResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -12650,7 +12659,7 @@ type GetKeyResponse struct {
 	// JSON504 the response for an HTTP 504 `application/json` response
 	JSON504 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetKeyResponse200Headers
 	// Headers204 the parsed response headers for an HTTP 204 response
@@ -12716,7 +12725,7 @@ func (r GetKeyResponse) GetJSON504() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r GetKeyResponse) GetJSONDefault() *Error {
+func (r GetKeyResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -12864,9 +12873,9 @@ type CreateInOrderResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Event
+	JSON200 *Changed
 	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Event
+	JSON201 *Changed
 	// JSON400 the response for an HTTP 400 `application/json` response
 	JSON400 *Error
 	// JSON401 the response for an HTTP 401 `application/json` response
@@ -12886,7 +12895,7 @@ type CreateInOrderResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *CreateInOrderResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -12914,12 +12923,12 @@ type CreateInOrderResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r CreateInOrderResponse) GetJSON200() *Event {
+func (r CreateInOrderResponse) GetJSON200() *Changed {
 	return r.JSON200
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r CreateInOrderResponse) GetJSON201() *Event {
+func (r CreateInOrderResponse) GetJSON201() *Changed {
 	return r.JSON201
 }
 
@@ -12969,7 +12978,7 @@ func (r CreateInOrderResponse) GetJSON503() *Unavailable {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r CreateInOrderResponse) GetJSONDefault() *Error {
+func (r CreateInOrderResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -13083,9 +13092,9 @@ type SetKeyResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Event
+	JSON200 *Changed
 	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Event
+	JSON201 *Changed
 	// JSON400 the response for an HTTP 400 `application/json` response
 	JSON400 *Error
 	// JSON401 the response for an HTTP 401 `application/json` response
@@ -13105,7 +13114,7 @@ type SetKeyResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *SetKeyResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -13133,12 +13142,12 @@ type SetKeyResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r SetKeyResponse) GetJSON200() *Event {
+func (r SetKeyResponse) GetJSON200() *Changed {
 	return r.JSON200
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r SetKeyResponse) GetJSON201() *Event {
+func (r SetKeyResponse) GetJSON201() *Changed {
 	return r.JSON201
 }
 
@@ -13188,7 +13197,7 @@ func (r SetKeyResponse) GetJSON503() *Unavailable {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r SetKeyResponse) GetJSONDefault() *Error {
+func (r SetKeyResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -13456,7 +13465,7 @@ type AddMemberResponse struct {
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers201 the parsed response headers for an HTTP 201 response
 	Headers201 *AddMemberResponse201Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -13509,7 +13518,7 @@ func (r AddMemberResponse) GetJSON500() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r AddMemberResponse) GetJSONDefault() *Message {
+func (r AddMemberResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -13737,7 +13746,7 @@ type RemoveMemberResponse struct {
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers204 the parsed response headers for an HTTP 204 response
 	Headers204 *RemoveMemberResponse204Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -13799,7 +13808,7 @@ func (r RemoveMemberResponse) GetJSON500() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r RemoveMemberResponse) GetJSONDefault() *Message {
+func (r RemoveMemberResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -13913,7 +13922,7 @@ type UpdateMemberResponse struct {
 	// JSON500 the response for an HTTP 500 `application/json` response
 	JSON500 *Message
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Message
+	JSONDefault *OtherMessage
 	// Headers204 the parsed response headers for an HTTP 204 response
 	Headers204 *UpdateMemberResponse204Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -13975,7 +13984,7 @@ func (r UpdateMemberResponse) GetJSON500() *Message {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r UpdateMemberResponse) GetJSONDefault() *Message {
+func (r UpdateMemberResponse) GetJSONDefault() *OtherMessage {
 	return r.JSONDefault
 }
 
@@ -14083,7 +14092,7 @@ type SearchResponse struct {
 	// JSON504 the response for an HTTP 504 `application/json` response
 	JSON504 *Error
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *SearchResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -14138,7 +14147,7 @@ func (r SearchResponse) GetJSON504() *Error {
 }
 
 // GetJSONDefault returns the response for an HTTP default `application/json` response
-func (r SearchResponse) GetJSONDefault() *Error {
+func (r SearchResponse) GetJSONDefault() *OtherError {
 	return r.JSONDefault
 }
 
@@ -15679,7 +15688,7 @@ func (c *ClientWithResponses) HeadStoreStatsWithResponse(ctx context.Context, re
 
 // GetVersionWithResponse The version of etcd whose API is served
 //
-// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -16506,7 +16515,7 @@ func ParseDeleteRoleResponse(rsp *http.Response) (*DeleteRoleResponse, error) {
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -16645,7 +16654,7 @@ func ParseGetRoleResponse(rsp *http.Response) (*GetRoleResponse, error) {
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -16821,7 +16830,7 @@ func ParsePutRoleResponse(rsp *http.Response) (*PutRoleResponse, error) {
 		response.JSON409 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -17109,7 +17118,7 @@ func ParseDeleteUserResponse(rsp *http.Response) (*DeleteUserResponse, error) {
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -17248,7 +17257,7 @@ func ParseGetUserResponse(rsp *http.Response) (*GetUserResponse, error) {
 		response.JSON404 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -17424,7 +17433,7 @@ func ParsePutUserResponse(rsp *http.Response) (*PutUserResponse, error) {
 		response.JSON409 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -17911,7 +17920,7 @@ func ParseBatchResponse(rsp *http.Response) (*BatchResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -18190,7 +18199,7 @@ func ParseGetEventsResponse(rsp *http.Response) (*GetEventsResponse, error) {
 		response.JSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -18417,7 +18426,7 @@ func ParseGetHistoryResponse(rsp *http.Response) (*GetHistoryResponse, error) {
 		response.JSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -18637,7 +18646,7 @@ func ParseDeleteRootResponse(rsp *http.Response) (*DeleteRootResponse, error) {
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -18796,7 +18805,7 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 		response.JSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19164,14 +19173,14 @@ func ParseCreateInOrderInRootResponse(rsp *http.Response) (*CreateInOrderInRootR
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19241,7 +19250,7 @@ func ParseCreateInOrderInRootResponse(rsp *http.Response) (*CreateInOrderInRootR
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19530,7 +19539,7 @@ func ParsePutRootResponse(rsp *http.Response) (*PutRootResponse, error) {
 		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19627,14 +19636,14 @@ func ParseDeleteKeyResponse(rsp *http.Response) (*DeleteKeyResponse, error) {
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19704,7 +19713,7 @@ func ParseDeleteKeyResponse(rsp *http.Response) (*DeleteKeyResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20034,7 +20043,7 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 		response.JSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20402,14 +20411,14 @@ func ParseCreateInOrderResponse(rsp *http.Response) (*CreateInOrderResponse, err
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20479,7 +20488,7 @@ func ParseCreateInOrderResponse(rsp *http.Response) (*CreateInOrderResponse, err
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20747,14 +20756,14 @@ func ParseSetKeyResponse(rsp *http.Response) (*SetKeyResponse, error) {
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Event
+		var dest Changed
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -20824,7 +20833,7 @@ func ParseSetKeyResponse(rsp *http.Response) (*SetKeyResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -21261,7 +21270,7 @@ func ParseAddMemberResponse(rsp *http.Response) (*AddMemberResponse, error) {
 		response.JSON500 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -21620,7 +21629,7 @@ func ParseRemoveMemberResponse(rsp *http.Response) (*RemoveMemberResponse, error
 		response.JSON500 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -21910,7 +21919,7 @@ func ParseUpdateMemberResponse(rsp *http.Response) (*UpdateMemberResponse, error
 		response.JSON500 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Message
+		var dest OtherMessage
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -22190,7 +22199,7 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 		response.JSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -791,6 +791,9 @@ type KeyReused = Error
 // Lost defines model for Lost.
 type Lost = Error
 
+// OtherError defines model for OtherError.
+type OtherError = Error
+
 // Unavailable defines model for Unavailable.
 type Unavailable = Error
 
@@ -798,22 +801,22 @@ type Unavailable = Error
 type AwaitBarrierParams struct {
 	_ [0]func()
 
-	// Count At a barrier, how many must wait at the same time.
+	// Count How many must wait at the same time.
 	Count int `form:"count" json:"count"`
 
-	// Name In the query of a barrier, the name of the waiter. Waiters with the same name count as one.
+	// Name The name of the waiter. Waiters with the same name count as one.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Expect At a barrier, only the waiters with these names count.
+	// Expect Only the waiters with these names count.
 	Expect *[]string `form:"expect,omitempty" json:"expect,omitempty"`
 
-	// TTL At a barrier, how long a waiter still counts after its member has died, by default 15 seconds.
+	// TTL How long a waiter still counts after its member has died, by default 15 seconds.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Wait A barrier waits unless this is false.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -827,7 +830,7 @@ type AwaitBarrierParams struct {
 type ListElectionsParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -844,7 +847,7 @@ type ListElectionsParams struct {
 type HeadElectionsParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -861,13 +864,13 @@ type HeadElectionsParams struct {
 type GetElectionParams struct {
 	_ [0]func()
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Token With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
 	Token *int64 `form:"token,omitempty" json:"token,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
@@ -884,13 +887,13 @@ type GetElectionParams struct {
 type HeadElectionParams struct {
 	_ [0]func()
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Token With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
 	Token *int64 `form:"token,omitempty" json:"token,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
@@ -913,10 +916,10 @@ type CampaignParams struct {
 	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -954,7 +957,7 @@ type HeadCandidateParams struct {
 type RenewLeadershipParams struct {
 	_ [0]func()
 
-	// TTL In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -965,7 +968,7 @@ type RenewLeadershipParams struct {
 type ListLocksParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -982,7 +985,7 @@ type ListLocksParams struct {
 type HeadLocksParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -999,7 +1002,7 @@ type HeadLocksParams struct {
 type GetLockParams struct {
 	_ [0]func()
 
-	// Limit In reading a lock, how many holders and how many waiters to show, by default 100.
+	// Limit How many holders and how many waiters to show, by default 100.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1010,7 +1013,7 @@ type GetLockParams struct {
 type HeadLockParams struct {
 	_ [0]func()
 
-	// Limit In reading a lock, how many holders and how many waiters to show, by default 100.
+	// Limit How many holders and how many waiters to show, by default 100.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1027,13 +1030,13 @@ type AcquireLockParams struct {
 	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Limit In taking a lock, how many may hold it at the same time, by default 1.
+	// Limit How many may hold the lock at the same time, by default 1.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -1071,7 +1074,7 @@ type HeadLockHolderParams struct {
 type RenewLockParams struct {
 	_ [0]func()
 
-	// TTL In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1082,7 +1085,7 @@ type RenewLockParams struct {
 type ListQueuesParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -1102,7 +1105,7 @@ type ListQueuesParams struct {
 type HeadQueuesParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -1122,7 +1125,7 @@ type HeadQueuesParams struct {
 type PurgeQueueParams struct {
 	_ [0]func()
 
-	// All In purging a queue, `true` confirms that jobs in every state are removed.
+	// All `true` confirms that jobs in every state are removed.
 	All bool `form:"all" json:"all"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -1158,7 +1161,7 @@ type HeadQueueParams struct {
 type ClaimJobsParams struct {
 	_ [0]func()
 
-	// Count In a batch of claims, the most jobs to claim.
+	// Count The most jobs to claim.
 	Count *int `form:"count,omitempty" json:"count,omitempty"`
 
 	// Also Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
@@ -1170,10 +1173,10 @@ type ClaimJobsParams struct {
 	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -1215,7 +1218,7 @@ type AddJobsParams struct {
 type RenewClaimsParams struct {
 	_ [0]func()
 
-	// TTL In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1229,7 +1232,7 @@ type ClaimJobParams struct {
 	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Raw In claiming a job, respond with the job's bytes as the body, and with the claim in headers.
+	// Raw Respond with the job's bytes as the body, and with the claim in headers.
 	Raw *bool `form:"raw,omitempty" json:"raw,omitempty"`
 
 	// Also Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
@@ -1238,10 +1241,10 @@ type ClaimJobParams struct {
 	// MaxTries A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -1288,7 +1291,7 @@ type HeadClaimParams struct {
 type RenewClaimParams struct {
 	_ [0]func()
 
-	// TTL In a renewal, the time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1633,7 +1636,7 @@ type RegisterInstanceParams struct {
 type ListTopicsParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -1653,7 +1656,7 @@ type ListTopicsParams struct {
 type HeadTopicsParams struct {
 	_ [0]func()
 
-	// Q In a list of locks, elections, queues or topics, only the names that contain this text.
+	// Q Only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
@@ -1707,19 +1710,19 @@ type HeadTopicParams struct {
 type ReadMessagesParams struct {
 	_ [0]func()
 
-	// After In reading messages, a `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+	// After A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// Subscriber In reading messages, begin after this subscriber's position. The status is 404 if it does not exist.
+	// Subscriber Begin after this subscriber's position. The status is 404 if it does not exist.
 	Subscriber *string `form:"subscriber,omitempty" json:"subscriber,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
@@ -1736,19 +1739,19 @@ type ReadMessagesParams struct {
 type HeadMessagesParams struct {
 	_ [0]func()
 
-	// After In reading messages, a `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+	// After A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// Subscriber In reading messages, begin after this subscriber's position. The status is 404 if it does not exist.
+	// Subscriber Begin after this subscriber's position. The status is 404 if it does not exist.
 	Subscriber *string `form:"subscriber,omitempty" json:"subscriber,omitempty"`
 
 	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait At a lock, an election, a queue or a topic, wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout At a lock, an election, a barrier, a queue or a topic, the longest wait. By default there is no limit.
+	// Timeout The longest wait. By default there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
 	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
@@ -12179,7 +12182,7 @@ type ListServicesResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *ListServicesResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -12314,7 +12317,7 @@ type GetServiceResponse struct {
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Unavailable
 	// JSONDefault the response for an HTTP default `application/json` response
-	JSONDefault *Error
+	JSONDefault *OtherError
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *GetServiceResponse200Headers
 	// Headers400 the parsed response headers for an HTTP 400 response
@@ -18854,7 +18857,7 @@ func ParseListServicesResponse(rsp *http.Response) (*ListServicesResponse, error
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -19043,7 +19046,7 @@ func ParseGetServiceResponse(rsp *http.Response) (*GetServiceResponse, error) {
 		response.JSON503 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Error
+		var dest OtherError
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -312,9 +312,12 @@ type FlatReadError = V3Error
 // FlatUnauthorized defines model for FlatUnauthorized.
 type FlatUnauthorized = V3Error
 
+// FlatValue defines model for FlatValue.
+type FlatValue = FlatResult
+
 // DeleteFlatKeysParams defines parameters for DeleteFlatKeys.
 type DeleteFlatKeysParams struct {
-	// Prefix Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+	// Prefix `true` means all keys that begin with the key in the path.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// All Confirms a DELETE of the empty prefix, which an unset shell variable would otherwise cause.
@@ -326,7 +329,7 @@ type DeleteFlatKeysParams struct {
 
 // GetFlatKeysParams defines parameters for GetFlatKeys.
 type GetFlatKeysParams struct {
-	// Prefix Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+	// Prefix `true` means all keys that begin with the key in the path.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
@@ -338,22 +341,22 @@ type GetFlatKeysParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
+	// After The page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
+	// KeysOnly Leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
@@ -365,28 +368,28 @@ type GetFlatKeysParams struct {
 	// Case Whether the search is case-sensitive.
 	Case *GetFlatKeysParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
+	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Below `/v3/keys`, wait for changes of the key or the prefix.
+	// Wait Wait for changes of the key or the prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout Below `/v3/keys`, end a wait after this time, with status 204.
+	// Timeout End a wait after this time, with status 204.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
+	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
 	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 
-	// LastEventID Below `/v3/keys` it is a revision, and takes precedence over `revision`.
+	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -401,16 +404,16 @@ type GetFlatKeysParamsCase string
 
 // DeleteFlatKeyParams defines parameters for DeleteFlatKey.
 type DeleteFlatKeyParams struct {
-	// Prefix Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+	// Prefix `true` means all keys that begin with the key in the path.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// IfMatch Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 }
 
 // GetFlatKeyParams defines parameters for GetFlatKey.
 type GetFlatKeyParams struct {
-	// Prefix Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+	// Prefix `true` means all keys that begin with the key in the path.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
@@ -422,22 +425,22 @@ type GetFlatKeyParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
+	// After The page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
+	// KeysOnly Leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
@@ -449,25 +452,25 @@ type GetFlatKeyParams struct {
 	// Case Whether the search is case-sensitive.
 	Case *GetFlatKeyParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
+	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Below `/v3/keys`, wait for changes of the key or the prefix.
+	// Wait Wait for changes of the key or the prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout Below `/v3/keys`, end a wait after this time, with status 204.
+	// Timeout End a wait after this time, with status 204.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
+	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// LastEventID Below `/v3/keys` it is a revision, and takes precedence over `revision`.
+	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -482,7 +485,7 @@ type GetFlatKeyParamsCase string
 
 // HeadFlatKeyParams defines parameters for HeadFlatKey.
 type HeadFlatKeyParams struct {
-	// Prefix Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+	// Prefix `true` means all keys that begin with the key in the path.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
@@ -494,22 +497,22 @@ type HeadFlatKeyParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
+	// After The page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
+	// KeysOnly Leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
@@ -521,25 +524,25 @@ type HeadFlatKeyParams struct {
 	// Case Whether the search is case-sensitive.
 	Case *HeadFlatKeyParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
+	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Below `/v3/keys`, wait for changes of the key or the prefix.
+	// Wait Wait for changes of the key or the prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout Below `/v3/keys`, end a wait after this time, with status 204.
+	// Timeout End a wait after this time, with status 204.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
+	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// LastEventID Below `/v3/keys` it is a revision, and takes precedence over `revision`.
+	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -557,16 +560,16 @@ type PutFlatKeyTextBody = string
 
 // PutFlatKeyParams defines parameters for PutFlatKey.
 type PutFlatKeyParams struct {
-	// TTL Below `/v3/keys`, put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
+	// TTL Put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Lease Put the key on the lease that has this id, in decimal.
 	Lease *string `form:"lease,omitempty" json:"lease,omitempty"`
 
-	// IfMatch Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -2561,7 +2564,7 @@ type GetFlatKeyResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *FlatRead
+	JSON200 *FlatValue
 	// JSON401 the response for an HTTP 401 `application/json` response
 	JSON401 *FlatUnauthorized
 	// JSON403 the response for an HTTP 403 `application/json` response
@@ -2591,7 +2594,7 @@ type GetFlatKeyResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetFlatKeyResponse) GetJSON200() *FlatRead {
+func (r GetFlatKeyResponse) GetJSON200() *FlatValue {
 	return r.JSON200
 }
 
@@ -3733,7 +3736,7 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest FlatRead
+		var dest FlatValue
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
