@@ -15,12 +15,15 @@ const preface = `<!-- Generated from openapi/openapi.yaml by "go generate ./open
 # API reference
 
 A running member shows this reference at <http://127.0.0.1:2379/docs/>, where requests can be tried. Every GET also has a HEAD.
-[Conventions](#conventions) has the error codes, and [Parameters](#parameters), [Responses](#responses) and [Schemas](#schemas) have
-what requests share. Bodies are JSON unless another type is named.
+[Conventions](#conventions) has the error codes, and [Responses](#responses) and [Schemas](#schemas) have
+what requests share. A parameter is in the query unless its type says path or header. Bodies are JSON unless another type is named.
 A test runs the examples in order against a new member; "…" stands for what differs from run to run.`
 
 // page is Markdown being written.
-type page struct{ strings.Builder }
+type page struct {
+	strings.Builder
+	described map[string]string // for each row of a parameter in this section, the title of its operation
+}
 
 type operation struct {
 	*openapi3.Operation
@@ -38,14 +41,13 @@ func render(source string) (string, error) {
 	byTag := operationsByTag(doc, source)
 	var p page
 	p.paragraph(preface)
-	var all []operation
 	for _, tag := range doc.Tags {
 		p.paragraph("## " + strings.ToUpper(tag.Name[:1]) + tag.Name[1:])
 		p.paragraph(tag.Description)
+		p.described = make(map[string]string)
 		for _, op := range foldAliases(p.calls(byTag[tag.Name])) {
 			p.operation(op)
 		}
-		all = append(all, byTag[tag.Name]...)
 		delete(byTag, tag.Name)
 	}
 	if len(byTag) > 0 {
@@ -55,7 +57,6 @@ func render(source string) (string, error) {
 	_, conventions, _ := strings.Cut(doc.Info.Description, heading+"\n\n") // the page has its own preface
 	p.paragraph(heading)
 	p.paragraph(conventions)
-	p.parameters(all)
 	p.responses(doc.Components)
 	p.paragraph("## Schemas")
 	for _, name := range sortedKeys(doc.Components.Schemas) {
@@ -101,7 +102,7 @@ func foldAliases(operations []operation) (folded []operation) {
 	return folded
 }
 
-// operation writes the section of one request. It only names the parameters and the shared responses.
+// operation writes the section of one request. It only names the shared responses.
 func (p *page) operation(op operation) {
 	p.paragraph("### " + op.title)
 	p.paragraph(op.Summary + ". " + op.Description)
@@ -111,13 +112,7 @@ func (p *page) operation(op operation) {
 	if session, ok := op.Extensions["x-curl"].(string); ok {
 		p.paragraph("```console\n" + session + "```")
 	}
-	var names, items []string
-	for _, v := range op.parameters() {
-		names = append(names, code(v.Name))
-	}
-	if len(names) > 0 {
-		items = append(items, "Parameters: "+strings.Join(names, ", ")+".")
-	}
+	items := p.parameters(op)
 	if body := op.RequestBody; body != nil {
 		items = append(items, "Body: "+contentOf(body.Value.Content)+". "+body.Value.Description)
 	}
@@ -137,7 +132,7 @@ func responseItems(responses *openapi3.Responses) (items []string) {
 	var order, shared []string
 	statuses := make(map[string][]string) // by the reference or the text of their response
 	for _, status := range sortedKeys(responses.Map()) {
-		text := responses.Value(status).Ref
+		text := strings.Replace(responses.Value(status).Ref, "/"+copyPrefix, "/", 1)
 		if text == "" {
 			text = describe(responses.Value(status).Value)
 		}

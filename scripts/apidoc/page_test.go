@@ -16,13 +16,15 @@ func TestPage(t *testing.T) {
 	if first := regexp.MustCompile(`(?m)^\$ curl .*\n.*`).FindString(text); !strings.Contains(first, `{"action":"set"`) {
 		t.Errorf("the first example is not a write that succeeds: %s", first)
 	}
-	_, table, _ := strings.Cut(text, "\n## Parameters\n")
-	table, _, _ = strings.Cut(table, "\n## ")
-	for _, list := range regexp.MustCompile(`(?m)^- Parameters: (.*)\.$`).FindAllStringSubmatch(text, -1) {
-		for name := range strings.SplitSeq(list[1], ", ") {
-			if n := strings.Count(table, "\n| "+name+" |"); n != 1 {
-				t.Errorf("the parameter %s has %d rows", name, n)
-			}
+	for _, tt := range []struct{ operation, has, lacks string }{
+		{"PUT /v2/keys/{key}", "makes the key permanent", "15 seconds"},
+		{"POST /v2/locks/{name}", "15 seconds", "permanent"},
+		{"POST /v2/elections/{name}", "15 seconds", "permanent"},
+		{"POST /v2/keys/{key}", "As in [PUT /v2/keys/{key}](#put-v2keyskey): `value`, `ttl`", "| `ttl` |"},
+	} {
+		_, section, _ := strings.Cut(text, "\n### "+tt.operation+"\n")
+		if section, _, _ = strings.Cut(section, "\n##"); !strings.Contains(section, tt.has) || strings.Contains(section, tt.lacks) {
+			t.Errorf("%s must have %q and not %q:%s", tt.operation, tt.has, tt.lacks, section)
 		}
 	}
 }

@@ -10,20 +10,29 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 )
 
+// nameOf returns the name of the schema that ref refers to or is a copy of, or "".
+func nameOf(ref *openapi3.SchemaRef) string {
+	if ref.Ref != "" {
+		return path.Base(ref.Ref)
+	}
+	name, _ := ref.Value.Extensions["x-go-type"].(string)
+	return name
+}
+
 // typeOf names the type of a schema in a few words.
 func typeOf(ref *openapi3.SchemaRef) string {
 	if ref == nil {
 		return "any"
 	}
-	if ref.Ref != "" {
-		return link(path.Base(ref.Ref))
+	if name := nameOf(ref); name != "" {
+		return link(name)
 	}
 	s := ref.Value
 	var choices []string
 	for _, value := range s.Enum {
 		choices = append(choices, code(fmt.Sprint(value)))
 	}
-	for _, other := range slices.Concat(s.OneOf, s.AnyOf, s.AllOf) { // allOf only wraps one reference
+	for _, other := range slices.Concat(s.OneOf, s.AnyOf) {
 		choices = append(choices, typeOf(other))
 	}
 	switch {
@@ -89,7 +98,7 @@ func fields(prefix string, s *openapi3.Schema) (all []field) {
 		if property.Value.Items != nil {
 			property, name = property.Value.Items, name+"[]"
 		}
-		if property.Ref == "" {
+		if nameOf(property) == "" {
 			all = append(all, fields(prefix+name+".", property.Value)...)
 		}
 	}
