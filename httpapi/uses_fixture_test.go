@@ -267,7 +267,7 @@ func (p usesPort) stream(target string) *usesStream {
 	p.t.Helper()
 	c := apitest.OpenConn(p.t, p.address)
 	resp, err := c.Do("GET", target, "", p.with(apitest.AcceptEvents).headers)
-	if err != nil || resp.Header.Get("Content-Type") != "text/event-stream; charset=utf-8" {
+	if err != nil || resp.Header.Get("Content-Type") != "text/event-stream" {
 		p.t.Fatalf("%s: %v, %v", target, resp, err)
 	}
 	return &usesStream{RawConn: c, t: p.t, lines: bufio.NewReader(resp.Body)}

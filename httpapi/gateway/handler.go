@@ -102,13 +102,19 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		}
 	}
-	timeout := g.config.Limits.WriteTimeout
+	timeout, longest := g.config.Limits.WriteTimeout, int(g.bodies.Memory.Limit()/2)
+	call := route.Of(r).Call != ""
 	if route.Of(r).Backup {
 		timeout *= route.BackupTimeouts
+	} else if call && !streams {
+		timeout, longest = timeout*wholeCallMiB, min(longest, wholeCallMiB<<20)
 	}
 	w = clientWriter{w, timeout}
-	if streams {
-		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share(), longest: int(g.bodies.Memory.Limit() / 2)}
+	if httpserver.AcceptsEventStream(r) {
+		w = reply.ASCIIEvents(w) // members up to 0.5.0 send UTF-8
+	}
+	if call {
+		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share(), longest: longest}
 		defer lines.close()
 		w = lines
 	}

@@ -7,8 +7,12 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 )
 
-// lineWriter sends each line of a response as one chunk, as a member does with the messages of a JSON
-// stream. Some clients parse a chunk as a message (docs/internals/v3-contract.md §10).
+// wholeCallMiB bounds the response to a call that is passed on as one chunk. A chunk is written under one
+// deadline, so such a response gets a write timeout for each MiB of this bound.
+const wholeCallMiB = 4
+
+// lineWriter sends each line of a response as one chunk, as a member does with the messages of etcd's
+// JSON. Some clients parse a chunk as a message (docs/internals/v3-contract.md §10).
 type lineWriter struct {
 	http.ResponseWriter
 	line  []byte // the start of the next one

@@ -70,12 +70,8 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	keyParticipant(p.Out)
 }
 
-// modifyResponse removes the response headers that the gateway has already set itself, and adds the charset
-// that reply.StartEventStream leaves out.
+// modifyResponse removes the response headers that the gateway has already set itself.
 func (g *Gateway) modifyResponse(resp *http.Response) error {
-	if isEventStream(resp) {
-		resp.Header.Set("Content-Type", reply.EventStreamUTF8)
-	}
 	if resp.Request.Header[httpserver.HeaderRequestID] != nil {
 		delete(resp.Header, httpserver.HeaderRequestID)
 	}

@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -44,15 +46,18 @@ func TestEventStreamWithoutMembers(t *testing.T) {
 	}
 }
 
-func TestEventStreamGetsItsCharset(t *testing.T) {
-	member := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { httpserver.StartEventStream(w) })
+// A member sends the response to a call of etcd's JSON as one chunk, and some clients read no second chunk.
+func TestCallStaysOneChunk(t *testing.T) {
+	text := strings.Repeat("v", 200_000)
+	member := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) })
 	_, base := startGateway(t, Config{}, member.URL)
-	resp, err := http.DefaultClient.Do(newRequest(t, "GET", base+"/v2/topics/t/messages", ""))
+	c, err := net.Dial("tcp", strings.TrimPrefix(base, "http://"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer resp.Body.Close()
-	if got := resp.Header.Get("Content-Type"); got != "text/event-stream; charset=utf-8" {
-		t.Errorf("Content-Type: %s", got)
+	defer c.Close()
+	fmt.Fprint(c, "POST /v3/kv/range HTTP/1.1\r\nHost: witan\r\nConnection: close\r\n\r\n")
+	if got, err := io.ReadAll(c); err != nil || !strings.Contains(string(got), fmt.Sprintf("\r\n%x\r\n%s\r\n", len(text), text)) {
+		t.Errorf("got %.300q, %v", got, err)
 	}
 }

@@ -47,7 +47,8 @@ func (c *call) startStream(index uint64) *stream {
 	c.beginWait()
 	c.setIndex(index)
 	c.w.Header().Set("X-Accel-Buffering", "no") // nginx passes events on at once
-	reply.StartEventStream(c.w, c.r)
+	httpserver.StartEventStream(c.w)
+	c.w = reply.ASCIIEvents(c.w)
 	st := &stream{call: c, client: http.NewResponseController(c.w)}
 	st.write([]byte(httpserver.EventStreamRetry + "id: " + coord.ID(index) + "\n\n"))
 	return st

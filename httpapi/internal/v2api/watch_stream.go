@@ -35,7 +35,7 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	defer sub.close()
 	if req.Stream || p.read.timeout == 0 {
 		st := stream{server: s, w: w, sub: sub, options: p.read}
-		st.serve(r)
+		st.serve()
 	} else if err := s.awaitEvent(w, r, sub, p.read.base64); err != nil {
 		s.writeError(w, r, err)
 	}
@@ -66,8 +66,8 @@ func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscri
 func (s *Server) rejectEventStream(w http.ResponseWriter, r *http.Request, err error) {
 	switch e := s.config.Failures.V2(r, err); {
 	case e.Code == apierror.V2EventIndexCleared:
-		reply.StartEventStream(w, r)
-		reply.Body(w, append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
+		httpserver.StartEventStream(w)
+		reply.Body(reply.ASCIIEvents(w), append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
 	case e.Status >= http.StatusInternalServerError:
 		httpserver.RetryEventStream(w, e.Cause)
 	default:
@@ -85,9 +85,9 @@ type stream struct {
 }
 
 // serve returns when the watch ends, the timeout is over or the client is gone.
-func (st *stream) serve(r *http.Request) {
+func (st *stream) serve() {
 	defer st.setDeadline() // for the end of the body
-	st.start(r)
+	st.start()
 	for st.err == nil {
 		e, err := st.next()
 		switch {
@@ -109,7 +109,7 @@ func (st *stream) serve(r *http.Request) {
 	}
 }
 
-func (st *stream) start(r *http.Request) {
+func (st *stream) start() {
 	startResponse(st.w.Header(), st.sub.result, -1)
 	st.w.Header()["X-Accel-Buffering"] = noBuffering
 	if !st.options.eventStream {
@@ -117,7 +117,8 @@ func (st *stream) start(r *http.Request) {
 		return
 	}
 	st.options.heartbeat = cmp.Or(st.options.heartbeat, eventStreamHeartbeat)
-	reply.StartEventStream(st.w, r)
+	httpserver.StartEventStream(st.w)
+	st.w = reply.ASCIIEvents(st.w)
 	st.sendPosition(httpserver.EventStreamRetry)
 }
 
