@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -12,6 +14,9 @@ import (
 // TestMain lets this test binary stand in for the command: anything that runs
 // "witan" in these tests runs main, coverage and race detector included.
 func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "etcd" { // in the list below, it would hide the real etcd
+		main()
+	}
 	testscript.Main(m, map[string]func(){"witan": main, "etcdutl": main, "stubborn": stubborn})
 }
 
