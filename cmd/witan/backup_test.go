@@ -141,7 +141,7 @@ func TestScheduledBackups(t *testing.T) {
 		{[]string{file, "--identity"}, exitUsage, "needs an argument"},
 	} {
 		var out strings.Builder
-		if status := runVerify(t.Context(), tt.args, &out, &out); status != tt.status || !strings.Contains(out.String(), tt.want) {
+		if status := run(t.Context(), append([]string{"verify"}, tt.args...), nil, &out, &out); status != tt.status || !strings.Contains(out.String(), tt.want) {
 			t.Errorf("%q: status %d, %s", tt.args, status, &out)
 		}
 	}

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -31,33 +29,12 @@ func TestHealthCommand(t *testing.T) {
 		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, `… is unhealthy: /x/readyz answers 404 Not Found: "404 page not found"`},
 		{"--endpoints localhost:2379", "", exitUsage, "witan: --endpoints: … is not a URL; …\n…"},
 		{ready, "", exitUsage, "witan: … is not a flag; …\n…"},
-		{"--ca-file health.go", "", exitFailed, "witan: --ca-file: health.go has no certificate: the file is neither PEM nor DER"},
+		{"--ca-file main.go", "", exitFailed, "witan: --ca-file: main.go has no certificate: the file is neither PEM nor DER"},
 	} {
 		var out strings.Builder
 		status := run(t.Context(), strings.Fields("health "+tt.args), strings.Fields(tt.env), &out, &out)
 		if status != tt.status || !matchesLines(tt.want, strings.TrimSpace(out.String())) {
 			t.Errorf("%s witan health %s: status %d\n%swant status %d\n%s", tt.env, tt.args, status, &out, tt.status, tt.want)
-		}
-	}
-}
-
-func TestHealthFindsTheMember(t *testing.T) {
-	t.Parallel()
-	const secure, shell = "#WITAN_ADDRESS=no\r\nWITAN_ADDRESS=\"service\"\r\n", "WITANCTL_ENDPOINTS=https://shell:1"
-	for _, tt := range []struct{ file, env, want string }{
-		{secure, shell, "https://service:2379"},
-		{secure, "ETCD_LISTEN_CLIENT_URLS=http://own:1", "http://own:1"},
-		{secure + "WITAN_ADDRESS=", "", "http://localhost:2379"},
-		{"ETCD_LISTEN_CLIENT_URLS=http://plain:1", shell, "https://shell:1"},
-		{"", "WITANCTL_ENDPOINTS=http://plain:1", "http://localhost:2379"},
-	} {
-		file := filepath.Join(t.TempDir(), "witan.conf")
-		if err := os.WriteFile(file, []byte(tt.file), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var o healthOptions
-		if err := o.complete(strings.Fields(tt.env), []string{file}); err != nil || o.endpoints.String() != tt.want {
-			t.Errorf("%+v: %s, %v", tt, o.endpoints, err)
 		}
 	}
 }

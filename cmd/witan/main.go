@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/recovery"
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 	"github.com/witan-kv/witan/internal/buildinfo"
@@ -29,7 +30,7 @@ func main() {
 	var status int
 	if filepath.Base(os.Args[0]) == "etcdutl" {
 		cobra.EnablePrefixMatching = true // etcdutl takes "snap stat"
-		status = runEtcdutl(ctx, "etcdutl", os.Args[1:], os.Stdout, os.Stderr)
+		status = recovery.Etcdutl(ctx, "etcdutl", version, os.Args[1:], os.Stdout, os.Stderr)
 	} else {
 		status = run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
+// The released exit statuses.
+const exitOK, exitFailed, exitUsage = 0, 1, 2
+
 // TestMain lets this test binary stand in for the command: anything that runs
 // "witan" in these tests runs main, coverage and race detector included.
 func TestMain(m *testing.M) {

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/rs/zerolog"
-
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
@@ -19,7 +17,6 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/etcdversion"
-	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
@@ -144,7 +141,7 @@ func (m *member) serveNode(starting *startingMetrics) {
 
 // nodeSettings returns the settings of a node that reports its start to m.server.
 func (m *member) nodeSettings(memory memlimit.Limit) cluster.Config {
-	settings := m.seam.cluster(nodeConfig(m.cfg, memory, m.log))
+	settings := m.seam.cluster(m.cfg.Node(version, memory.Bytes, m.log))
 	if m.cfg.ClusterKey != "" {
 		joinByKey(&settings, m.cfg)
 	}
@@ -307,44 +304,5 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 
 		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
-	}
-}
-
-// nodeConfig returns the settings of the node.
-func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) cluster.Config {
-	var maxLearners *int
-	if c.MaxLearners >= 0 {
-		maxLearners = &c.MaxLearners
-	}
-	return cluster.Config{
-		Name:                c.Name,
-		DataDir:             c.DataDir,
-		Token:               c.Token,
-		InitialCluster:      c.Peers,
-		ListenPeerURLs:      c.ListenPeer,
-		AdvertisePeerURLs:   c.AdvertisePeer,
-		AdvertiseClientURLs: c.AdvertiseClient,
-		Groups:              c.Groups,
-		EventHistory:        c.EventHistory,
-		Retention:           c.V3.Retention,
-		QuotaBytes:          int64(max(c.V3.QuotaBytes, 0)),
-		MaxRequestBytes:     c.GRPC.RequestLimit(),
-		MaxTxnOps:           c.V3.MaxTxnOps,
-		MemoryLimit:         memory.Bytes,
-		SnapshotCount:       c.SnapshotCount,
-		Heartbeat:           milliseconds(c.Heartbeat),
-		ElectionTimeout:     milliseconds(c.Election),
-		LeaderPriority:      leadrank.Priority(c.LeaderPriority),
-		Join:                cluster.JoinMode(c.ClusterState),
-		ReplaceLostSelf:     c.ReplaceLostSelf,
-		StrictReconfig:      c.StrictReconfig,
-		MaxLearners:         maxLearners,
-		ForceNewCluster:     c.ForceNewCluster,
-		MaxClusterVersion:   c.MaxClusterVersion,
-		Logger:              log,
-		Version:             c.EtcdVersion,
-		ProgramVersion:      version,
-
-		CorruptCheckInterval: c.CorruptCheck.Interval, SkipInitialCorruptCheck: c.CorruptCheck.SkipStart,
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/poll"
@@ -106,7 +107,7 @@ func testConfig(t *testing.T) config.Config {
 }
 
 func testService(t *testing.T, c config.Config) *service {
-	return &service{cfg: &c, log: newLogger(simtest.LogWriter(t), "warn"), observer: observe.New(observe.Config{})}
+	return &service{cfg: &c, log: command.NewLogger(simtest.LogWriter(t), "warn"), observer: observe.New(observe.Config{})}
 }
 
 // TestReadyLines checks the log lines that other projects' test suites wait for (docs/internals/v2-contract.md §5.9).

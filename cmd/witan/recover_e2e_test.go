@@ -66,7 +66,7 @@ func TestE2ERecover(t *testing.T) {
 	before := checksumOfDir(t, a)
 	wantSubcommand(t, append([]string{"recover"}, dirs...), exitOK, "No recovery is needed")
 	wantSubcommand(t, []string{"recover", b, a, t.TempDir()}, exitOK, `have: 1, first of ["/k/late"]`, "cannot be used", "--apply "+a)
-	wantSubcommand(t, []string{"recover", a, "--apply"}, exitUsage, "--apply DIR")
+	wantSubcommand(t, []string{"recover", a, b, "--apply"}, exitUsage, "--apply DIR")
 	if checksumOfDir(t, a) != before {
 		t.Error("a dry run has changed the directory")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
@@ -48,7 +49,7 @@ func (s *service) openTLS(memory memlimit.Limit) (err error) {
 	clients.MaxHandshakes = int(min(memory.Bytes/memoryPerHandshake, maxHandshakes))
 
 	if s.cfg.ClusterKey != "" { // its errors belong to neither side
-		if _, err := readClusterKey(s.cfg.ClusterKey); err != nil {
+		if _, err := config.ReadClusterKey(s.cfg.ClusterKey); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/poll"
@@ -148,7 +149,7 @@ func TestOpenPeerPortWarning(t *testing.T) {
 			t.Fatal(err)
 		}
 		var log strings.Builder
-		s := service{cfg: &c, log: newLogger(&log, "warn")}
+		s := service{cfg: &c, log: command.NewLogger(&log, "warn")}
 		if s.warnOfUnprotectedPeerPort(); strings.Contains(log.String(), "NOT PROTECTED") != warns {
 			t.Errorf("%s: the log is %q", args, log.String())
 		}

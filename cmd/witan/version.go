@@ -2,33 +2,27 @@ package main
 
 import (
 	"cmp"
-	"errors"
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
 	"runtime"
 
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
-const versionHelp = `witan version prints the release and the commit of this program.
-witan --version prints them in etcd's format, for scripts that were written for etcd.
-
-usage: witan version
-`
-
-// runVersion is `witan version`.
-func runVersion(args []string, stdout, stderr io.Writer) int {
-	switch {
-	case len(args) == 0:
-		fmt.Fprintf(stdout, "witan %s (commit %s, %s, %s/%s)\n", version, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	case isHelpFlag(args[0]):
-		fmt.Fprint(stdout, versionHelp)
-	default:
-		return reportError(stderr, &config.UsageError{Err: errors.New("version takes no arguments")})
+// versionCommand is `witan version`.
+func versionCommand() command.Command {
+	return command.Command{
+		Name:    "version",
+		Summary: "print the release and the commit",
+		Text:    `The flag --version prints them in etcd's format.`,
+		Define: command.NoFlags(func(_ context.Context, call *command.Call) error {
+			fmt.Fprintf(call.Stdout, "witan %s (commit %s, %s, %s/%s)\n", version, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			return nil
+		}),
 	}
-	return exitOK
 }
 
 // writeVersion prints the same lines as etcd, because harnesses parse the first one, and then

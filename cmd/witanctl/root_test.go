@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
+	"github.com/witan-kv/witan/internal/spelling"
 )
 
 const cliPage = "../../docs/cli.md"
@@ -47,6 +49,25 @@ func TestSuggestions(t *testing.T) {
 		app.Run(t.Context(), newRoot(app), strings.Fields(typed))
 		if !strings.Contains(stderr.String(), "try 'witanctl "+want+"'") {
 			t.Errorf("%s: %s", typed, &stderr)
+		}
+	}
+}
+
+func TestProgramsNameEachOther(t *testing.T) {
+	var names []string
+	for _, cmd := range newRoot(&cli.App{}).Commands() {
+		if !cmd.Hidden {
+			names = append(names, cmd.Name())
+		}
+	}
+	if !slices.Equal(names, spelling.ClientCommands) {
+		t.Errorf("spelling.ClientCommands should be %s", names)
+	}
+	for _, args := range [][]string{{"verify", "f"}, {"init", "--address", "a"}} {
+		var stderr strings.Builder
+		app := &cli.App{Stdout: io.Discard, Stderr: &stderr}
+		if app.Run(t.Context(), newRoot(app), args); !strings.Contains(stderr.String(), "'witan "+args[0]+"'") {
+			t.Errorf("%s: %s", args, &stderr)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func Format(t time.Time, zone *time.Location) string {
 // A time in the future is not: the caller knows what is available, and can say so.
 func Parse(text string, now time.Time, zone *time.Location) (time.Time, error) {
 	text = strings.TrimSpace(text)
-	if age, ok := parseAge(text); ok || strings.EqualFold(text, "now") {
+	if age, ok := parseAge(text); ok {
 		return now.Add(-age).Truncate(time.Millisecond).In(zone), nil
 	}
 	if unixPattern.MatchString(text) {
@@ -96,8 +96,11 @@ func IsAge(text string) bool {
 	return ok
 }
 
-// parseAge reads a sum of numbers with units.
+// parseAge reads a sum of numbers with units, or the word now.
 func parseAge(text string) (age time.Duration, ok bool) {
+	if strings.EqualFold(text, "now") {
+		return 0, true
+	}
 	text = strings.TrimPrefix(strings.TrimSuffix(text, " ago"), "-")
 	var sum float64
 	for {

@@ -1,21 +1,10 @@
-package main
+package command
 
 import (
-	"errors"
+	"context"
 	"fmt"
-	"io"
-	"regexp"
 	"strings"
-
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
-
-const completionHelp = `witan completion prints a script with which a shell completes commands and flags.
-
-usage: witan completion bash|zsh|fish
-
-To try it in bash: source <(witan completion bash)
-`
 
 // shellScripts has a completion script for each shell. Both fields are format strings: branch takes
 // a subcommand and its flags; script takes all branches and the words to offer without a
@@ -56,38 +45,27 @@ complete -c witan -f -a '(__witan_words)' -n 'test (count (commandline -opc)) = 
 `, "    case %s; string split -- ' ' '%s'\n"},
 }
 
-// runCompletion is `witan completion`.
-func runCompletion(args []string, stdout, stderr io.Writer) int {
-	name := strings.Join(args, " ")
-	if isHelpFlag(name) {
-		fmt.Fprint(stdout, completionHelp)
-		return exitOK
+// Completion is `witan completion`.
+func Completion() Command {
+	return Command{
+		Name:        "completion",
+		Summary:     "print a script for tab completion",
+		Usage:       []string{"bash|zsh|fish"},
+		Text:        `To try it in bash: source <(witan completion bash)`,
+		MaxOperands: 1,
+		Define:      NoFlags(writeCompletion),
 	}
-	shell, ok := shellScripts[name]
-	if !ok {
-		return reportError(stderr, &config.UsageError{Err: errors.New("completion needs the name of a shell: bash, zsh or fish")})
-	}
-	var help, branches strings.Builder
-	writeHelp(&help)
-	settings := flagsOfHelp(help.String())
-	var commands []string
-	for _, s := range subcommands() {
-		commands = append(commands, s.name)
-		common := []string{"--help"}
-		if s.settings {
-			common = settings
-		}
-		fmt.Fprintf(&branches, shell.branch, s.name, strings.Join(append(flagsOfHelp(s.help), common...), " "))
-	}
-	fmt.Fprintf(stdout, shell.script, &branches, strings.Join(append(commands, settings...), " "))
-	return exitOK
 }
 
-// flagsOfHelp returns the flags that a help text lists.
-func flagsOfHelp(help string) []string {
-	var flags []string
-	for _, match := range regexp.MustCompile(`(?m)^  (--[a-z0-9-]+)`).FindAllStringSubmatch(help, -1) {
-		flags = append(flags, match[1])
+func writeCompletion(_ context.Context, call *Call) error {
+	shell, ok := shellScripts[strings.Join(call.Operands, "")]
+	if !ok {
+		return Usagef("completion needs the name of a shell: bash, zsh or fish")
 	}
-	return flags
+	var branches strings.Builder
+	for _, c := range call.Commands {
+		fmt.Fprintf(&branches, shell.branch, c.Name, strings.Join(c.flagWords(), " "))
+	}
+	fmt.Fprintf(call.Stdout, shell.script, &branches, strings.Join(append(call.Names(), settingWords()...), " "))
+	return nil
 }

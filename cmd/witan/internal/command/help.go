@@ -1,16 +1,55 @@
-package main
+package command
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
-const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
+// Help is `witan help`.
+func Help() Command {
+	return Command{
+		Name:        "help",
+		Summary:     "describe a command",
+		Usage:       []string{"[COMMAND]"},
+		Text:        `Without COMMAND, it lists all commands and settings.`,
+		MaxOperands: 1,
+		Define: NoFlags(func(_ context.Context, call *Call) error {
+			if len(call.Operands) == 0 {
+				call.WriteHelp()
+				return nil
+			}
+			c := call.Find(call.Operands[0])
+			if c == nil {
+				return call.unknown(call.Operands[0])
+			}
+			c.WriteHelp(call.Stdout)
+			return nil
+		}),
+	}
+}
 
-// writeHelp prints --help.
-func writeHelp(w io.Writer) {
+// WriteHelp prints the --help of a command.
+func (c *Command) WriteHelp(w io.Writer) {
+	fmt.Fprintf(w, "witan %s: %s\n\nusage: %s\n\n%s\n", c.Name, c.Summary, strings.Join(c.forms(), "\n       "), strings.TrimSpace(c.Text+"\n\n"+c.Terms))
+	flags, width := c.flags(), 0
+	for _, f := range flags {
+		width = max(width, len(f.Name))
+	}
+	if len(flags) > 0 {
+		fmt.Fprintln(w)
+	}
+	for _, f := range flags {
+		fmt.Fprintf(w, "  --%-*s  %s\n", width, f.Name, f.Help)
+	}
+}
+
+// WriteHelp prints the --help of the program.
+func (p *Program) WriteHelp() {
+	w := p.Stdout
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 and v3 APIs.
 
 Examples:
@@ -30,27 +69,19 @@ The flags that most people need:
 To read and write keys, use witanctl.
 
 usage: witan [--name=value …]
-       witan init --address HOST                     create a cluster with TLS and users
-       witan cert NAME --cluster-key FILE            a certificate for a user or a gateway
-       witan rotate-key --cluster-key FILE           replace the cluster key
-       witan health [--endpoints URL,URL]            ask whether members are ready
-       witan completion bash|zsh|fish                print a completion script
-       witan version                                 print the version
-       witan man                                     print the manual page
-       witan restore FILE [--name=value …]           a member's data of a backup
-       witan replay --from PATH --at TIME --to FILE  a backup of any moment in an archive
-       witan changes --from PATH [PREFIX]            list the changes in an archive
-       witan snapshot restore|status FILE            the commands of etcdutl
-       witan recover [--apply] DIR...                go on after a quorum is lost for good
-       witan export --from PATH --to FILE            a snapshot that etcd restores
-       witan verify PATH                             check a backup, archive or data directory
+       witan COMMAND [ARGUMENT …]
 
-Flags may have one dash or two. Each can also be set as WITAN_NAME or ETCD_NAME
-(capitals, "_" for "-"), or in the YAML file that --config-file names. A flag
-wins over WITAN_NAME, that over ETCD_NAME, that over the file: unlike etcd, a
-file adds to the other settings and does not replace them. --print-config shows
-what came of it. Other flags of etcd are accepted; the log says which have no
-effect.
+Commands:
+`)
+	for _, c := range p.Commands {
+		fmt.Fprintf(w, "  %-11s %s\n", c.Name, c.Summary)
+	}
+	fmt.Fprint(w, `
+Flags may have one dash or two. Each setting can also be given as WITAN_NAME
+(capitals, "_" for "-"), or in the YAML file that --config-file names. Settings
+that etcd has also take ETCD_NAME. The first of these wins: a flag, WITAN_NAME,
+ETCD_NAME, the file. --print-config shows the result. Other flags of etcd are
+accepted; the log says which have no effect.
 `)
 	section := ""
 	for _, f := range config.FlagDocs() {

@@ -1,4 +1,4 @@
-package main
+package command
 
 import (
 	"io"
@@ -11,9 +11,9 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 )
 
-// newLogger returns the logger of the process. It writes plain lines to a terminal and JSON lines
+// NewLogger returns the logger of the process. It writes plain lines to a terminal and JSON lines
 // elsewhere, with a priority prefix for the journal. level must be a valid --log-level.
-func newLogger(w io.Writer, level string) zerolog.Logger {
+func NewLogger(w io.Writer, level string) zerolog.Logger {
 	if f, ok := w.(*os.File); ok && isatty.IsTerminal(f.Fd()) {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "2006-01-02 15:04:05.000"}
 	} else if systemd.IsJournal(w) {

@@ -1,4 +1,4 @@
-package main
+package command
 
 import (
 	"errors"
@@ -35,12 +35,12 @@ func TestJournal(t *testing.T) {
 		{journal, `^<7>{.*d.*}\n<6>{.*i.*}\n<4>{.*w.*}\n<3>{.*e.*}\n<3>witan: one\n<3>witan: two\n$`},
 		{other, `^{.*d.*}\n{.*i.*}\n{.*w.*}\n{.*e.*}\nwitan: one\nwitan: two\n$`},
 	} {
-		log := newLogger(tt.f, "debug")
+		log := NewLogger(tt.f, "debug")
 		log.Debug().Msg("d")
 		log.Info().Msg("i")
 		log.Warn().Msg("w")
 		log.Error().Msg("e")
-		reportError(tt.f, errors.Join(errors.New("one"), errors.New("two")))
+		Report(tt.f, errors.Join(errors.New("one"), errors.New("two")))
 		got, err := os.ReadFile(tt.f.Name())
 		if err != nil {
 			t.Fatal(err)

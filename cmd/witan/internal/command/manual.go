@@ -1,44 +1,14 @@
-package main
+package command
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
-
-const manHelp = `witan man prints the manual page witan(1).
-
-usage: witan man | man -l -
-`
-
-// subcommand describes `witan NAME` for the manual page and shell completion.
-type subcommand struct {
-	name     string
-	help     string // output of --help; each flag begins an indented line
-	settings bool   // it also takes the flags of a member
-}
-
-func subcommands() []subcommand {
-	return []subcommand{
-		{name: "init", help: initHelp, settings: true},
-		{name: "cert", help: certHelp},
-		{name: "rotate-key", help: rotateKeyHelp},
-		{name: "health", help: healthHelp},
-		{name: "restore", help: restoreHelp, settings: true},
-		{name: "replay", help: replayHelp},
-		{name: "changes", help: changesHelp},
-		{name: "export", help: exportHelp},
-		{name: "snapshot", help: snapshotHelp},
-		{name: "recover", help: recoverHelp},
-		{name: "verify", help: verifyHelp},
-		{name: "completion", help: completionHelp},
-		{name: "version", help: versionHelp},
-		{name: "man", help: manHelp},
-	}
-}
 
 const manualHead = `.TH WITAN 1 "" "witan %s" "Witan Manual"
 .nh
@@ -76,26 +46,25 @@ The data of witan.service.
 .I /usr/share/doc/witan/operations.md
 `
 
-// runMan is `witan man`.
-func runMan(args []string, stdout, stderr io.Writer) int {
-	switch {
-	case len(args) == 0:
-		writeManual(stdout)
-	case isHelpFlag(args[0]):
-		fmt.Fprint(stdout, manHelp)
-	default:
-		return reportError(stderr, &config.UsageError{Err: errors.New("man takes no arguments")})
+// Man is `witan man`.
+func Man() Command {
+	return Command{
+		Name:    "man",
+		Summary: "print the manual page",
+		Usage:   []string{"| man -l -"},
+		Text:    `The page has all commands and settings.`,
+		Define: NoFlags(func(_ context.Context, call *Call) error {
+			call.writeManual(call.Stdout)
+			return nil
+		}),
 	}
-	return exitOK
 }
 
-func isHelpFlag(arg string) bool { return arg == "-h" || arg == "-help" || arg == "--help" }
-
 // writeManual prints witan(1) in roff, from the same sources as --help.
-func writeManual(w io.Writer) {
+func (p *Program) writeManual(w io.Writer) {
 	// \& keeps a dot or an apostrophe at the start of a line from being read as a request.
 	escape := strings.NewReplacer(`\`, `\e`, "-", `\-`, "…", "...", "\n", "\n\\&").Replace
-	fmt.Fprintf(w, manualHead, version)
+	fmt.Fprintf(w, manualHead, p.Version)
 	section := ""
 	for _, f := range config.FlagDocs() {
 		if f.Section != section {
@@ -106,8 +75,29 @@ func writeManual(w io.Writer) {
 		fmt.Fprintf(w, ".TP\n.B %s\n\\&%s\n", escape(strings.Join(names, ", ")), escape(f.Help))
 	}
 	fmt.Fprintln(w, ".SH COMMANDS")
-	for _, s := range subcommands() {
-		fmt.Fprintf(w, ".SS %s\n.nf\n%s\n.fi\n", s.name, escape(strings.TrimSpace(s.help)))
+	for _, c := range p.Commands {
+		var help strings.Builder
+		c.WriteHelp(&help)
+		fmt.Fprintf(w, ".SS %s\n.nf\n%s\n.fi\n", c.Name, escape(strings.TrimSpace(help.String())))
 	}
 	fmt.Fprint(w, manualTail)
+}
+
+// Markdown returns the generated part of docs/commands.md. It leaves out --from, which the page explains once.
+func (p *Program) Markdown() string {
+	literal := regexp.MustCompile(`--[a-z-]+|\$[A-Z_]+|s3://\S*[^\s.,]`)
+	code := func(text string) string { return literal.ReplaceAllString(text, "`$0`") }
+	var b strings.Builder
+	for _, c := range p.Commands {
+		fmt.Fprintf(&b, "\n## witan %s\n\n%s.\n\n```\n%s\n```\n\n%s\n",
+			c.Name, strings.ToUpper(c.Summary[:1])+c.Summary[1:], strings.Join(c.forms(), "\n"), code(c.Text))
+		gap := "\n"
+		for _, f := range c.flags() {
+			if f.Name != "from" || !c.Source {
+				fmt.Fprintf(&b, "%s- `--%s`: %s\n", gap, f.Name, code(f.Help))
+				gap = ""
+			}
+		}
+	}
+	return b.String()
 }

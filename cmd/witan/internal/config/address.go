@@ -153,7 +153,7 @@ func checkHost(host string) error {
 	case err == nil && (addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != ""):
 		return fmt.Errorf("other machines cannot connect to %q; write the address by which they reach the machine", host)
 	case err != nil && (!hostName.MatchString(host) || numeric.MatchString(host)):
-		return fmt.Errorf("%q is not an IP address or a host name; write it like 10.0.0.1 or kv1.example.com, without a scheme or a port", maskPassword(host))
+		return fmt.Errorf("%q is not an IP address or a host name; write it like 10.0.0.1 or kv1.example.com, without a scheme or a port", MaskPassword(host))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (c *Config) addressErrors() (errs []error) {
 	errs = append(errs, c.CheckAddress())
 	for i, u := range c.JoinURLs() {
 		if host, _ := c.splitJoin(c.Join[i]); checkHost(host) != nil || checkURL(u, toConnect) != nil {
-			errs = append(errs, fmt.Errorf("--join: %q is not the address of a member; write HOST or HOST:PORT", maskPassword(c.Join[i])))
+			errs = append(errs, fmt.Errorf("--join: %q is not the address of a member; write HOST or HOST:PORT", MaskPassword(c.Join[i])))
 		}
 	}
 	for _, host := range c.TLSSAN {

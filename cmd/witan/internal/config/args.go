@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/spelling"
 )
 
 // fromFlag is the source of a flag that was set on the command line.
@@ -47,7 +49,7 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 		if !known {
 			bare := !hasValue && (i+1 == len(prepared) || strings.HasPrefix(prepared[i+1], "-"))
 			if spec, known = p.acceptIgnored(name, bare); !known {
-				return nil, warnings, &UsageError{fmt.Errorf("flag provided but not defined: -%s%s", name, didYouMean(nearest("--"+name, p.names("--"))))}
+				return nil, warnings, UnknownFlag(name, p.names("--"))
 			}
 		}
 		var more []string
@@ -55,7 +57,7 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 		case hasValue:
 			value, more = cleanValue("--"+name, spec, value)
 			prepared[i] = "--" + name + "=" + value
-		case !takesNoValue(p.set.Lookup(name)) && i+1 < len(prepared):
+		case !TakesNoValue(p.set.Lookup(name)) && i+1 < len(prepared):
 			i++
 			prepared[i], more = cleanValue("--"+name, spec, prepared[i])
 		}
@@ -73,4 +75,27 @@ func (p *parser) names(prefix string) []string {
 		}
 	}
 	return names
+}
+
+// UnknownFlag returns the error for a flag that does not exist. It suggests one of known, which have two dashes.
+func UnknownFlag(name string, known []string) error {
+	return &UsageError{fmt.Errorf("flag provided but not defined: -%s%s", name, didYouMean(spelling.Nearest("--"+name, known)))}
+}
+
+// LookupFlag returns the flag that Parse accepts under a name, or nil. bare says that no value follows,
+// which makes a boolean of an ignored flag whose type is unknown.
+func LookupFlag(name string, bare bool) *flag.Flag {
+	p := newParser(new(Config))
+	if _, known := p.lookup(name); !known {
+		p.acceptIgnored(name, bare)
+	}
+	return p.set.Lookup(name)
+}
+
+// didYouMean returns a suggestion to append to a message, or "" if name is empty.
+func didYouMean(name string) string {
+	if name == "" {
+		return ""
+	}
+	return "; did you mean " + name + "?"
 }

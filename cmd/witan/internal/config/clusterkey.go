@@ -3,7 +3,10 @@ package config
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
+
+	"github.com/witan-kv/witan/internal/clusterkey"
 )
 
 // CertUsers reports whether the common name of a client's certificate is a user. As in etcd, the CAs
@@ -48,4 +51,16 @@ func (c *Config) clusterKeyErrors() (errs []error) {
 		failIf(c.IsSet(f.name) && !hasHTTPS(f.urls), "--"+f.name+" ("+c.source(f.name)+") has no URL with TLS, which --cluster-key needs; write https, or leave the setting out")
 	}
 	return errs
+}
+
+// ReadClusterKey reads the file of --cluster-key.
+func ReadClusterKey(path string) (*clusterkey.Key, error) {
+	if path == "" {
+		return nil, errors.New("no cluster key given; set --cluster-key FILE")
+	}
+	key, err := clusterkey.Read(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return key, nil
 }

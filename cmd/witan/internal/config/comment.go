@@ -21,14 +21,14 @@ func cleanValue(what string, spec flagSpec, raw string) (value string, warnings 
 	}
 	value, comment := cutComment(cutCarriageReturn(raw, spec), spec.holdsPath())
 	if comment != "" {
-		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a comment and cut off; its value is %q", what, comment, maskPassword(value)))
+		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a comment and cut off; its value is %q", what, comment, MaskPassword(value)))
 	}
 	if bare, quoted := cutQuotes(value); quoted {
-		warnings = append(warnings, fmt.Sprintf("%s: the quotes around %s are taken off", what, maskPassword(value)))
+		warnings = append(warnings, fmt.Sprintf("%s: the quotes around %s are taken off", what, MaskPassword(value)))
 		value = bare
 	}
 	if strings.Contains(value, "#") {
-		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a comment begins there, remove it", what, maskPassword(value)))
+		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a comment begins there, remove it", what, MaskPassword(value)))
 	}
 	return value, warnings
 }

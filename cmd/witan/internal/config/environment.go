@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/spelling"
 )
 
 // applyEnvironment sets the flags that are not yet set from their variables. It warns of unknown
@@ -60,7 +62,7 @@ func (p *parser) nearestVariable(unknown string) string {
 			names = append(names, spec.name)
 		}
 	}
-	name := nearest(rest, names)
+	name := spelling.Nearest(rest, names)
 	for _, spec := range p.known {
 		if spec.name != name {
 			continue

@@ -149,7 +149,7 @@ func (f *configFile) warnIfOverridden(name, text, at string) {
 	won, lost := f.parser.set.Lookup(name).Value.String(), p.set.Lookup(name).Value.String()
 	if won != lost {
 		f.warnings = append(f.warnings, fmt.Sprintf("environment variable %s: %q wins over %q of %s; unset it if the file should decide",
-			by, maskPassword(won), maskPassword(lost), at))
+			by, MaskPassword(won), MaskPassword(lost), at))
 	}
 }
 

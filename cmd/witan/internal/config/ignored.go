@@ -65,7 +65,7 @@ func (p *parser) isTypo(name string) bool {
 		most = 2
 	}
 	return slices.ContainsFunc(p.known, func(spec flagSpec) bool {
-		return spec.section != "" && spelling.Distance(normalize(name), spec.name) <= most
+		return spec.section != "" && spelling.Distance(spelling.Normalize(name), spec.name) <= most
 	})
 }
 

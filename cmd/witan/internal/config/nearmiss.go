@@ -35,7 +35,7 @@ func (f *configFile) unknownKey(block string, key, value *yaml.Node, known []str
 		}
 		f.searchUnknownBlock(key, key, value)
 	}
-	f.warnf(key, "%s is called %q, so it has no effect%s", noSetting(block), key.Value, didYouMean(nearest(key.Value, known)))
+	f.warnf(key, "%s is called %q, so it has no effect%s", noSetting(block), key.Value, didYouMean(spelling.Nearest(key.Value, known)))
 }
 
 // searchUnknownBlock reports critical settings below an invented key, such as tls. It skips a block with an anchor,

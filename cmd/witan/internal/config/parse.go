@@ -18,6 +18,13 @@ type UsageError struct{ Err error }
 func (e *UsageError) Error() string { return e.Err.Error() }
 func (e *UsageError) Unwrap() error { return e.Err }
 
+// OperandError is a word among the settings that is neither a flag nor a flag's value.
+type OperandError string
+
+func (e OperandError) Error() string {
+	return fmt.Sprintf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", string(e))
+}
+
 // Parse reads the settings. The order of precedence is: flag, WITAN_* variable, ETCD_* variable,
 // configuration file, default. (etcd ignores all other sources when there is a file, which
 // surprises its users.) Parse checks only the syntax; see Validate.
@@ -35,7 +42,7 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 	case err != nil:
 		return c, warnings, err
 	case len(rest) > 0:
-		return c, warnings, fmt.Errorf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", maskPassword(rest[0]))
+		return c, warnings, OperandError(MaskPassword(rest[0]))
 	case c.Help:
 		return c, nil, nil
 	case c.Version:

@@ -47,8 +47,8 @@ func (c *Config) WriteYAML(w io.Writer) error {
 // urlPassword finds the password in a URL, such as that of --discovery-proxy.
 var urlPassword = regexp.MustCompile(`(^[^:/@]*|//[^:/@]*):[^/]*@`)
 
-// maskPassword prepares a value for output. It also hides a private key.
-func maskPassword(value string) string {
+// MaskPassword prepares a value for output. It also hides a private key.
+func MaskPassword(value string) string {
 	if agefile.HoldsPrivateKey(value) {
 		return "xxxxx"
 	}
@@ -65,7 +65,7 @@ func yamlValue(v flag.Value) (*yaml.Node, error) {
 		}
 	}
 	if text, ok := value.(string); ok {
-		value = maskPassword(text)
+		value = MaskPassword(text)
 	}
 	var node yaml.Node
 	return &node, node.Encode(value)

@@ -62,8 +62,8 @@ func describeType(v flag.Value) string {
 	return "a valid value"
 }
 
-// takesNoValue reports whether f is a boolean flag.
-func takesNoValue(f *flag.Flag) bool {
+// TakesNoValue reports whether f is a boolean flag.
+func TakesNoValue(f *flag.Flag) bool {
 	b, ok := f.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()
 }

@@ -1,4 +1,5 @@
-package main
+// Package health is the command that asks members or gateways whether they are ready.
+package health
 
 import (
 	"cmp"
@@ -16,42 +17,19 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
-
-const healthHelp = `witan health asks members or gateways whether they are ready to serve.
-
-usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
-
-  --endpoints                    URLs to ask (default the local member)
-  --address                      ask the member that has this --address
-  --cluster-key                  verify members with this cluster key
-  --live                         ask /livez instead of /readyz: only whether the process answers
-  --timeout                      limit for one request (default 3s)
-  --wait                         keep asking for this long, such as 1m (default ask once)
-  --ca-file                      CA certificates to verify https endpoints with
-  --cert-file                    client certificate
-  --key-file                     key of the client certificate
-
-It prints one line for each endpoint, and ends with status 1 unless all are healthy.
-Without --live, they must also belong to one cluster.
-The local member is found by the WITAN_* and ETCD_* variables and the configuration
-file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
-If that is https or unixs, the member's own certificate files or cluster key are used.
-Without such variables it asks the https member of /etc/witan/witan.conf or
-/etc/etcd/etcd.conf, or else the https URLs in WITANCTL_ENDPOINTS. For those URLs and for
---endpoints it also reads WITANCTL_CA_FILE, WITANCTL_CERT_FILE and WITANCTL_KEY_FILE.
-`
 
 const (
 	healthRetryPause = 200 * time.Millisecond
 	maxHealthBody    = 64 << 10
 )
 
-// healthOptions are the flags of `witan health`.
-type healthOptions struct {
+// options are the flags of `witan health`.
+type options struct {
 	endpoints                 config.List
 	live                      bool
 	timeout, wait             time.Duration
@@ -67,19 +45,49 @@ type healthOptions struct {
 	serverName  string           // expected in the certificate; "" = the endpoint's host
 }
 
-// runHealth is `witan health`.
-func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
-	o, err := parseHealthOptions(args, env)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, healthHelp)
-		return exitOK
+// Command is `witan health`.
+func Command() command.Command {
+	return command.Command{
+		Name:    "health",
+		Summary: "ask whether members or gateways are ready",
+		Usage:   []string{"[--endpoints URL,URL] [--wait DURATION]"},
+		Text: `It fails unless all endpoints are healthy and, without --live, belong to one cluster.
+
+Without --endpoints it asks this machine's member. It takes the URL and the TLS files from
+the member's variables, or from an https member in /etc/witan/witan.conf or /etc/etcd/etcd.conf.
+Failing that, it asks the https URLs of $WITANCTL_ENDPOINTS too, if their cluster has a member
+here. For those URLs and for --endpoints, it also reads witanctl's variables for TLS files.`,
+		Define: define,
 	}
-	if err != nil {
-		return reportError(stderr, err)
+}
+
+func define(flags *flag.FlagSet) command.Run {
+	o := &options{}
+	flags.Var(&o.endpoints, "endpoints", "the URLs to ask")
+	flags.BoolVar(&o.live, "live", false, "ask only whether the process responds")
+	flags.DurationVar(&o.timeout, "timeout", 3*time.Second, "limit for one request (default 3s)")
+	flags.DurationVar(&o.wait, "wait", 0, "keep asking for this long, such as 1m")
+	flags.StringVar(&o.caFile, "ca-file", "", "verify members with these CAs")
+	flags.StringVar(&o.certFile, "cert-file", "", "a client certificate")
+	flags.StringVar(&o.keyFile, "key-file", "", "the key of --cert-file")
+	flags.StringVar(&o.clusterKey, "cluster-key", "", "verify members with this cluster key")
+	flags.Func("address", "ask the member that has this --address", func(host string) error {
+		o.settings = []string{"--address", host}
+		return nil
+	})
+	return o.run
+}
+
+func (o *options) run(ctx context.Context, call *command.Call) error {
+	if err := o.validate(); err != nil {
+		return err
+	}
+	if err := o.complete(call.Env, serviceFiles); err != nil {
+		return err
 	}
 	client, err := o.client()
 	if err != nil {
-		return reportError(stderr, err)
+		return err
 	}
 	results := make([]error, len(o.endpoints))
 	var checks sync.WaitGroup
@@ -90,50 +98,28 @@ func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer
 	if !o.live {
 		o.compare(ctx, client, results)
 	}
-	status := exitOK
+	var status error
 	for i, err := range results {
 		if err != nil {
-			fmt.Fprintf(stdout, "%s is unhealthy: %v\n", o.endpoints[i], o.explain(err))
-			status = exitFailed
+			fmt.Fprintf(call.Stdout, "%s is unhealthy: %v\n", o.endpoints[i], o.explain(err))
+			status = command.StatusError(command.ExitFailed)
 		} else {
-			fmt.Fprintf(stdout, "%s is healthy\n", o.endpoints[i])
+			fmt.Fprintf(call.Stdout, "%s is healthy\n", o.endpoints[i])
 		}
 	}
 	return status
 }
 
-func parseHealthOptions(args, env []string) (*healthOptions, error) {
-	o := &healthOptions{}
-	s := flag.NewFlagSet("health", flag.ContinueOnError)
-	s.SetOutput(io.Discard) // reportError prints the error
-	s.Var(&o.endpoints, "endpoints", "")
-	s.BoolVar(&o.live, "live", false, "")
-	s.DurationVar(&o.timeout, "timeout", 3*time.Second, "")
-	s.DurationVar(&o.wait, "wait", 0, "")
-	s.StringVar(&o.caFile, "ca-file", "", "")
-	s.StringVar(&o.certFile, "cert-file", "", "")
-	s.StringVar(&o.keyFile, "key-file", "", "")
-	s.StringVar(&o.clusterKey, "cluster-key", "", "")
-	s.Func("address", "", func(host string) error {
-		o.settings = []string{"--address", host}
-		return nil
-	})
-	switch err := s.Parse(args); {
-	case errors.Is(err, flag.ErrHelp):
-		return nil, err
-	case err != nil:
-		return nil, &config.UsageError{Err: fmt.Errorf("%w; see witan health --help", err)}
-	case s.NArg() > 0:
-		return nil, &config.UsageError{Err: fmt.Errorf("%q is not a flag; write witan health --endpoints URL,URL", s.Arg(0))}
-	case o.timeout <= 0:
-		return nil, &config.UsageError{Err: errors.New("--timeout must be more than 0")}
+func (o *options) validate() error {
+	if o.timeout <= 0 {
+		return command.Usagef("--timeout must be more than 0")
 	}
 	for _, endpoint := range o.endpoints {
 		if u, err := url.Parse(endpoint); err != nil || !isEndpoint(u) {
-			return nil, &config.UsageError{Err: fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT or unix:///PATH", endpoint)}
+			return command.Usagef("--endpoints: %q is not a URL; write http://HOST:PORT or unix:///PATH", endpoint)
 		}
 	}
-	return o, o.complete(env, serviceFiles)
+	return nil
 }
 
 func isEndpoint(u *url.URL) bool {
@@ -144,7 +130,7 @@ func isEndpoint(u *url.URL) bool {
 }
 
 // check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
-func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint string) error {
+func (o *options) check(ctx context.Context, client *http.Client, endpoint string) error {
 	path := "/readyz?include=disk"
 	if o.live {
 		path = "/livez"
@@ -163,7 +149,7 @@ func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint
 }
 
 // compare fails the results of the healthy endpoints if they belong to several clusters. Only the operator knows which is meant.
-func (o *healthOptions) compare(ctx context.Context, client *http.Client, results []error) {
+func (o *options) compare(ctx context.Context, client *http.Client, results []error) {
 	var healthy []string
 	for i, err := range results {
 		if err == nil {

@@ -1,4 +1,4 @@
-package main
+package health
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ var serviceFiles = []string{"/etc/witan/witan.conf", "/etc/etcd/etcd.conf"}
 // complete takes the options that no flag has set from the settings of the local member, or else
 // from the variables of witanctl. A container's health check has the environment of its main
 // process, but an operator's shell does not have that of the service, which is read from files.
-func (o *healthOptions) complete(env, files []string) error {
+func (o *options) complete(env, files []string) error {
 	if len(o.endpoints) > 0 || o.settings != nil {
 		o.useClientVariables(env)
 	}

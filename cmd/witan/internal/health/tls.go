@@ -1,4 +1,4 @@
-package main
+package health
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 )
 
 // client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
-func (o *healthOptions) client() (_ *http.Client, err error) {
+func (o *options) client() (_ *http.Client, err error) {
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
 	if err := o.useClusterKey(); err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (o *healthOptions) client() (_ *http.Client, err error) {
 }
 
 // pool returns the CAs that verify the endpoints; nil means the system's.
-func (o *healthOptions) pool() (pool *x509.CertPool, err error) {
+func (o *options) pool() (pool *x509.CertPool, err error) {
 	switch {
 	case o.caFile != "":
 		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
@@ -61,11 +61,11 @@ func (o *healthOptions) pool() (pool *x509.CertPool, err error) {
 
 // useClusterKey trusts the CAs of the cluster key, if there is one. For members that require a
 // certificate, it signs one that names no user.
-func (o *healthOptions) useClusterKey() error {
+func (o *options) useClusterKey() error {
 	if err := clusterkey.CheckPath(o.clusterKey); err != nil || o.clusterKey == "" {
 		return err
 	}
-	key, err := readClusterKey(o.clusterKey)
+	key, err := config.ReadClusterKey(o.clusterKey)
 	if err != nil {
 		return err
 	}
@@ -76,14 +76,14 @@ func (o *healthOptions) useClusterKey() error {
 
 // useClientVariables adds the TLS files that witanctl would use. They may be meant for another
 // cluster, so they take away no trust, and a file that cannot be read is no error.
-func (o *healthOptions) useClientVariables(env []string) {
+func (o *options) useClientVariables(env []string) {
 	o.roots, _, _ = pemfile.Authorities(variable(env, "WITANCTL_CA_FILE"))
 	o.cert, _ = pemfile.KeyPair(variable(env, "WITANCTL_CERT_FILE"), variable(env, "WITANCTL_KEY_FILE"))
 	o.systemRoots = o.roots != nil
 }
 
 // explain adds the certificate to an error of TLS, and what to do if ours was rejected.
-func (o *healthOptions) explain(err error) error {
+func (o *options) explain(err error) error {
 	err = tlserror.AtClient(err, o.own)
 	if rejection, ok := errors.AsType[*tlserror.RefusedError](err); ok && rejection.Remote {
 		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", rejection)
@@ -94,7 +94,7 @@ func (o *healthOptions) explain(err error) error {
 // useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
 // expects a name taken from that member's certificate, which is rarely valid for the loopback
 // address.
-func (o *healthOptions) useLocalTLS(c *config.Config) (err error) {
+func (o *options) useLocalTLS(c *config.Config) (err error) {
 	if o.caFile == "" || c.TLS.Client.CertAuth { // otherwise the caller need not be able to read the key
 		o.clusterKey = cmp.Or(o.clusterKey, c.ClusterKey)
 	}

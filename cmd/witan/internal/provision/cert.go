@@ -1,6 +1,7 @@
-package main
+package provision
 
 import (
+	"context"
 	"crypto/x509"
 	"flag"
 	"fmt"
@@ -10,54 +11,55 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/clusterkey"
 	"github.com/witan-kv/witan/internal/shell"
 )
-
-const certHelp = `witan cert signs a certificate for a user or a gateway. It needs no running member.
-
-usage: witan cert USER --cluster-key FILE
-       witan cert NAME --cluster-key FILE --tls-san HOST,HOST
-
-  --cluster-key                  the cluster's key file
-  --tls-san                      sign for a gateway with these addresses and names; its certificate is no user
-  --days                         how long the certificate is valid (default 3650)
-
-It writes USER.crt and USER.key here, and ca.crt if that is missing. It overwrites nothing.
-A user's certificate replaces the password of a user that exists.
-`
 
 const (
 	maxCertDays   = 36500
 	maxCommonName = 64 // characters (RFC 5280, appendix A)
 )
 
-// runCert is `witan cert`.
-func runCert(args, env []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("cert", flag.ContinueOnError)
-	days := flags.Int("days", 3650, "")
+// Cert is `witan cert`.
+func Cert() command.Command {
+	return command.Command{
+		Name:    "cert",
+		Summary: "sign a certificate for a user or a gateway",
+		Usage:   []string{"NAME --cluster-key FILE [--tls-san HOST,HOST]"},
+		Text: `It writes NAME.crt and NAME.key here, and ca.crt if that is missing. It overwrites nothing,
+and needs no running member. The certificate replaces the password of the existing user NAME.`,
+		MinOperands: 1, MaxOperands: 1,
+		Settings:   command.FewSettings,
+		Define:     defineCert,
+		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "the cluster's key file"}},
+	}
+}
+
+func defineCert(flags *flag.FlagSet) command.Run {
+	days := flags.Int("days", 3650, "how long the certificate is valid (default 3650)")
 	var hosts config.List // not the member's setting, whose variable would turn a user into a gateway
-	flags.Func("tls-san", "", func(value string) error {
+	flags.Func("tls-san", "sign for a gateway with these addresses and names, and for no user", func(value string) error {
 		for host := range strings.SplitSeq(value, ",") { // an empty value is an error, not a user's certificate
 			hosts = append(hosts, strings.TrimSpace(host))
 		}
 		return nil
 	})
-	return keyCommand{flags: flags, help: certHelp, operands: 1, do: func(c *config.Config, names []string) error {
-		subject, err := certSubject(names[0], hosts)
+	return writing(func(_ context.Context, call *command.Call) error {
+		subject, err := certSubject(call.Operands[0], hosts)
 		if err != nil {
 			return err
 		}
 		if *days < 1 || *days > maxCertDays {
 			return fmt.Errorf("--days: %d is not between 1 and %d", *days, maxCertDays)
 		}
-		key, err := readClusterKey(c.ClusterKey)
+		key, err := config.ReadClusterKey(call.Config.ClusterKey)
 		if err != nil {
 			return err
 		}
-		return writeCert(key, names[0], subject, time.Duration(*days)*24*time.Hour, stdout)
-	}}.run(args, env, stdout, stderr)
+		return writeCert(key, call.Operands[0], subject, time.Duration(*days)*24*time.Hour, call.Stdout)
+	})
 }
 
 func certSubject(name string, hosts []string) (s clusterkey.Subject, err error) {

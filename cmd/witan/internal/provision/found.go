@@ -1,4 +1,4 @@
-package main
+package provision
 
 import (
 	"cmp"
@@ -13,18 +13,17 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 // foundCluster prepares the data directory of the first member of a new cluster, whose only user is root.
 // c must be validated. It overwrites nothing, and stores only a hash of the password.
-func foundCluster(c *config.Config, rootPassword string) error {
+func foundCluster(c *config.Config, version, rootPassword string) error {
 	hash, err := bcrypt.GenerateFromPassword([]byte(rootPassword), c.BcryptCost)
 	if err != nil {
 		return fmt.Errorf("root's password: %w", err)
 	}
-	node := nodeConfig(c, memlimit.Limit{}, zerolog.Nop())
+	node := c.Node(version, 0, zerolog.Nop())
 	return offline.Found(node.Offline(), string(hash))
 }
 

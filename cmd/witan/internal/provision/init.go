@@ -1,4 +1,4 @@
-package main
+package provision
 
 import (
 	"cmp"
@@ -14,26 +14,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/clusterkey"
 	"github.com/witan-kv/witan/internal/shell"
 )
-
-const initHelp = `witan init creates a cluster with TLS and users. Run it once, on the first machine.
-
-usage: witan init --address HOST [--name=value …]
-
-  --from                         directory with the files of an earlier init: use them, and write none
-  --key-only                     write the files and no data, for a restore or a cluster that exists
-  --join                         the other members, for root.env; with --from, init fails if a cluster runs there
-
-It takes the settings of the first member, such as --data-dir, and prepares its data.
-It writes three files, here or beside --cluster-key, and overwrites nothing:
-
-    cluster.key   for each member; whoever has it controls the cluster
-    ca.crt        for each client; not secret
-    root.env      the address and root's password, for a shell
-`
 
 // rootEnv is the file root.env. etcd's etcdctl reads only the ETCDCTL_ variables.
 const rootEnv = `# Makes witanctl and etcdctl act as root: . ./root.env
@@ -62,20 +47,37 @@ In the last two cases, give root the password of root.env once the members run:
   . %s; echo "$WITANCTL_PASSWORD" | witanctl --cluster-key %s user passwd root
 `
 
-// runInit is `witan init`.
-func runInit(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("init", flag.ContinueOnError)
-	from, keyOnly := flags.String("from", "", ""), flags.Bool("key-only", false, "")
-	return keyCommand{flags: flags, help: initHelp, do: func(c *config.Config, _ []string) error {
+// Init is `witan init`.
+func Init() command.Command {
+	return command.Command{
+		Name:    "init",
+		Summary: "create a cluster with TLS and users",
+		Usage:   []string{"--address HOST [SETTINGS]"},
+		Text: `Run it once, with the first member's settings, such as --data-dir. It prepares that
+member's data and writes three files, here or beside --cluster-key. It overwrites nothing.
+
+- cluster.key is for each member. Whoever has it controls the cluster.
+- ca.crt is for each client, and is not secret.
+- root.env has the address and root's password, for a shell.`,
+		Settings:   command.AllSettings,
+		Define:     defineInit,
+		OtherFlags: []command.Flag{{Name: "join", Help: "the other members, for root.env; with --from, init fails if a cluster runs there"}},
+	}
+}
+
+func defineInit(flags *flag.FlagSet) command.Run {
+	from := flags.String("from", "", "use the files of an earlier init in this directory, and write none")
+	keyOnly := flags.Bool("key-only", false, "write the files and no data, for a restore or a cluster that exists")
+	return writing(func(ctx context.Context, call *command.Call) error {
+		c, args := call.Config, call.ConfigArgs
 		if *keyOnly && *from != "" {
-			return &config.UsageError{Err: errors.New("--key-only writes the files that --from reads; give one of the two")}
+			return command.Usagef("--key-only writes the files that --from reads; give one of the two")
 		}
 		if c.ClusterKey == "" || *from != "" {
 			// Parse again, because other settings follow from this one.
-			settings, _, splitErr := config.SplitArgs(flags, args)
-			args = slices.Concat(settings, []string{"--cluster-key", filepath.Join(*from, keyFileName)})
-			withKey, _, err := config.Parse(args, env)
-			if err := cmp.Or(splitErr, err); err != nil {
+			args = slices.Concat(args, []string{"--cluster-key", filepath.Join(*from, keyFileName)})
+			withKey, _, err := config.Parse(args, call.Env)
+			if err != nil {
 				return err
 			}
 			c = &withKey
@@ -87,14 +89,14 @@ func runInit(ctx context.Context, args, env []string, stdout, stderr io.Writer) 
 			return err
 		}
 		if *from != "" {
-			return initFrom(ctx, c, filepath.Join(*from, rootEnvFileName))
+			return initFrom(ctx, c, call.Version, filepath.Join(*from, rootEnvFileName))
 		}
-		return initNew(c, args, *keyOnly, stdout)
-	}}.run(args, env, stdout, stderr)
+		return initNew(c, call.Version, args, *keyOnly, call.Stdout)
+	})
 }
 
 // initNew writes the files and, unless keyOnly, founds the cluster. args are the arguments that start the member.
-func initNew(c *config.Config, args []string, keyOnly bool, stdout io.Writer) error {
+func initNew(c *config.Config, version string, args []string, keyOnly bool, stdout io.Writer) error {
 	key, err := clusterkey.New()
 	if err != nil {
 		return err
@@ -120,7 +122,7 @@ func initNew(c *config.Config, args []string, keyOnly bool, stdout io.Writer) er
 		fmt.Fprintf(stdout, keyOnlyReport, shell.Quote(envPath), shell.Quote(c.ClusterKey))
 		return nil
 	}
-	if err := foundCluster(c, password); err != nil {
+	if err := foundCluster(c, version, password); err != nil {
 		return errors.Join(err, removeFiles(files))
 	}
 	words := make([]string, len(args))
@@ -134,8 +136,8 @@ func initNew(c *config.Config, args []string, keyOnly bool, stdout io.Writer) er
 }
 
 // initFrom founds the cluster with existing files, for a container from which no file can be copied.
-func initFrom(ctx context.Context, c *config.Config, envPath string) error {
-	if _, err := readClusterKey(c.ClusterKey); err != nil {
+func initFrom(ctx context.Context, c *config.Config, version, envPath string) error {
+	if _, err := config.ReadClusterKey(c.ClusterKey); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(envPath)
@@ -149,5 +151,5 @@ func initFrom(ctx context.Context, c *config.Config, envPath string) error {
 	if err := checkNoCluster(ctx, c); err != nil {
 		return err
 	}
-	return foundCluster(c, string(match[1]))
+	return foundCluster(c, version, string(match[1]))
 }

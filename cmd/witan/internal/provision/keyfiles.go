@@ -1,18 +1,18 @@
-package main
+// Package provision has the commands that write keys and certificates: init, cert and rotate-key.
+package provision
 
 import (
 	"cmp"
+	"context"
 	"encoding/pem"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
 
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/clusterkey"
 	"github.com/witan-kv/witan/internal/durable"
 )
@@ -94,46 +94,12 @@ func (file outputFile) replace() error {
 	return f.Commit(file.path)
 }
 
-// readClusterKey reads the file of --cluster-key.
-func readClusterKey(path string) (*clusterkey.Key, error) {
-	if path == "" {
-		return nil, errors.New("no cluster key given; set --cluster-key FILE")
+// writing guards a command against the flags with which a member only prints something.
+func writing(run command.Run) command.Run {
+	return func(ctx context.Context, call *command.Call) error {
+		if call.Config.Version || call.Config.PrintConfig {
+			return command.Usagef("this command takes neither --version nor --print-config")
+		}
+		return run(ctx, call)
 	}
-	key, err := clusterkey.Read(path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return key, nil
-}
-
-// keyCommand is a subcommand that takes --cluster-key from the same sources as a member.
-type keyCommand struct {
-	flags    *flag.FlagSet
-	help     string
-	operands int
-	do       func(c *config.Config, operands []string) error
-}
-
-func (k keyCommand) run(args, env []string, stdout, stderr io.Writer) int {
-	settings, operands, err := config.SplitArgs(k.flags, args)
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	c, warnings, err := config.Parse(settings, env)
-	printWarnings(stderr, warnings)
-	switch {
-	case err != nil:
-	case c.Help:
-		fmt.Fprint(stdout, k.help)
-	case c.Version || c.PrintConfig:
-		err = &config.UsageError{Err: fmt.Errorf("%s takes neither --version nor --print-config", k.flags.Name())}
-	case len(operands) != k.operands:
-		err = &config.UsageError{Err: fmt.Errorf("wrong number of arguments: %d instead of %d; see witan %s --help", len(operands), k.operands, k.flags.Name())}
-	default:
-		err = k.do(&c, operands)
-	}
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	return exitOK
 }

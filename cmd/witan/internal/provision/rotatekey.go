@@ -1,25 +1,16 @@
-package main
+package provision
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"io"
 	"path/filepath"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/shell"
 )
-
-const rotateKeyHelp = `witan rotate-key replaces the cluster key in two steps, while the cluster serves.
-
-usage: witan rotate-key --cluster-key FILE [--finish]
-
-  --cluster-key                  the key file, which is changed in place
-  --finish                       the second step: stop trusting the previous key
-
-Run each step on one machine only, and then copy the file to all members. The first step
-writes new-ca.crt beside the key, for the clients. The second step replaces ca.crt there.
-`
 
 const rotationBegun = `%s now has generation %d, and still trusts the previous key. Next:
 1. Copy it to every member. Do not run rotate-key there. No restart is needed.
@@ -34,17 +25,29 @@ Copy the key to every member; until then the previous key still works there.
 Check that no member is left: witanctl doctor
 `
 
-// runRotateKey is `witan rotate-key`.
-func runRotateKey(args, env []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("rotate-key", flag.ContinueOnError)
-	finish := flags.Bool("finish", false, "")
-	return keyCommand{flags: flags, help: rotateKeyHelp, do: func(c *config.Config, _ []string) error {
-		return rotateKey(c.ClusterKey, *finish, stdout)
-	}}.run(args, env, stdout, stderr)
+// RotateKey is `witan rotate-key`.
+func RotateKey() command.Command {
+	return command.Command{
+		Name:    "rotate-key",
+		Summary: "replace the cluster key in two steps, while the cluster serves",
+		Usage:   []string{"--cluster-key FILE [--finish]"},
+		Text: `Run each step on one machine only, and then copy the file to all members. The first step
+writes new-ca.crt beside the key, for the clients. The second step replaces ca.crt there.`,
+		Settings:   command.FewSettings,
+		Define:     defineRotateKey,
+		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "the key file, which is changed in place"}},
+	}
+}
+
+func defineRotateKey(flags *flag.FlagSet) command.Run {
+	finish := flags.Bool("finish", false, "the second step: stop trusting the previous key")
+	return writing(func(_ context.Context, call *command.Call) error {
+		return rotateKey(call.Config.ClusterKey, *finish, call.Stdout)
+	})
 }
 
 func rotateKey(path string, finish bool, stdout io.Writer) error {
-	key, err := readClusterKey(path)
+	key, err := config.ReadClusterKey(path)
 	if err != nil {
 		return err
 	}

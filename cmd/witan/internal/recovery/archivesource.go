@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
@@ -33,6 +33,14 @@ const (
 // rounded down, and the archive has the later time at which it was applied.
 const nearChange = time.Second
 
+// Parts of several help texts.
+const (
+	identityHelp = "decrypt with the private key in this file; may be repeated"
+	backupHelp   = "BACKUP is a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input.\n"
+	dirHelp      = "DIR is the data directory of a stopped member.\n"
+	archiveHelp  = "ARCHIVE is the --backup-dir or --backup-to of a member with --backup-continuous.\n"
+)
+
 // archiveSource has the flags that the commands on an archive share.
 type archiveSource struct {
 	from, founding string
@@ -41,14 +49,13 @@ type archiveSource struct {
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
-	set.StringVar(&a.from, "from", "", "")
-	set.StringVar(&a.founding, "founding", "", "")
-	set.Func("identity", "", appendTo(&a.identityFiles))
+	set.StringVar(&a.founding, "founding", "", "the history to take if witan verify lists several")
+	set.Func("identity", identityHelp, appendTo(&a.identityFiles))
 }
 
 // withRetries lets a command outlast a short outage of a bucket.
 func withRetries(ctx context.Context, stderr io.Writer) context.Context {
-	return s3.WithRetries(ctx, func(warning string) { printWarnings(stderr, []string{warning}) })
+	return s3.WithRetries(ctx, func(warning string) { command.Warn(stderr, warning) })
 }
 
 // read opens the archive and calls use. Replays keep their stores below the directory scratch.
@@ -62,10 +69,10 @@ func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writ
 	if err != nil {
 		return err
 	}
-	stores := offline.Config{DataDir: scratch, MemoryLimit: replayMemory, Logger: newLogger(stderr, "error")}
+	stores := offline.Config{DataDir: scratch, MemoryLimit: replayMemory, Logger: command.NewLogger(stderr, "error")}
 	r := archive.Reader{
 		Target: target, Load: stores.LoadBase, Identities: identities, Founding: a.founding, Zone: cmp.Or(a.zone, time.Local),
-		Warn: func(warning string) { printWarnings(stderr, []string{warning}) },
+		Warn: func(warning string) { command.Warn(stderr, warning) },
 	}
 	defer memlimit.Find(0).LimitHeapFrom(replayHeap)()
 	defer showProgress(stderr, r.Activity)()
@@ -106,7 +113,7 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 			r.LookAhead = nearChange
 		}
 		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
-			printWarnings(stderr, a.newerBackup(ctx, r.Target, &got))
+			command.Warn(stderr, a.newerBackup(ctx, r.Target, &got)...)
 		}
 		return err
 	})
@@ -154,8 +161,8 @@ func scratchDir() string {
 type momentFlags struct{ at, before string }
 
 func (m *momentFlags) addFlags(set *flag.FlagSet) {
-	set.StringVar(&m.at, "at", "", "")
-	set.StringVar(&m.before, "before", "", "")
+	set.StringVar(&m.at, "at", "", "latest, or a time such as "+moment.Forms)
+	set.StringVar(&m.before, "before", "", "in place of --at: just before a time that witan changes has printed")
 }
 
 func (m *momentFlags) given() bool { return m.at != "" || m.before != "" }
@@ -169,22 +176,15 @@ type askedMoment struct {
 func (m *momentFlags) parse(now time.Time) (askedMoment, error) {
 	switch {
 	case m.at != "" && m.before != "":
-		return askedMoment{}, &config.UsageError{Err: errors.New("give --at or --before, not both")}
+		return askedMoment{}, command.Usagef("give --at or --before, not both")
 	case m.before != "":
 		t, err := parseMoment("before", m.before, now)
-		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: isAge(m.before, now)}, err
+		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: moment.IsAge(m.before)}, err
 	case strings.EqualFold(m.at, "latest"):
 		return askedMoment{Time: archive.Latest.Local()}, nil
 	}
 	t, err := parseMoment("at", m.at, now)
-	return askedMoment{Time: t, age: isAge(m.at, now)}, err
-}
-
-// isAge reports whether text names another moment a second later.
-func isAge(text string, now time.Time) bool {
-	t, err := parseMoment("", text, now)
-	later, _ := parseMoment("", text, now.Add(time.Second))
-	return err == nil && !later.Equal(t)
+	return askedMoment{Time: t, age: moment.IsAge(m.at)}, err
 }
 
 func parseMoment(flagName, text string, now time.Time) (time.Time, error) {

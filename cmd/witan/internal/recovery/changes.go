@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"context"
@@ -9,33 +9,16 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/shell"
 )
-
-const changesHelp = `witan changes lists the changes of keys in the archive of a member with
---backup-continuous: time, API, index or revision, action, key, and v2's user.
-
-usage: witan changes --from ARCHIVE [--since TIME] [--until TIME] [PREFIX]
-
-  --from       the member's --backup-dir, or its s3://BUCKET/PREFIX[?endpoint=URL]
-  --since      a time such as ` + moment.Forms + ` (default: the archive's start)
-  --until      likewise (default: its end)
-  --values     also print the values that were written
-  --output     text, or json for an object on each line; also -o
-  --founding   which history to take if the archive has several; witan verify lists them
-  --identity   a file with the private key for an archive that is encrypted with age; may be repeated
-
-In v2 PREFIX is a key or directory, and the removal of a directory above it counts.
-In v3 it is the beginning of keys. For the state just before a change, give its
-time to witan replay --before. $TMPDIR or /var/tmp needs room for a member's data.
-`
 
 // changeTime is RFC 3339 with all digits, so that lines align and sort.
 const changeTime = "2006-01-02T15:04:05.000000000Z07:00"
@@ -47,39 +30,40 @@ type changesCommand struct {
 	values                       bool
 }
 
-// runChanges is `witan changes`.
-func runChanges(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+// Changes is `witan changes`.
+func Changes() command.Command {
+	return command.Command{
+		Name:    "changes",
+		Summary: "list the changes of keys in an archive",
+		Usage:   []string{"ARCHIVE [PREFIX] [--since TIME] [--until TIME]"},
+		Text: `Each line has the time, API, index or revision, action, key, and v2's user.
+In v2, PREFIX is a key or directory, and the removal of a directory above it counts.
+In v3, it is the beginning of keys. $TMPDIR or /var/tmp needs room for a member's data.`,
+		Terms:       archiveHelp,
+		Source:      true,
+		MaxOperands: 1,
+		Define:      defineChanges,
+	}
+}
+
+func defineChanges(flags *flag.FlagSet) command.Run {
 	var c changesCommand
-	flags := flag.NewFlagSet("changes", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
 	c.source.addFlags(flags)
-	flags.StringVar(&c.since, "since", "", "")
-	flags.StringVar(&c.until, "until", "", "")
-	flags.StringVar(&c.output, "output", "text", "")
+	flags.StringVar(&c.since, "since", "", "begin at a time such as "+moment.Forms)
+	flags.StringVar(&c.until, "until", "", "end at such a time")
+	flags.StringVar(&c.output, "output", "text", "text, or json for an object on each line; also -o")
 	flags.StringVar(&c.output, "o", "text", "")
-	flags.BoolVar(&c.values, "values", false, "")
-	err := flags.Parse(args)
-	if err == nil && flags.NArg() > 0 { // flags may follow the prefix
-		c.prefix = flags.Arg(0)
-		err = flags.Parse(flags.Args()[1:])
+	flags.BoolVar(&c.values, "values", false, "also print the values")
+	return func(ctx context.Context, call *command.Call) error {
+		if call.Source == "" {
+			return command.Usagef("changes needs an archive")
+		}
+		if c.output != "text" && c.output != "json" {
+			return command.Usagef("--output: %q is neither text nor json", c.output)
+		}
+		c.source.from, c.prefix = call.Source, strings.Join(call.Operands, "")
+		return c.run(ctx, call.Stdout, call.Stderr)
 	}
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(stdout, changesHelp)
-		return exitOK
-	case err != nil:
-		err = &config.UsageError{Err: err}
-	case c.source.from == "" || flags.NArg() > 0:
-		err = &config.UsageError{Err: errors.New("write witan changes --from ARCHIVE [--since TIME] [--until TIME] [PREFIX]")}
-	case c.output != "text" && c.output != "json":
-		err = &config.UsageError{Err: fmt.Errorf("--output: %q is neither text nor json", c.output)}
-	default:
-		err = c.run(ctx, stdout, stderr)
-	}
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	return exitOK
 }
 
 func (c *changesCommand) span(now time.Time) (s archive.Span, err error) {

@@ -1,10 +1,11 @@
-package main
+package recovery
 
 import (
 	"fmt"
 	"io"
 
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 )
 
 // salvagedPrefix begins the name of the program in a file of export --salvage, so that its readers can warn. A field
@@ -30,6 +31,6 @@ func printDamage(w io.Writer, indent string, d *offline.Damage) {
 // warnOfLostUsers writes to standard error, which scripts rarely discard.
 func warnOfLostUsers(stderr io.Writer, d *offline.Damage) {
 	if d.UsersLost {
-		printWarnings(stderr, []string{usersLostWarning})
+		command.Warn(stderr, usersLostWarning)
 	}
 }

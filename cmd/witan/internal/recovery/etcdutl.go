@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"context"
@@ -10,37 +10,43 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
-const snapshotHelp = `witan snapshot restores and describes a backup of witan or a snapshot of etcd, with
-the flags, defaults, output and exit statuses of etcdutl. Called by the name
-etcdutl, witan has these commands too.
+// Snapshot is `witan snapshot`.
+func Snapshot() command.Command {
+	return command.Command{
+		Name:    "snapshot",
+		Summary: "restore or describe a backup, as etcdutl does",
+		Usage:   []string{"restore BACKUP [FLAGS]", "status BACKUP [-w simple|json|table|fields]"},
+		Text: `Both have the grammar, defaults, output and exit statuses of etcdutl, and take no settings
+from variables. Called by the name etcdutl, witan has these commands too.`,
+		Terms: backupHelp,
+		Raw:   true,
+		Define: command.NoFlags(func(ctx context.Context, call *command.Call) error {
+			args := append([]string{"snapshot"}, call.Operands...)
+			return command.StatusError(Etcdutl(ctx, "witan", call.Version, args, call.Stdout, call.Stderr))
+		}),
+		OtherFlags: []command.Flag{
+			{Name: "data-dir", Help: "the directory to create (default NAME.etcd)"},
+			{Name: "name", Help: "the member's name (default default)"},
+			{Name: "initial-cluster", Help: "all members (default default=http://localhost:2380)"},
+			{Name: "initial-advertise-peer-urls", Help: "this member's peer URLs (default http://localhost:2380)"},
+			{Name: "initial-cluster-token", Help: "tells the new cluster from others (default etcd-cluster)"},
+			{Name: "bump-revision", Help: "begin exactly so far above the backup's revision"},
+			{Name: "mark-compacted", Help: "required with --bump-revision"},
+			{Name: "skip-hash-check", Help: "take a snapshot of etcd whose SHA-256 is missing or wrong"},
+			{Name: "wal-dir", Help: "has no effect"},
+			{Name: "initial-memory-map-size", Help: "has no effect"},
+			{Name: "write-out", Help: "the format of status; also -w"},
+			{Name: "identity", Help: identityHelp},
+		},
+	}
+}
 
-usage: witan snapshot restore FILE [--name=value …]
-       witan snapshot status FILE [-w simple|json|table|fields]
-
-restore is "witan restore" without variables, --config-file and witan's own flags:
-  --data-dir                     the directory to create (default NAME.etcd)
-  --name                         the member's name (default "default")
-  --initial-cluster              all members of the new cluster (default default=http://localhost:2380)
-  --initial-advertise-peer-urls  this member's peer URLs (default http://localhost:2380)
-  --initial-cluster-token        tells the new cluster from others (default etcd-cluster)
-  --bump-revision                the exact distance of new revisions from the file's; needs --mark-compacted
-  --mark-compacted               older revisions count as compacted, as after every restore
-  --skip-hash-check              take a snapshot of etcd whose SHA-256 is missing or wrong
-  --wal-dir                      has no effect
-  --initial-memory-map-size      has no effect
-
-status prints hash, revision, number of v3 keys, size and etcd's storage version:
-  --write-out                    or -w: simple, json, table or fields (default simple)
-
-FILE can also be an s3:// URL, or - for standard input. Both commands take:
-  --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
-`
-
-// The exit statuses that etcdutl has beside exitOK and exitFailed.
+// The exit statuses that etcdutl has beside command.ExitOK and command.ExitFailed.
 const (
 	exitBadFormat = 4
 	exitBadArgs   = 128
@@ -52,9 +58,9 @@ type exitError struct {
 	status int
 }
 
-// runEtcdutl is the program when it is called etcdutl, and `witan snapshot`. It parses with cobra, as etcdutl
+// Etcdutl is the program when it is called etcdutl, and `witan snapshot`. It parses with cobra, as etcdutl
 // does, because Kubernetes' manual puts a command's flags before the command.
-func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr io.Writer) int {
+func Etcdutl(ctx context.Context, name, version string, args []string, stdout, stderr io.Writer) int {
 	root := &cobra.Command{Use: name, SilenceErrors: true, SilenceUsage: true}
 	format := root.PersistentFlags().StringP("write-out", "w", "simple", "the format of snapshot status")
 	root.PersistentFlags().Duration("timeout", 0, "has no effect")
@@ -65,7 +71,7 @@ func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr 
 		return cmd.Help()
 	}}
 	identityFiles := snapshot.PersistentFlags().StringArray("identity", nil, "")
-	snapshot.AddCommand(snapshotRestoreCommand(identityFiles), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
+	snapshot.AddCommand(snapshotRestoreCommand(version, identityFiles), &cobra.Command{Use: "status", Args: oneFile, RunE: func(_ *cobra.Command, args []string) error {
 		return printSnapshotStatus(ctx, args[0], *identityFiles, *format, stdout)
 	}})
 	snapshot.AddCommand(snapshotConvertCommand(identityFiles))
@@ -73,19 +79,19 @@ func runEtcdutl(ctx context.Context, name string, args []string, stdout, stderr 
 		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", etcdversion.V3, etcdversion.Series(etcdversion.V3), version)
 	}})
 	root.AddCommand(missingCommands()...)
-	root.SetHelpFunc(func(*cobra.Command, []string) { fmt.Fprint(stdout, snapshotHelp) })
+	root.SetHelpFunc(func(*cobra.Command, []string) { new(Snapshot()).WriteHelp(stdout) })
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	root.SetArgs(append([]string{}, args...)) // with nil, cobra reads os.Args
 	err := root.ExecuteContext(ctx)
 	if err == nil {
-		return exitOK
+		return command.ExitOK
 	}
 	fmt.Fprintln(stderr, "Error:", err)
 	if exit, ok := errors.AsType[exitError](err); ok {
 		return exit.status
 	}
-	return exitFailed
+	return command.ExitFailed
 }
 
 func oneFile(cmd *cobra.Command, args []string) error {
@@ -97,7 +103,7 @@ func oneFile(cmd *cobra.Command, args []string) error {
 
 // snapshotRestoreCommand reads no variables: a script for etcdutl must not restore into $ETCD_DATA_DIR. Its
 // report goes to standard error, where etcdutl logs.
-func snapshotRestoreCommand(identityFiles *[]string) *cobra.Command {
+func snapshotRestoreCommand(version string, identityFiles *[]string) *cobra.Command {
 	const peerURL = "http://localhost:2380"
 	member := pflag.NewFlagSet("member", pflag.ContinueOnError)
 	for name, value := range map[string]string{
@@ -125,11 +131,11 @@ func snapshotRestoreCommand(identityFiles *[]string) *cobra.Command {
 		})
 		stderr := cmd.ErrOrStderr()
 		c, warnings, err := config.Parse(settings, nil)
-		if printWarnings(stderr, warnings); err != nil {
+		if command.Warn(stderr, warnings...); err != nil {
 			return err
 		}
 		r.from, r.identityFiles = args[0], *identityFiles
-		return r.run(cmd.Context(), &c, stderr, stderr)
+		return r.run(cmd.Context(), &c, version, stderr, stderr)
 	}
 	return cmd
 }

@@ -1,8 +1,7 @@
-package main
+package recovery
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -14,25 +13,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/durable"
 )
-
-const exportHelp = `witan export writes a snapshot that etcd 3.4 to 3.7 restore, with the keys,
-revisions, leases, users and roles of the v3 API.
-
-usage: witan export --from BACKUP-OR-DIRECTORY --to FILE
-
-  --from       a backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input;
-               or the data directory of a stopped member, which is not changed
-  --to         the snapshot; it must not exist, and gets its name when it is complete
-  --identity   a file with the private key for a backup that is encrypted with age; may be repeated
-  --salvage    take what can be read of a damaged data directory, and say what may be missing
-
-It says what etcd cannot take. The snapshot carries that too, so witan restore
-brings all back. The disk of FILE needs room for twice the size of the keys, and
-for a copy of the data directory.
-`
 
 const (
 	// exportMemory sizes the caches of a data directory's stores, which are read once.
@@ -43,32 +27,34 @@ const (
 	etcdRequestBytes = 3 << 19
 )
 
-// runExport is `witan export`.
-func runExport(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("export", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	from, to := flags.String("from", "", ""), flags.String("to", "", "")
-	salvage := flags.Bool("salvage", false, "")
+// Export is `witan export`.
+func Export() command.Command {
+	return command.Command{
+		Name:    "export",
+		Summary: "write a snapshot that etcd 3.4 to 3.7 restore",
+		Usage:   []string{"BACKUP|DIR --to FILE"},
+		Text: `etcd gets the keys, revisions, leases, users and roles of v3. The snapshot carries the rest
+too, for witan restore. The disk of FILE needs room for twice the size of the keys, and for
+a copy of DIR, which is not changed.`,
+		Terms:  backupHelp + dirHelp,
+		Source: true,
+		Define: defineExport,
+	}
+}
+
+func defineExport(flags *flag.FlagSet) command.Run {
+	to := flags.String("to", "", "a new file, which gets its name when it is complete")
+	salvage := flags.Bool("salvage", false, "take what can be read of a damaged DIR, and say what may be missing")
 	var identityFiles []string
-	flags.Func("identity", "", appendTo(&identityFiles))
-	err := flags.Parse(args)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(stdout, exportHelp)
-		return exitOK
-	case err != nil:
-		err = &config.UsageError{Err: err}
-	case *from == "" || *to == "" || flags.NArg() > 0:
-		err = &config.UsageError{Err: errors.New("write witan export --from BACKUP-OR-DIRECTORY --to FILE")}
-	default:
-		err = exportTo(*to, stdout, func(f *os.File) (offline.Exported, error) {
-			return exportFrom(ctx, *from, identityFiles, *salvage, f, stderr)
+	flags.Func("identity", identityHelp, appendTo(&identityFiles))
+	return func(ctx context.Context, call *command.Call) error {
+		if call.Source == "" || *to == "" {
+			return command.Usagef("export needs a backup or a data directory, and --to")
+		}
+		return exportTo(*to, call.Stdout, func(f *os.File) (offline.Exported, error) {
+			return exportFrom(ctx, call, identityFiles, *salvage, f)
 		})
 	}
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	return exitOK
 }
 
 // writeNewFile lets write fill a temporary file, and gives that the name path. what names the content in an error.
@@ -105,16 +91,17 @@ func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Expor
 	return nil
 }
 
-func exportFrom(ctx context.Context, from string, identityFiles []string, salvage bool, to *os.File, stderr io.Writer) (offline.Exported, error) {
+func exportFrom(ctx context.Context, call *command.Call, identityFiles []string, salvage bool, to *os.File) (offline.Exported, error) {
+	from, stderr := call.Source, call.Stderr
 	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
 		if err := config.RejectEtcdData(from); err != nil {
 			return offline.Exported{}, err
 		}
-		program := version
+		program := call.Version
 		if salvage {
-			program = salvagedPrefix + version
+			program = salvagedPrefix + program
 		}
-		x, err := offline.ExportDir(ctx, offline.Config{DataDir: from, Salvage: salvage, MemoryLimit: exportMemory, Logger: newLogger(stderr, "error")}, to, program)
+		x, err := offline.ExportDir(ctx, offline.Config{DataDir: from, Salvage: salvage, MemoryLimit: exportMemory, Logger: command.NewLogger(stderr, "error")}, to, program)
 		warnOfLostUsers(stderr, &x.Damage)
 		return x, err
 	}

@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"cmp"
@@ -12,57 +12,43 @@ import (
 	"syscall"
 
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
-const recoverHelp = `witan recover goes on with one member when a majority is lost for good,
-or when the last data directory is damaged.
-
-usage: witan recover DIR...        dry run: compare the data directories that are left
-       witan recover --apply DIR   make the member of DIR the only member
-
-  --keep-uncommitted   with --apply: also do the writes that are not known to be committed
-  --salvage            with --apply: take what can be read of a damaged directory;
-                       if users are lost with it, auth may be disabled
-
-Stop all members first. The dry run says what each directory knows, what would be
-lost with it, and which one to keep. It refuses directories of different foundings
-of a cluster. It changes nothing: it works on copies, for which $TMPDIR needs
-room. --apply cannot be undone; run it as root or as the member's user.
-`
-
-// runRecover is `witan recover`.
-func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("recover", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	apply := flags.Bool("apply", false, "")
-	keep := flags.Bool("keep-uncommitted", false, "")
-	salvage := flags.Bool("salvage", false, "")
-	err := flags.Parse(args)
-	dirs := flags.Args()
-	cfg := offline.Config{Salvage: *salvage || !*apply, Logger: newLogger(stderr, "error")}
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(stdout, recoverHelp)
-		return exitOK
-	case err != nil:
-		err = &config.UsageError{Err: err}
-	case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1,
-		slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
-		err = &config.UsageError{Err: errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
-	case *apply:
-		cfg.DataDir, cfg.Logger = dirs[0], newLogger(stderr, "warn") // warnings now concern the real directory
-		err = applyRecovery(ctx, cfg, *keep, stdout, stderr)
-	default:
-		err = planRecovery(ctx, cfg, dirs, stdout)
+// Recover is `witan recover`.
+func Recover() command.Command {
+	return command.Command{
+		Name:    "recover",
+		Summary: "go on with one member after a majority is lost for good",
+		Usage:   []string{"DIR...", "DIR --apply"},
+		Text: `It also serves when the last data directory is damaged. Stop all members first.
+Without --apply it changes nothing: it compares copies of the directories in $TMPDIR, and
+says which to keep and what would be lost. Run --apply as root or as the member's user.`,
+		Terms:       dirHelp,
+		MaxOperands: command.Many,
+		Define:      defineRecover,
 	}
-	if err != nil {
-		return reportError(stderr, err)
+}
+
+func defineRecover(flags *flag.FlagSet) command.Run {
+	var dirs []string // not a Source, of which only the last --from counts
+	flags.Func("from", "another way to give a DIR; may be repeated", appendTo(&dirs))
+	apply := flags.Bool("apply", false, "make the member of DIR the only member; this cannot be undone")
+	keep := flags.Bool("keep-uncommitted", false, "with --apply: also do the writes that are not known to be committed")
+	salvage := flags.Bool("salvage", false, "with --apply: take what can be read of a damaged DIR; if users are lost, auth may be disabled")
+	return func(ctx context.Context, call *command.Call) error {
+		switch dirs = append(dirs, call.Operands...); {
+		case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1:
+			return command.Usagef("write witan recover DIR... for a dry run, or witan recover --apply DIR")
+		case *apply: // warnings now concern the real directory
+			cfg := offline.Config{DataDir: dirs[0], Salvage: *salvage, Logger: command.NewLogger(call.Stderr, "warn")}
+			return applyRecovery(ctx, cfg, *keep, call.Stdout, call.Stderr)
+		}
+		return planRecovery(ctx, offline.Config{Salvage: true, Logger: command.NewLogger(call.Stderr, "error")}, dirs, call.Stdout)
 	}
-	return exitOK
 }
 
 func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout, stderr io.Writer) error {

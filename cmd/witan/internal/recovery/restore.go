@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"cmp"
@@ -14,44 +14,11 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/startindex"
 )
-
-const restoreHelp = `witan restore makes the data directory of a member of a new cluster of a backup.
-That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
-3.4 to 3.7.
-
-usage: witan restore FILE [--name=value …]
-       witan restore --from ARCHIVE --at TIME [--name=value …]
-
-FILE can also be s3://BUCKET/NAME[?endpoint=URL], or - for standard input.
-ARCHIVE is the --backup-dir or --backup-to of a member with --backup-continuous.
-
-  --from                         another way to give FILE, or ARCHIVE
-  --at                           latest, or a time such as ` + moment.Forms + `
-  --before                       in place of --at: just before a time that witan changes has printed
-  --founding                     which history to take if the archive has several; witan verify lists them
-  --identity                     a file with the private key for a backup that is encrypted with age; may be repeated
-  --index-bump                   begin exactly so far above the backup's index and revision
-                                 (default: begin at a number of 14 digits from the clock)
-  --bump-revision                the same in etcd's words; 0 means the default
-  --mark-compacted               has no effect: older revisions always count as compacted
-  --skip-hash-check              take a snapshot of etcd whose SHA-256 is wrong
-
-The other settings are those the member will be started with, by flags, variables
-or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
---initial-advertise-peer-urls, --max-cluster-version and --groups (default as in
-the backup) count here. Run it for every member of --initial-cluster with the
-same file and the same settings, then start all of them. With --cluster-key and
---address, run it on one machine; the others start empty, with --join.
-
-The old cluster may have gone on after the backup was made, and clients may have
-seen higher indexes and revisions than it holds. So the new cluster takes both
-from the clock, unless you give a bump. Check the members' clocks.
-`
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
 type restoration struct {
@@ -61,16 +28,25 @@ type restoration struct {
 	requireHash, skipHash   bool // see offline.Config
 }
 
-// flags returns those of `witan restore`. restoreHelp describes them.
-func (r *restoration) flags() *flag.FlagSet {
-	set := flag.NewFlagSet("restore", flag.ContinueOnError)
-	r.addFlags(set)
-	r.moment.addFlags(set)
-	set.Func("index-bump", "", wholeNumber(&r.indexBump))
-	set.Func("bump-revision", "", wholeNumber(&r.revisionBump))
-	set.Bool("mark-compacted", false, "") // every restore does that
-	set.BoolVar(&r.skipHash, "skip-hash-check", false, "")
-	return set
+// Restore is `witan restore`.
+func Restore() command.Command {
+	return command.Command{
+		Name:    "restore",
+		Summary: "make the data directory of a new cluster's member from a backup",
+		Usage:   []string{"BACKUP [SETTINGS]", "ARCHIVE --at TIME [SETTINGS]"},
+		Text: `Give it the settings with which the member will start; --groups defaults to the backup's.
+With --cluster-key, run it on one machine, and start the others empty, with --join.
+Without a key, run it for every member of --initial-cluster before any starts.
+It also takes a snapshot of etcd 3.4 to 3.7.
+
+Clients may have seen higher indexes and revisions than the backup holds, so the new
+cluster takes both from the clock. Check the members' clocks.`,
+		Terms:       backupHelp + archiveHelp,
+		Source:      true,
+		MaxOperands: command.Many, // defineRestore rejects them, with the released exit status
+		Settings:    command.AllSettings,
+		Define:      defineRestore,
+	}
 }
 
 // appendTo returns the parser of a flag that may be repeated.
@@ -91,49 +67,39 @@ func wholeNumber(n *uint64) func(string) error {
 	}
 }
 
-// runRestore is `witan restore`.
-func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
+func defineRestore(flags *flag.FlagSet) command.Run {
 	r := restoration{indexBump: offline.DefaultIndexBump}
-	flags := r.flags()
-	settings, files, err := config.SplitArgs(flags, args)
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	flags.Visit(func(f *flag.Flag) {
-		if f.Name == "index-bump" { // it is exact even if it equals the default
-			r.revisionBump = max(r.revisionBump, r.indexBump)
+	r.addFlags(flags)
+	r.moment.addFlags(flags)
+	flags.Func("index-bump", "begin exactly so far above the backup's index and revision; fencing tokens can then fall", wholeNumber(&r.indexBump))
+	flags.Func("bump-revision", "etcd's name for --index-bump; 0 means the clock", wholeNumber(&r.revisionBump))
+	flags.Bool("mark-compacted", false, "has no effect: older revisions always count as compacted")
+	flags.BoolVar(&r.skipHash, "skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is wrong")
+	return func(ctx context.Context, call *command.Call) error {
+		if call.Source == "" {
+			return errors.New("no backup given; write witan restore FILE")
 		}
-	})
-	if r.from != "" {
-		files = append(files, r.from)
+		if len(call.Operands) > 0 {
+			return fmt.Errorf("restore takes one backup, and got %q too; settings are written --name value, "+
+				"and witanctl restore puts keys back into a running cluster", call.Operands)
+		}
+		flags.Visit(func(f *flag.Flag) {
+			if f.Name == "index-bump" { // it is exact even if it equals the default
+				r.revisionBump = max(r.revisionBump, r.indexBump)
+			}
+		})
+		r.from = call.Source
+		return r.run(ctx, call.Config, call.Version, call.Stdout, call.Stderr)
 	}
-	c, warnings, err := config.Parse(settings, env)
-	printWarnings(stderr, warnings)
-	switch {
-	case err != nil:
-	case c.Help:
-		fmt.Fprint(stdout, restoreHelp)
-	case len(files) == 0:
-		err = errors.New("no backup given; write witan restore FILE")
-	case len(files) > 1:
-		err = fmt.Errorf("restore takes one backup, and got %q; settings are written --name=value or --name value", files)
-	default:
-		r.from = files[0]
-		err = r.run(ctx, &c, stdout, stderr)
-	}
-	if err != nil {
-		return reportError(stderr, err)
-	}
-	return exitOK
 }
 
 // run creates the data directory of the member that c describes, and writes what it holds to report.
-func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr io.Writer) error {
+func (r *restoration) run(ctx context.Context, c *config.Config, version string, report, stderr io.Writer) error {
 	if err := c.Validate(); err != nil {
 		return err
 	}
 	memory := memlimit.Find(c.MemoryBytes)
-	node := nodeConfig(c, memory, newLogger(stderr, "warn"))
+	node := c.Node(version, memory.Bytes, command.NewLogger(stderr, "warn"))
 	cfg := node.Offline()
 	if !c.IsSet("groups") {
 		cfg.Groups = 0
@@ -150,7 +116,7 @@ func (r *restoration) run(ctx context.Context, c *config.Config, report, stderr 
 		return err
 	}
 	if r.skipHash && restored.Etcd != nil && !restored.Etcd.Checksummed {
-		printWarnings(stderr, []string{"--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed"})
+		command.Warn(stderr, "--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed")
 	}
 	printRestored(report, r.from, &cfg, &restored)
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {

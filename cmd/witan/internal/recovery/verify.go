@@ -1,4 +1,4 @@
-package main
+package recovery
 
 import (
 	"context"
@@ -7,31 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/internal/moment"
 )
-
-const verifyHelp = `witan verify checks a backup, an archive, a snapshot of etcd, or a stopped member's data directory.
-
-usage: witan verify [--identity FILE] [--max-age AGE] PATH
-
-  --identity   a file with the private key for a backup that is encrypted with age; may be repeated
-  --max-age    fail if an archive or a backup is older than this, such as 5m or 2d
-
-It reads everything there is, says what it found, and ends with status 1 if
-something is wrong. A backup can be an s3:// URL, or - for standard input.
-The keys of a snapshot of etcd are sorted in $TMPDIR, and a read-only
-directory is copied there.
-
-An archive is the --backup-dir or --backup-to of a member with --backup-continuous.
-It is replayed in $TMPDIR or /var/tmp, and the spans that can be restored are printed,
-with the age of their end. An idle member adds to its archive once a minute.
-`
 
 // verifyCommand is what `witan verify` is asked to do.
 type verifyCommand struct {
@@ -43,59 +27,40 @@ type verifyCommand struct {
 
 var errHasNoAge = errors.New("--max-age needs an archive or a backup of witan")
 
-// runVerify is `witan verify`.
-func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	c := verifyCommand{started: time.Now()}
-	err := c.parse(args)
-	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprint(stdout, verifyHelp)
-		return exitOK
+// Verify is `witan verify`.
+func Verify() command.Command {
+	return command.Command{
+		Name:    "verify",
+		Summary: "check a backup, an archive or a data directory",
+		Usage:   []string{"BACKUP|ARCHIVE|DIR [--max-age AGE]"},
+		Text: `It reads everything, and fails if something is wrong. A snapshot of etcd and a read-only DIR
+need room in $TMPDIR. An archive is replayed there or in /var/tmp, and the spans that can be
+restored are printed. An idle member adds to its archive once a minute.`,
+		Terms:  backupHelp + archiveHelp + dirHelp,
+		Source: true,
+		Define: defineVerify,
 	}
-	if err != nil {
-		return reportError(stderr, &config.UsageError{Err: err})
-	}
-	if err := c.run(withRetries(ctx, stderr), stdout, stderr); err != nil {
-		return reportError(stderr, err)
-	}
-	fmt.Fprintln(stdout, "nothing is wrong with it")
-	return exitOK
 }
 
-// parse reads the command line. Unlike with package flag, the path may come first, and may begin with a dash.
-func (c *verifyCommand) parse(args []string) error {
-	flags := flag.NewFlagSet("verify", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	flags.Func("identity", "", appendTo(&c.identityFiles))
-	flags.Func("max-age", "", c.setMaxAge)
-	var paths []string
-	for len(args) > 0 {
-		name, _, inline := strings.Cut(args[0], "=")
-		words := 1
-		switch {
-		case isHelpFlag(args[0]):
-			return flag.ErrHelp
-		case !strings.HasPrefix(name, "-") || flags.Lookup(strings.TrimPrefix(name[1:], "-")) == nil:
-			paths = append(paths, args[0])
-		default:
-			if !inline {
-				words = min(2, len(args))
-			}
-			if err := flags.Parse(args[:words]); err != nil {
-				return err
-			}
+func defineVerify(flags *flag.FlagSet) command.Run {
+	c := verifyCommand{started: time.Now()}
+	flags.Func("identity", identityHelp, appendTo(&c.identityFiles))
+	flags.Func("max-age", "fail if an archive or a backup is older than this, such as 5m or 2d", c.setMaxAge)
+	return func(ctx context.Context, call *command.Call) error {
+		if c.path = call.Source; c.path == "" {
+			return command.Usagef("verify needs the path of a backup or of a data directory")
 		}
-		args = args[words:]
+		if err := c.run(withRetries(ctx, call.Stderr), call.Stdout, call.Stderr); err != nil {
+			return err
+		}
+		fmt.Fprintln(call.Stdout, "nothing is wrong with it")
+		return nil
 	}
-	if len(paths) != 1 {
-		return errors.New("verify needs the path of a backup or of a data directory")
-	}
-	c.path = paths[0]
-	return nil
 }
 
 func (c *verifyCommand) setMaxAge(text string) error {
 	oldest, _ := parseMoment("", text, c.started)
-	if c.maxAge = c.started.Sub(oldest).Truncate(time.Millisecond); !isAge(text, c.started) || c.maxAge <= 0 {
+	if c.maxAge = c.started.Sub(oldest).Truncate(time.Millisecond); !moment.IsAge(text) || c.maxAge <= 0 {
 		return errors.New("write an age above zero, such as 5m or 2d")
 	}
 	return nil
@@ -138,7 +103,7 @@ func (c *verifyCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	}
 	defer func() { _ = f.Close() }()                        // it was only read
 	if len(identityFiles) > 0 && !backups.WasEncrypted(f) { // or success would seem to prove the key
-		printWarnings(stderr, []string{sourceName(path) + " is not encrypted, so --identity is not used"})
+		command.Warn(stderr, sourceName(path)+" is not encrypted, so --identity is not used")
 	}
 	return c.verifyBackup(ctx, f, stdout)
 }
@@ -188,7 +153,7 @@ func (c *verifyCommand) verifyBackup(ctx context.Context, r io.Reader, stdout io
 }
 
 func verifyDir(dir string, stdout, stderr io.Writer) error {
-	found, err := offline.VerifyDir(offline.Config{DataDir: dir, Logger: newLogger(stderr, "warn")})
+	found, err := offline.VerifyDir(offline.Config{DataDir: dir, Logger: command.NewLogger(stderr, "warn")})
 	if found.ClusterID != 0 {
 		fmt.Fprintf(stdout, "%s: member %x of cluster %x; members: %d, groups: %d\n", dir, found.MemberID, found.ClusterID, found.Members, len(found.Groups))
 	}

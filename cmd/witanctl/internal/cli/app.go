@@ -65,7 +65,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	}
 	defer a.Hint(a.hintOfPassword(err))
 	if !parsed {
-		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), a.usageHint)
+		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), cmp.Or(serverHint(cmd), a.usageHint))
 	}
 	return a.report(ctx, cmd, err)
 }
@@ -101,6 +101,7 @@ func (a *App) rejectUnknownCommands(cmd *cobra.Command) {
 		if len(args) == 0 {
 			return cmd.Help()
 		}
-		return Failf(a.exitCode(ExitUnknownCommand, ExitFailure), "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
+		return Failf(a.exitCode(ExitUnknownCommand, ExitFailure), "unknown command %q; try '%s %s'%s",
+			args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"), serverHint(cmd))
 	}
 }

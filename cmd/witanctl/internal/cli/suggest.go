@@ -50,3 +50,12 @@ func suggest(parent *cobra.Command, typed string) string {
 	}
 	return ""
 }
+
+// serverHint returns the end of a message about a command that only witan has, or "".
+// The first operand is known even if a later flag could not be parsed.
+func serverHint(cmd *cobra.Command) string {
+	if word := cmd.Flags().Arg(0); !cmd.HasParent() && slices.Contains(spelling.ServerCommands, word) {
+		return "; the server program has 'witan " + word + "'"
+	}
+	return ""
+}

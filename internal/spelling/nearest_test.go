@@ -1,4 +1,4 @@
-package config
+package spelling
 
 import "testing"
 
@@ -16,8 +16,8 @@ func TestNearest(t *testing.T) {
 		{"x", ""},
 		{"something-else", ""},
 	} {
-		if got := nearest(tt.word, known); got != tt.want {
-			t.Errorf("nearest(%q) = %q, want %q", tt.word, got, tt.want)
+		if got := Nearest(tt.word, known); got != tt.want {
+			t.Errorf("Nearest(%q) = %q, want %q", tt.word, got, tt.want)
 		}
 	}
 }

@@ -1,0 +1,117 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/spelling"
+)
+
+// parse sets the flags and fills call. It returns flag.ErrHelp if the line asks for help.
+func (c *Command) parse(call *Call, flags *flag.FlagSet, args []string) error {
+	if c.Raw {
+		call.Operands = args
+		return nil
+	}
+	own, err := c.split(call, flags, args)
+	if err != nil {
+		return err
+	}
+	if err := flags.Parse(own); err != nil {
+		return Usagef("%w", err)
+	}
+	if c.Settings != NoSettings {
+		settings, warnings, err := config.Parse(call.ConfigArgs, call.Env)
+		if Warn(call.Stderr, warnings...); err != nil {
+			return err
+		}
+		if call.Config = &settings; settings.Help {
+			return flag.ErrHelp
+		}
+	}
+	if c.Source && call.Source == "" && len(call.Operands) > 0 {
+		call.Source, call.Operands = call.Operands[0], call.Operands[1:]
+	}
+	switch n := len(call.Operands); {
+	case n < c.MinOperands:
+		return Usagef("an operand is missing")
+	case n > c.MaxOperands:
+		return Usagef("%q is not a flag; %s takes no further operand, and a value with a space needs quotes",
+			config.MaskPassword(call.Operands[c.MaxOperands]), c.Name)
+	}
+	return nil
+}
+
+// split sorts the words into the command's own flags, call.ConfigArgs and call.Operands. They may come in any order,
+// which package flag does not allow; pflag would, but it reads -name as four letters. Each flag follows the rules of
+// package flag: it has one dash or two, and takes the next word unless it has "=" or is a boolean.
+//
+// Two exceptions keep released command lines working, and accept only what would otherwise be an error:
+//   - A source may begin with a dash if that file exists, as in "verify -old.wbk".
+//   - "--" makes operands of the words after it, but a command with a bounded number of them still finds its own
+//     flags after the first, as in "changes --from A -- -prefix --values".
+func (c *Command) split(call *Call, flags *flag.FlagSet, args []string) (own []string, err error) {
+	dashes := len(args) // the index of "--"
+	for i := 0; i < len(args); i++ {
+		word, to := args[i], &call.Operands
+		name, _, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "-"), "-"), "=")
+		f := flags.Lookup(name)
+		switch {
+		case word == "-" || !strings.HasPrefix(word, "-"), i > dashes && (f == nil || i == dashes+1 || c.MaxOperands == Many):
+			f = nil
+		case word == "--":
+			dashes = i
+			continue
+		case f != nil:
+			to = &own
+		case name == "h", name == "help" && (!hasValue || c.Settings == NoSettings):
+			return nil, flag.ErrHelp
+		default:
+			if c.Settings != NoSettings {
+				f = config.LookupFlag(name, i+1 == len(args) || strings.HasPrefix(args[i+1], "-"))
+			}
+			if f != nil {
+				to = &call.ConfigArgs
+			} else if _, missing := os.Lstat(word); missing != nil || !c.Source {
+				err = cmp.Or(err, config.UnknownFlag(name, c.flagWords())) // --help may follow
+			}
+		}
+		*to = append(*to, word)
+		if f != nil && !hasValue && !config.TakesNoValue(f) && i+1 < len(args) {
+			i++
+			*to = append(*to, args[i])
+		}
+	}
+	return own, err
+}
+
+// Explain improves an error of config.Parse for a word that seems to be meant as a command.
+func (p *Program) Explain(err error, args []string) error {
+	stray, ok := errors.AsType[config.OperandError](err)
+	switch word := string(stray); {
+	case !ok:
+	case p.Find(word) != nil:
+		return fmt.Errorf("a command comes before its flags; write witan %s …", word)
+	case word == args[0] || slices.Contains(spelling.ClientCommands, word):
+		return p.unknown(word)
+	}
+	return err
+}
+
+// unknown returns the error for a word that is not in the table.
+func (p *Program) unknown(word string) error {
+	switch near := spelling.Nearest(word, append(p.Names(), spelling.ClientCommands...)); {
+	case near == "":
+		return fmt.Errorf("%q is neither a command nor a flag; witan --help lists both", word)
+	case p.Find(near) != nil:
+		return fmt.Errorf("unknown command %q; did you mean witan %s?", word, near)
+	default:
+		return fmt.Errorf("unknown command %q; did you mean witanctl %s? witan is the server, and witanctl is its client", word, near)
+	}
+}
