@@ -62,6 +62,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	addGroup(root, "Other", []*cobra.Command{cli.BothAPIs(versionCommand(app)), cli.BothAPIs(completionCommand(app))}, manual.Commands())
 	addV3(root, app)
 	otherapi.Attach(app, root)
+	cli.WidenDurations(root)
 	root.SetHelpCommandGroupID("Other")
 	return root
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"os"
 	"slices"
@@ -68,6 +69,17 @@ func TestProgramsNameEachOther(t *testing.T) {
 		app := &cli.App{Stdout: io.Discard, Stderr: &stderr}
 		if app.Run(t.Context(), newRoot(app), args); !strings.Contains(stderr.String(), "'witan "+args[0]+"'") {
 			t.Errorf("%s: %s", args, &stderr)
+		}
+	}
+}
+
+func TestDurationsTakeDays(t *testing.T) {
+	for _, line := range []string{"--dial-timeout", "v3 --keepalive-time", "lock --wait", "lock --ttl", "queue push --delay", "top --duration"} {
+		path, name, _ := strings.Cut(line, "--")
+		cmd, _, err := newRoot(&cli.App{}).Find(strings.Fields(path))
+		value := cmd.Flag(name).Value
+		if err := errors.Join(err, value.Set("2d")); err != nil || value.String() != "48h0m0s" {
+			t.Errorf("%s 2d: %s, %v", line, value, err)
 		}
 	}
 }

@@ -1,14 +1,12 @@
-// Package moment reads times as people type them, and prints times so that they can be typed again.
+// Package moment reads times and durations as people type them, and prints times so that they can be typed again.
 package moment
 
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -16,24 +14,12 @@ import (
 // Forms lists examples of what Parse accepts, for help texts and errors.
 const Forms = `10m, 2d, 14:02, "2026-12-29 14:02" or 2026-12-29T14:02:00Z`
 
-const day = 24 * time.Hour
-
 var (
 	// clockPattern captures the date, hour and minute, seconds, and either an offset or a zone's abbreviation.
 	// An offset may begin with a space, which is what a + in a URL becomes.
 	clockPattern = regexp.MustCompile(`^(?:(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)[T ])?(\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?(?:( ?(?:Z|UTC|GMT|[-+ ]\d\d(?::?\d\d)?))| ([A-Z]{3,5}))?$`)
 	dayPattern   = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 	unixPattern  = regexp.MustCompile(`^@\d+(?:\.\d+)?$`)
-	agePattern   = regexp.MustCompile(`^(\d+(?:\.\d+)?) ?([a-z]+) ?`)
-
-	units = map[string]time.Duration{
-		"ms": time.Millisecond,
-		"s":  time.Second, "sec": time.Second, "second": time.Second, "seconds": time.Second,
-		"m": time.Minute, "min": time.Minute, "minute": time.Minute, "minutes": time.Minute,
-		"h": time.Hour, "hour": time.Hour, "hours": time.Hour,
-		"d": day, "day": day, "days": day,
-		"w": 7 * day, "week": 7 * day, "weeks": 7 * day,
-	}
 )
 
 // Format returns t as RFC 3339 in zone, with its fraction of a second. Parse returns the same instant for it.
@@ -101,21 +87,7 @@ func parseAge(text string) (age time.Duration, ok bool) {
 	if strings.EqualFold(text, "now") {
 		return 0, true
 	}
-	text = strings.TrimPrefix(strings.TrimSuffix(text, " ago"), "-")
-	var sum float64
-	for {
-		m := agePattern.FindStringSubmatch(text)
-		if m == nil || units[m[2]] == 0 {
-			return 0, false
-		}
-		n, err := strconv.ParseFloat(m[1], 64)
-		if sum += n * float64(units[m[2]]); err != nil || sum >= math.MaxInt64 {
-			return 0, false
-		}
-		if text = text[len(m[0]):]; text == "" {
-			return time.Duration(math.Round(sum)), true
-		}
-	}
+	return sumOfUnits(strings.TrimPrefix(strings.TrimSuffix(text, " ago"), "-"))
 }
 
 // parseZone reads the zone that clockPattern has captured. It returns nil for an offset out of range.

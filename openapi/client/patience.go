@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/moment"
 )
 
 // How long a member with default flags may work on a request before it responds,
@@ -55,11 +57,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 
 // requestedWait returns how long the request asks the server to wait before it responds.
 func requestedWait(req *http.Request) time.Duration {
-	timeout := req.URL.Query().Get("timeout")
-	d, err := time.ParseDuration(timeout)
-	if err != nil {
-		d, _ = time.ParseDuration(timeout + "s") // a bare number is seconds
-	}
+	d, _ := moment.ParseDuration(req.URL.Query().Get("timeout")) // the server rejects a malformed value
 	return max(d, 0)
 }
 

@@ -3,8 +3,9 @@ package queryvalue
 
 import (
 	"errors"
-	"strconv"
 	"time"
+
+	"github.com/witan-kv/witan/internal/moment"
 )
 
 // DurationForms tells a client how to write a duration. It follows the words "use a".
@@ -12,12 +13,9 @@ const DurationForms = "duration such as 30s or 1m30s, or a number of seconds"
 
 var errDuration = errors.New("use a " + DurationForms)
 
-// Duration reads a duration in Go's syntax or in seconds, and rejects a negative one.
+// Duration reads a duration as moment.ParseDuration does, and rejects a negative one.
 func Duration(text string) (time.Duration, error) {
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		text += "s"
-	}
-	d, err := time.ParseDuration(text)
+	d, err := moment.ParseDuration(text)
 	if err != nil || d < 0 {
 		return 0, errDuration
 	}

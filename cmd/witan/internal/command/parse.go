@@ -8,8 +8,10 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/spelling"
 )
 
@@ -113,5 +115,13 @@ func (p *Program) unknown(word string) error {
 		return fmt.Errorf("unknown command %q; did you mean witan %s?", word, near)
 	default:
 		return fmt.Errorf("unknown command %q; did you mean witanctl %s? witan is the server, and witanctl is its client", word, near)
+	}
+}
+
+// Duration returns the parser of a flag for a duration.
+func Duration(d *time.Duration) func(string) error {
+	return func(text string) (err error) {
+		*d, err = moment.ParseDuration(text)
+		return err
 	}
 }

@@ -13,6 +13,10 @@ import (
 // fromFlag is the source of a flag that was set on the command line.
 const fromFlag = "flag"
 
+// seemRepeatable lists witan's own flags that users may expect to add up. The first is a single path. The second
+// has the rule of etcd's flag for peers, and adding up would admit clients that a command line has shut out.
+var seemRepeatable = []string{"backup-recipients-file", "client-cert-allowed-cn"}
+
 // applyArgs sets flags from the command line and returns the arguments that follow them.
 func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 	args, warnings, err = p.prepare(args)
@@ -36,6 +40,7 @@ func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 // as flags: --name="${ETCD_NAME}".
 func (p *parser) prepare(args []string) (prepared, warnings []string, err error) {
 	prepared = slices.Clone(args)
+	seen := map[string]bool{}
 	for i := 0; i < len(prepared); i++ {
 		arg := prepared[i]
 		if len(arg) < 2 || arg[0] != '-' || arg == "--" {
@@ -52,6 +57,10 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 				return nil, warnings, UnknownFlag(name, p.names("--"))
 			}
 		}
+		if seen[name] && slices.Contains(seemRepeatable, name) {
+			warnings = append(warnings, "--"+name+" is repeated, and only the last counts")
+		}
+		seen[name] = true
 		var more []string
 		switch {
 		case hasValue:

@@ -155,7 +155,7 @@ func (p *parser) apply(name, value, from string) error {
 
 // takesList reports whether the flag's value may be a YAML sequence.
 func (p *parser) takesList(spec flagSpec) bool {
-	_, isList := p.set.Lookup(spec.name).Value.(*List)
+	_, isList := spec.field.(*List)
 	_, isKeys := spec.field.(*PublicKeys)
 	return isList || isKeys || spec.warning != ""
 }

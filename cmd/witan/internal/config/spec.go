@@ -94,7 +94,13 @@ func (spec flagSpec) define(s *flag.FlagSet) {
 	case *float64:
 		s.Float64Var(p, spec.name, *p, "")
 	case *time.Duration:
-		s.DurationVar(p, spec.name, *p, "")
+		s.Var((*duration)(p), spec.name, "")
+	case *List:
+		if spec.isEtcds() {
+			s.Var(p, spec.name, "")
+		} else {
+			s.Var(Adding{p}, spec.name, "")
+		}
 	case flag.Value:
 		s.Var(p, spec.name, "")
 	default:

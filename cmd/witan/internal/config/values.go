@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"math"
@@ -9,9 +10,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/moment"
 )
 
-// List is a flag value of comma-separated items. Repeating the flag replaces the list.
+// List is a flag value of comma-separated items. Repeating the flag replaces the list, as in etcd.
 type List []string
 
 // String implements flag.Value.
@@ -25,6 +28,39 @@ func (l *List) Set(s string) error {
 			*l = append(*l, item)
 		}
 	}
+	return nil
+}
+
+// Adding is a List to which a repeated flag adds, as in witan's own flags. An empty value clears it.
+type Adding struct{ *List }
+
+// Set implements flag.Value.
+func (a Adding) Set(s string) error {
+	earlier := *a.List
+	err := a.List.Set(s)
+	if len(*a.List) > 0 {
+		*a.List = append(earlier, *a.List...)
+	}
+	return err
+}
+
+// String implements flag.Value. Package flag also calls it on the zero value.
+func (a Adding) String() string { return cmp.Or(a.List, new(List)).String() }
+
+// duration is a setting in the grammar of moment.ParseDuration, but it needs a unit. A bare number means
+// nanoseconds, milliseconds, seconds or hours in etcd's settings, and with seconds, --backup-interval 24 would
+// replace all backups within minutes.
+type duration time.Duration
+
+func (d *duration) String() string { return time.Duration(*d).String() }
+func (d *duration) Get() any       { return time.Duration(*d) }
+
+func (d *duration) Set(s string) error {
+	parsed, err := moment.ParseDuration(s)
+	if err != nil || parsed != 0 && moment.IsNumber(s) {
+		return errors.New("give a duration with a unit, such as 30s, 1h30m or 2d")
+	}
+	*d = duration(parsed)
 	return nil
 }
 

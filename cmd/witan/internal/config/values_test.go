@@ -1,6 +1,10 @@
 package config
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -26,5 +30,27 @@ func TestListFlagReplacesItself(t *testing.T) {
 	}, []string{"ETCD_LISTEN_PEER_URLS=http://d:4"})
 	if diff := cmp.Diff(List{"http://b:2", "http://c:3"}, c.ListenPeer); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestOwnListsAddUp(t *testing.T) {
+	c, warnings := parse(t, strings.Fields("--tls-san a --tls-san b,c --join old --join= --join d --join e "+
+		"--backup-dir b --backup-recipients-file f --backup-recipients-file=g"), []string{"WITAN_TLS_SAN=x"})
+	if got := fmt.Sprint(c.TLSSAN, c.Join, warnings); !strings.HasPrefix(got, "[a b c] [d e] [--backup-recipients-file is repeated") {
+		t.Error(got)
+	}
+}
+
+func TestDurationsFromAllSources(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "witan.yml")
+	if err := os.WriteFile(file, []byte("shutdown-delay: 2 minutes"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, _ := parse(t, []string{"--backup-interval", "1d12h", "--config-file", file}, []string{"WITAN_IDLE_TIMEOUT=1w"})
+	if got := fmt.Sprint(c.BackupInterval, c.Limits.IdleTimeout, c.ShutdownDelay); got != "36h0m0s 168h0m0s 2m0s" {
+		t.Error(got)
+	}
+	if _, _, err := Parse([]string{"--backup-interval", "24"}, nil); !strings.Contains(fmt.Sprint(err), "with a unit") {
+		t.Errorf("a bare number: %v", err)
 	}
 }

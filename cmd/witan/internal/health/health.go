@@ -62,11 +62,11 @@ here. For those URLs and for --endpoints, it also reads witanctl's variables for
 }
 
 func define(flags *flag.FlagSet) command.Run {
-	o := &options{}
-	flags.Var(&o.endpoints, "endpoints", "the URLs to ask")
+	o := &options{timeout: 3 * time.Second}
+	flags.Var(config.Adding{List: &o.endpoints}, "endpoints", "the URLs to ask; may be repeated")
 	flags.BoolVar(&o.live, "live", false, "ask only whether the process responds")
-	flags.DurationVar(&o.timeout, "timeout", 3*time.Second, "limit for one request (default 3s)")
-	flags.DurationVar(&o.wait, "wait", 0, "keep asking for this long, such as 1m")
+	flags.Func("timeout", "limit for one request (default 3s)", command.Duration(&o.timeout))
+	flags.Func("wait", "keep asking for this long, such as 1m", command.Duration(&o.wait))
 	flags.StringVar(&o.caFile, "ca-file", "", "verify members with these CAs")
 	flags.StringVar(&o.certFile, "cert-file", "", "a client certificate")
 	flags.StringVar(&o.keyFile, "key-file", "", "the key of --cert-file")

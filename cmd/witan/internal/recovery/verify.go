@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/offline"
@@ -59,8 +60,8 @@ func defineVerify(flags *flag.FlagSet) command.Run {
 }
 
 func (c *verifyCommand) setMaxAge(text string) error {
-	oldest, _ := parseMoment("", text, c.started)
-	if c.maxAge = c.started.Sub(oldest).Truncate(time.Millisecond); !moment.IsAge(text) || c.maxAge <= 0 {
+	c.maxAge, _ = moment.ParseDuration(strings.TrimSuffix(strings.TrimSpace(text), " ago"))
+	if c.maxAge = c.maxAge.Abs(); c.maxAge == 0 { // an age may be written as -5m
 		return errors.New("write an age above zero, such as 5m or 2d")
 	}
 	return nil

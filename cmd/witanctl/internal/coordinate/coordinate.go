@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -61,10 +62,7 @@ type delayFlag struct{ time.Duration }
 func (*delayFlag) Type() string { return "duration" }
 
 func (f *delayFlag) Set(text string) (err error) {
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		text += "s"
-	}
-	if f.Duration, err = time.ParseDuration(text); err != nil || f.Duration < 0 {
+	if f.Duration, err = moment.ParseDuration(text); err != nil || f.Duration < 0 {
 		return errors.New("give a duration such as 30s or 2m, or a number of seconds")
 	}
 	return nil
