@@ -172,13 +172,18 @@ func CheckSAN(host string) error {
 // addressErrors checks the syntax of --address, --join and --tls-san.
 func (c *Config) addressErrors() (errs []error) {
 	errs = append(errs, c.CheckAddress())
+	errs = append(errs, c.joinErrors()...)
+	for _, host := range c.TLSSAN {
+		errs = append(errs, CheckSAN(host))
+	}
+	return errs
+}
+
+func (c *Config) joinErrors() (errs []error) {
 	for i, u := range c.JoinURLs() {
 		if host, _ := c.splitJoin(c.Join[i]); checkHost(host) != nil || checkURL(u, toConnect) != nil {
 			errs = append(errs, fmt.Errorf("--join: %q is not the address of a member; write HOST or HOST:PORT", MaskPassword(c.Join[i])))
 		}
-	}
-	for _, host := range c.TLSSAN {
-		errs = append(errs, CheckSAN(host))
 	}
 	return errs
 }

@@ -73,3 +73,20 @@ func TestWidenListeners(t *testing.T) {
 		}
 	}
 }
+
+func TestVariablesOfAScript(t *testing.T) {
+	for _, tt := range []struct{ args, env, want string }{
+		{"", "WITAN_ADDRESS=http://a:2379", "<nil> [environment variable WITAN_ADDRESS has no effect"},
+		{"", "WITAN_ADDRESS=a:2379 WITAN_JOIN=http://b:2379 WITAN_TLS_SAN=DNS:a", "<nil> [environment variable"},
+		{"--listen-client-urls http://a:1", "WITAN_ADDRESS=a WITAN_JOIN=yes", "<nil> [environment variable"},
+		{"--cluster-key k", "WITAN_ADDRESS=http://a:2379", "without a scheme"},
+		{"--address http://a:2379", "", "without a scheme"},
+		{"", "WITAN_ADDRESS=a", "--address (WITAN_ADDRESS) serves https"},
+		{"", "WITAN_JOIN=b", "--join (WITAN_JOIN) needs --cluster-key"},
+	} {
+		c, warnings, err := Parse(strings.Fields(tt.args), strings.Fields(tt.env))
+		if got := fmt.Sprint(cmp.Or(err, c.Validate()), warnings); !strings.Contains(got, tt.want) {
+			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/witan-kv/witan/internal/clusterkey"
 )
@@ -13,6 +14,28 @@ import (
 // of --trusted-ca-file name users only with --client-cert-auth.
 func (c *Config) CertUsers() bool {
 	return c.TLS.Client.CertAuth || c.ClusterKey != "" && c.TLS.Client.CAFile == ""
+}
+
+// dropForeignVariables clears the settings of a keyed cluster that come from a script's own variables, such as
+// WITAN_ADDRESS=http://localhost:2379. It clears only what would stop the start, and only if adding a key would
+// not help: a member whose key was merely forgotten must not found an open cluster. It runs before derive.
+func (p *parser) dropForeignVariables(c *Config) (warnings []string) {
+	if c.ClusterKey != "" {
+		return nil
+	}
+	plain := c.sources["listen-client-urls"] == fromFlag && !hasHTTPS(c.ListenClient) && !c.IsGateway()
+	peersNeedKey := !c.IsSet("listen-peer-urls") && !c.IsSet("peer-bind-addr") && !c.TLS.Peer().IsSet()
+	drop := func(name string, foreign bool) {
+		if variable := c.sources[name]; foreign && strings.HasPrefix(variable, "WITAN_") && !c.isFromFile(name) {
+			_ = p.set.Set(name, "") // all three take any text
+			delete(c.sources, name)
+			warnings = append(warnings, "environment variable "+variable+" has no effect: there is no cluster key, and its value is of no use as --"+name)
+		}
+	}
+	drop("address", checkHost(unbracket(c.Address)) != nil || plain && peersNeedKey)
+	drop("join", len(c.joinErrors()) == len(c.Join) || plain)
+	drop("tls-san", c.Address == "")
+	return warnings
 }
 
 // clusterKeyErrors reports the settings that need a cluster key, and those that would undo its protection.
@@ -25,8 +48,8 @@ func (c *Config) clusterKeyErrors() (errs []error) {
 	peer := c.TLS.Peer()
 	if c.ClusterKey == "" {
 		failIf(c.Address != "" && !c.IsGateway() && !peer.IsSet() && hasHTTPS(c.ListenPeer),
-			"--address serves https; set --cluster-key to the file that witan init has written")
-		failIf(len(c.Join) > 0 && !c.IsGateway(), "--join needs --cluster-key")
+			"--address ("+c.source("address")+") serves https; set --cluster-key to the file that witan init has written")
+		failIf(len(c.Join) > 0 && !c.IsGateway(), "--join ("+c.source("join")+") needs --cluster-key")
 		failIf(len(c.TLSSAN) > 0, "--tls-san needs --cluster-key")
 		return errs
 	}

@@ -43,7 +43,7 @@ func (p *parser) tolerate(c *Config) (warnings []string) {
 	if c.LogLevel = strings.ToLower(c.LogLevel); c.LogLevel == "warning" {
 		c.LogLevel = "warn"
 	}
-	return append(warnings, c.dropLegacyVariables()...)
+	return slices.Concat(warnings, c.dropLegacyVariables(), p.dropForeignVariables(c))
 }
 
 // dropLegacyVariables clears a legacy setting that comes from a variable such as ETCD_ADDR, if the setting that has
