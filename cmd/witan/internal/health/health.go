@@ -39,6 +39,7 @@ type options struct {
 	own                       *x509.Certificate // of certFile; set by client
 
 	// Set by complete.
+	cluster     config.List // WITANCTL_ENDPOINTS, if no setting names the local member
 	roots       []*x509.Certificate
 	systemRoots bool             // they count beside roots
 	cert        *tls.Certificate // presented unless certFile is set
@@ -89,10 +90,23 @@ func (o *options) run(ctx context.Context, call *command.Call) error {
 	if err != nil {
 		return err
 	}
+	deadline := time.Now().Add(o.wait)
+	if len(o.cluster) > 0 {
+		warn := sync.OnceFunc(func() {
+			command.Warn(call.Stderr, `found no member of WITANCTL_ENDPOINTS on this machine; for other machines, add --endpoints "$WITANCTL_ENDPOINTS"`)
+		})
+		retry(ctx, deadline, func() bool {
+			found := o.findLocal(ctx, client, o.isLocal)
+			if !found {
+				warn()
+			}
+			return found
+		})
+	}
 	results := make([]error, len(o.endpoints))
 	var checks sync.WaitGroup
 	for i, endpoint := range o.endpoints {
-		checks.Go(func() { results[i] = o.check(ctx, client, endpoint) })
+		checks.Go(func() { results[i] = o.check(ctx, client, endpoint, deadline) })
 	}
 	checks.Wait()
 	if !o.live {
@@ -129,21 +143,26 @@ func isEndpoint(u *url.URL) bool {
 	return u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
-// check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
-func (o *options) check(ctx context.Context, client *http.Client, endpoint string) error {
+// check asks an endpoint until it is healthy or the deadline has passed, and returns the last result.
+func (o *options) check(ctx context.Context, client *http.Client, endpoint string, deadline time.Time) (err error) {
 	path := "/readyz?include=disk"
 	if o.live {
 		path = "/livez"
 	}
-	for deadline := time.Now().Add(o.wait); ; {
-		err := askHealth(ctx, client, endpoint, path)
-		if err == nil || !time.Now().Before(deadline) {
-			return err
-		}
+	retry(ctx, deadline, func() bool {
+		err = askHealth(ctx, client, endpoint, path)
+		return err == nil
+	})
+	return err
+}
+
+// retry calls done until it returns true or the deadline has passed, and at least once.
+func retry(ctx context.Context, deadline time.Time, done func() bool) {
+	for !done() && time.Now().Before(deadline) {
 		select {
 		case <-time.After(healthRetryPause):
 		case <-ctx.Done():
-			return err
+			return
 		}
 	}
 }

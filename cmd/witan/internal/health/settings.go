@@ -35,12 +35,14 @@ func (o *options) complete(env, files []string) error {
 		if err := c.CheckAddress(); err != nil {
 			return err
 		}
+		// A WITAN_ADDRESS that is left here is a script's own, and must not hide the service's.
+		env = slices.DeleteFunc(slices.Clone(env), func(v string) bool { return strings.HasPrefix(v, "WITAN_ADDRESS=") })
 		// Only for TLS, where the default URL cannot be what the caller means.
 		if service, ok := serviceWithTLS(env, files); ok {
 			c = service
 		} else if urls := variable(env, "WITANCTL_ENDPOINTS"); config.IsHTTPS(urls) {
 			o.useClientVariables(env)
-			return o.endpoints.Set(urls)
+			_ = o.cluster.Set(urls) // it takes any text
 		}
 	}
 	local, err := localEndpoint(&c)

@@ -14,7 +14,8 @@ func TestHealthFindsTheMember(t *testing.T) {
 		{secure, shell, "https://service:2379"},
 		{secure, "ETCD_LISTEN_CLIENT_URLS=http://own:1", "http://own:1"},
 		{secure + "WITAN_ADDRESS=", "", "http://localhost:2379"},
-		{"ETCD_LISTEN_CLIENT_URLS=http://plain:1", shell, "https://shell:1"},
+		{"ETCD_LISTEN_CLIENT_URLS=http://plain:1", shell, "http://localhost:2379 https://shell:1"},
+		{secure, "WITAN_ADDRESS=http://script:1", "https://service:2379"},
 		{"", "WITANCTL_ENDPOINTS=http://plain:1", "http://localhost:2379"},
 	} {
 		file := filepath.Join(t.TempDir(), "witan.conf")
@@ -22,7 +23,7 @@ func TestHealthFindsTheMember(t *testing.T) {
 			t.Fatal(err)
 		}
 		var o options
-		if err := o.complete(strings.Fields(tt.env), []string{file}); err != nil || o.endpoints.String() != tt.want {
+		if err := o.complete(strings.Fields(tt.env), []string{file}); err != nil || strings.Join(append(o.endpoints, o.cluster...), " ") != tt.want {
 			t.Errorf("%+v: %s, %v", tt, o.endpoints, err)
 		}
 	}
