@@ -32,7 +32,17 @@ export WITANCTL_CA_FILE=%s
 export ETCDCTL_ENDPOINTS="$WITANCTL_ENDPOINTS" ETCDCTL_CACERT="$WITANCTL_CA_FILE" ETCDCTL_USER="root:$WITANCTL_PASSWORD"
 `
 
-var rootEnvPassword = regexp.MustCompile(`(?m)^export WITANCTL_PASSWORD=([\w-]+)\r?$`)
+// rootEnvPassword matches an assignment whose value a shell takes literally: bare, or in either kind of quotes.
+var rootEnvPassword = regexp.MustCompile(`(?m)^[ \t\x{feff}]*(?:export[ \t]+)?WITANCTL_PASSWORD=` +
+	`(?:([\w@%+=:,./-]+)|'([^'\n]+)'|"([^"$\x60\\\n]+)")(?:[ \t]+#.*)?[ \t\r]*$`)
+
+// passwordIn returns the password in the text of root.env, or "". The last counts, as in a shell.
+func passwordIn(text string) (password string) {
+	for _, m := range rootEnvPassword.FindAllStringSubmatch(text, -1) {
+		password = m[1] + m[2] + m[3]
+	}
+	return password
+}
 
 const initReport = `Start this member:
   witan %[2]s
@@ -144,12 +154,12 @@ func initFrom(ctx context.Context, c *config.Config, version, envPath string) er
 	if err != nil {
 		return err
 	}
-	match := rootEnvPassword.FindSubmatch(text)
-	if match == nil {
-		return fmt.Errorf("%s has no line export WITANCTL_PASSWORD=… with a password of letters and digits", envPath)
+	password := passwordIn(string(text))
+	if password == "" {
+		return fmt.Errorf("%s has no line export WITANCTL_PASSWORD='…'; put the password in single quotes, with no such quote inside", envPath)
 	}
 	if err := checkNoCluster(ctx, c); err != nil {
 		return err
 	}
-	return foundCluster(c, version, string(match[1]))
+	return foundCluster(c, version, password)
 }
