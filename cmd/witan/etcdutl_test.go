@@ -33,6 +33,9 @@ func TestCalledAsEtcdutl(t *testing.T) {
 	if text := report.String(); err != nil || len(out) > 0 || !strings.Contains(text, "default.etcd holds member") || !strings.Contains(text, "above 5000000005") {
 		t.Errorf("%v, %q, %s", err, out, text)
 	}
+	if !strings.Contains(report.String(), "fencing tokens can fall") {
+		t.Errorf("no warning of the bump: %s", &report)
+	}
 
 	var status strings.Builder
 	run(t.Context(), []string{"snapshot", "status", path}, nil, &status, &status)

@@ -118,6 +118,10 @@ func (r *restoration) run(ctx context.Context, c *config.Config, version string,
 	if r.skipHash && restored.Etcd != nil && !restored.Etcd.Checksummed {
 		command.Warn(stderr, "--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed")
 	}
+	if r.revisionBump > 0 || r.indexBump != offline.DefaultIndexBump {
+		command.Warn(stderr, "with a bump, indexes, revisions and fencing tokens can fall below those that clients have seen; "+
+			"the bump must exceed all that the old cluster has counted since the backup")
+	}
 	printRestored(report, r.from, &cfg, &restored)
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
 		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witanctl --cluster-key FILE user passwd root then sets root's password")
