@@ -109,10 +109,10 @@ type Config struct {
 	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these public keys of age or SSH; may be repeated"`
 	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one a line"`
 
-	EtcdVersion      string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
+	EtcdVersion      string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that began without the v3 API)"`
 	BackupDir        string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
 	BackupTo         string        `flag:"backup-to" path:"true" help:"where to put scheduled backups in S3: s3://BUCKET/PREFIX[?endpoint=URL]"`
-	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
+	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m or 1d, 0 for none"`
 	BackupKeep       int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
 	BackupContinuous bool          `flag:"backup-continuous" help:"archive every change beside the scheduled backups, to restore to any second"`
 	SnapshotFormat   string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`

@@ -43,16 +43,16 @@ func flagTable() string {
 		}
 		if spec.section != section {
 			section = spec.section
-			fmt.Fprintf(&b, "\n### %s\n\n| flag | default | variables | meaning |\n|---|---|---|---|\n", section)
+			fmt.Fprintf(&b, "\n### %s\n\n| flag | default | meaning |\n|---|---|---|\n", section)
 		}
-		value, variables := p.set.Lookup(spec.name).DefValue, ""
+		value, mark := p.set.Lookup(spec.name).DefValue, ""
 		if value != "" {
 			value = "`" + value + "`"
 		}
-		if !spec.isAction() {
-			variables = "`" + strings.Join(spec.envPrefixes, "_`, `") + "_`"
+		if !spec.isAction() && !spec.isEtcds() {
+			mark = "†"
 		}
-		fmt.Fprintf(&b, "| `--%s` | %s | %s | %s |\n", spec.name, value, variables, escape.Replace(spec.tag.Get("help")))
+		fmt.Fprintf(&b, "| `--%s`%s | %s | %s |\n", spec.name, mark, value, escape.Replace(spec.tag.Get("help")))
 	}
 	return b.String()
 }

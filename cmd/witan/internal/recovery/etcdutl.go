@@ -31,7 +31,7 @@ from variables. Called by the name etcdutl, witan has these commands too.`,
 		}),
 		OtherFlags: []command.Flag{
 			{Name: "data-dir", Help: "the directory to create (default NAME.etcd)"},
-			{Name: "name", Help: "the member's name (default default)"},
+			{Name: "name", Help: "the member's name (default \"default\")"},
 			{Name: "initial-cluster", Help: "all members (default default=http://localhost:2380)"},
 			{Name: "initial-advertise-peer-urls", Help: "this member's peer URLs (default http://localhost:2380)"},
 			{Name: "initial-cluster-token", Help: "tells the new cluster from others (default etcd-cluster)"},

@@ -28,7 +28,7 @@ func Replay() command.Command {
 		Summary: "write a backup of any moment in an archive",
 		Usage:   []string{"ARCHIVE --at TIME --to FILE"},
 		Text: `The disk of FILE needs room for a member's data beside the backup.
-"witanctl restore FILE DIR" then puts one directory back into the running cluster.`,
+witanctl restore then puts keys from FILE back into the running cluster.`,
 		Terms:  archiveHelp,
 		Source: true,
 		Define: defineReplay,

@@ -107,7 +107,7 @@ func findCommand(app *cli.App) *cobra.Command {
 		Long: `Print key, modified index, TTL and value of everything whose path or value
 contains TEXT. As with grep, the exit code is 1 if nothing is found.
 
-v3 has no search, so there all keys at and below DIR are read.`,
+In v3, this command reads all keys at and below DIR.`,
 		Example: `  witanctl find 10.0.0.7
   witanctl find -i --in value postgres /app
   witanctl find --glob '/services/*/port' | cut -f1`,
