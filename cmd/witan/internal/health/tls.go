@@ -1,0 +1,125 @@
+package health
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/clusterkey"
+	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/internal/unixsocket"
+)
+
+// client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
+func (o *options) client() (_ *http.Client, err error) {
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
+	if err := o.useClusterKey(); err != nil {
+		return nil, err
+	}
+	if tlsConfig.RootCAs, err = o.pool(); err != nil {
+		return nil, err
+	}
+	if o.certFile != "" || o.keyFile != "" {
+		if o.cert, err = pemfile.KeyPair(o.certFile, o.keyFile); err != nil {
+			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
+		}
+	}
+	if o.cert != nil {
+		// Sent even if the server asks for another CA, so that the error names the real fault.
+		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return o.cert, nil }
+		o.own = o.cert.Leaf
+	}
+	transport := unixsocket.NewTransport(&http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true})
+	return &http.Client{Timeout: o.timeout, Transport: transport}, nil
+}
+
+// pool returns the CAs that verify the endpoints; nil means the system's.
+func (o *options) pool() (pool *x509.CertPool, err error) {
+	switch {
+	case o.caFile != "":
+		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
+			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", o.caFile, err)
+		}
+	case o.systemRoots:
+		pool, _ = x509.SystemCertPool() // a container may have none
+	}
+	for _, ca := range o.roots {
+		pool = cmp.Or(pool, x509.NewCertPool())
+		pool.AddCert(ca)
+	}
+	return pool, nil
+}
+
+// useClusterKey trusts the CAs of the cluster key, if there is one. For members that require a
+// certificate, it signs one that names no user.
+func (o *options) useClusterKey() error {
+	if err := clusterkey.CheckPath(o.clusterKey); err != nil || o.clusterKey == "" {
+		return err
+	}
+	key, err := config.ReadClusterKey(o.clusterKey)
+	if err != nil {
+		return err
+	}
+	o.roots = append(o.roots, key.Clients.Trusted()...)
+	o.cert, err = key.Clients.Issue(clusterkey.User(""), time.Now(), clusterkey.Skew)
+	return err
+}
+
+// useClientVariables adds the TLS files that witanctl would use. They may be meant for another
+// cluster, so they take away no trust, and a file that cannot be read is no error.
+func (o *options) useClientVariables(env []string) {
+	o.roots, _, _ = pemfile.Authorities(variable(env, "WITANCTL_CA_FILE"))
+	o.cert, _ = pemfile.KeyPair(variable(env, "WITANCTL_CERT_FILE"), variable(env, "WITANCTL_KEY_FILE"))
+	o.systemRoots = o.roots != nil
+}
+
+// explain adds the certificate to an error of TLS, and what to do if ours was rejected.
+func (o *options) explain(err error) error {
+	err = tlserror.AtClient(err, o.own)
+	if rejection, ok := errors.AsType[*tlserror.RefusedError](err); ok && rejection.Remote {
+		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", rejection)
+	}
+	return err
+}
+
+// useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
+// expects a name taken from that member's certificate, which is rarely valid for the loopback
+// address.
+func (o *options) useLocalTLS(c *config.Config) (err error) {
+	if o.caFile == "" || c.TLS.Client.CertAuth { // otherwise the caller need not be able to read the key
+		o.clusterKey = cmp.Or(o.clusterKey, c.ClusterKey)
+	}
+	side := c.TLS.Client
+	if side.SelfSigned() {
+		side.CertFile = filepath.Join(c.SelfSignedDir("client"), tlsconn.AutoCertFile)
+		side.KeyFile = filepath.Join(c.SelfSignedDir("client"), tlsconn.AutoKeyFile)
+	}
+	if o.certFile == "" && side.CAFile != "" {
+		o.certFile, o.keyFile = cmp.Or(side.ClientCertFile, side.CertFile), cmp.Or(side.ClientKeyFile, side.KeyFile)
+	}
+	if o.caFile != "" || side.CertFile == "" {
+		return nil
+	}
+	if o.roots, _, err = pemfile.Authorities(side.CertFile); err != nil {
+		return fmt.Errorf("the certificate of the local member: %s: %w", side.CertFile, err)
+	}
+	if own := o.roots[0]; len(own.DNSNames) > 0 {
+		o.serverName = strings.Replace(own.DNSNames[0], "*", "any", 1)
+	} else if len(own.IPAddresses) > 0 {
+		o.serverName = own.IPAddresses[0].String()
+	}
+	// The member shows its former certificate while it has not taken the one in the file.
+	if cas, _, err := pemfile.Authorities(side.CAFile); err == nil {
+		o.roots = append(o.roots, cas...)
+	}
+	return nil
+}

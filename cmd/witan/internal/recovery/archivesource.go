@@ -1,0 +1,196 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/archive"
+	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+// The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.
+const (
+	replayMemory = 64 << 20 // sizes the stores
+	replayHeap   = 144 << 20
+)
+
+// nearChange is how soon after --at a change is pointed out. witanctl history prints when a write was accepted,
+// rounded down, and the archive has the later time at which it was applied.
+const nearChange = time.Second
+
+// Parts of several help texts.
+const (
+	identityHelp = "decrypt with the private key in this file; may be repeated"
+	backupHelp   = "BACKUP is a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input.\n"
+	dirHelp      = "DIR is the data directory of a stopped member.\n"
+	archiveHelp  = "ARCHIVE is the --backup-dir or --backup-to of a member with --backup-continuous.\n"
+)
+
+// archiveSource has the flags that the commands on an archive share.
+type archiveSource struct {
+	from, founding string
+	identityFiles  []string
+	zone           *time.Location // of the time that was asked for, and so of errors; nil is the local zone
+}
+
+func (a *archiveSource) addFlags(set *flag.FlagSet) {
+	set.StringVar(&a.founding, "founding", "", "the history to take if witan verify lists several")
+	set.Func("identity", identityHelp, appendTo(&a.identityFiles))
+}
+
+// withRetries lets a command outlast a short outage of a bucket.
+func withRetries(ctx context.Context, stderr io.Writer) context.Context {
+	return s3.WithRetries(ctx, func(warning string) { command.Warn(stderr, warning) })
+}
+
+// read opens the archive and calls use. Replays keep their stores below the directory scratch.
+func (a *archiveSource) read(ctx context.Context, scratch string, stderr io.Writer, use func(context.Context, *archive.Reader) error) error {
+	ctx = withRetries(ctx, stderr)
+	target, err := backups.ArchiveTarget(ctx, a.from)
+	if err != nil {
+		return err
+	}
+	identities, err := agefile.ReadIdentities(a.identityFiles)
+	if err != nil {
+		return err
+	}
+	stores := offline.Config{DataDir: scratch, MemoryLimit: replayMemory, Logger: command.NewLogger(stderr, "error")}
+	r := archive.Reader{
+		Target: target, Load: stores.LoadBase, Identities: identities, Founding: a.founding, Zone: cmp.Or(a.zone, time.Local),
+		Warn: func(warning string) { command.Warn(stderr, warning) },
+	}
+	defer memlimit.Find(0).LimitHeapFrom(replayHeap)()
+	defer showProgress(stderr, r.Activity)()
+	if err := r.Open(ctx); err != nil {
+		return err
+	}
+	return use(ctx, &r)
+}
+
+// showProgress prints the activity of a long command if it has changed: after 3 seconds, and later twice a minute.
+func showProgress(stderr io.Writer, activity func() string) (stop func()) {
+	done := make(chan struct{})
+	var printer sync.WaitGroup
+	printer.Go(func() {
+		for shown, pause := "", 3*time.Second; ; pause = min(pause+time.Second, 30*time.Second) {
+			select {
+			case <-done:
+				return
+			case <-time.After(pause):
+			}
+			if text := activity(); text != shown {
+				shown = text
+				fmt.Fprintln(stderr, text)
+			}
+		}
+	})
+	return func() {
+		close(done)
+		printer.Wait()
+	}
+}
+
+// replay writes the backup of a moment to w, and says which moment that is.
+func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch string, w, stdout, stderr io.Writer) (got archive.Replayed, err error) {
+	a.zone = at.Location()
+	err = a.read(ctx, scratch, stderr, func(ctx context.Context, r *archive.Reader) error {
+		if !at.age && !at.before && !at.Equal(archive.Latest) {
+			r.LookAhead = nearChange
+		}
+		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
+			command.Warn(stderr, a.newerBackup(ctx, r.Target, &got)...)
+		}
+		return err
+	})
+	if c := got.Next; c != nil {
+		fmt.Fprintf(stderr, "the result lacks a change just after that moment: %s %s at %s\n"+
+			"witanctl history dates a change slightly earlier than the archive does; witan changes lists the times for --at\n",
+			c.Action, shell.Printable(c.Key), moment.Format(c.Time, a.zone))
+	}
+	if errors.Is(err, archive.ErrNotRead) && at.age {
+		err = errors.Join(err, fmt.Errorf("an age moves with the clock; this attempt was for --at %s", moment.Format(at.Time, a.zone)))
+	}
+	if err == nil {
+		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %s\n",
+			moment.Format(got.At, time.Local), got.Entries, got.Member, got.History)
+	}
+	return got, err
+}
+
+// newerBackup returns a warning if scheduled backups have gone on after the archive. The replay does not take
+// such a backup by itself, because the other members are restored with the moment that it prints.
+func (a *archiveSource) newerBackup(ctx context.Context, target archive.Target, got *archive.Replayed) []string {
+	names, err := target.List(ctx, "")
+	switch name, sameFounding := backups.NewerThan(got, names); {
+	case err != nil:
+		return []string{"cannot look for a newer backup beside the archive: " + err.Error()}
+	case sameFounding:
+		return []string{"a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: " + shell.Quote(target.Path(name))}
+	case name != "" && a.founding == "":
+		return []string{"a backup of another history is newer than the archive; see what it holds with: witan verify " + shell.Quote(target.Path(name))}
+	}
+	return nil
+}
+
+// scratchDir returns the place for the stores of a replay that has no result. /tmp is often in memory.
+func scratchDir() string {
+	if os.Getenv("TMPDIR") == "" {
+		if probe, err := os.MkdirTemp("/var/tmp", ".witan-"); err == nil && os.Remove(probe) == nil {
+			return "/var/tmp"
+		}
+	}
+	return os.TempDir()
+}
+
+// momentFlags are --at and --before.
+type momentFlags struct{ at, before string }
+
+func (m *momentFlags) addFlags(set *flag.FlagSet) {
+	set.StringVar(&m.at, "at", "", "latest, or a time such as "+moment.Forms)
+	set.StringVar(&m.before, "before", "", "in place of --at: just before a time that witan changes has printed")
+}
+
+func (m *momentFlags) given() bool { return m.at != "" || m.before != "" }
+
+// askedMoment is a moment in the zone of the question, and how it was given.
+type askedMoment struct {
+	time.Time
+	before, age bool
+}
+
+func (m *momentFlags) parse(now time.Time) (askedMoment, error) {
+	switch {
+	case m.at != "" && m.before != "":
+		return askedMoment{}, command.Usagef("give --at or --before, not both")
+	case m.before != "":
+		t, err := parseMoment("before", m.before, now)
+		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: moment.IsAge(m.before)}, err
+	case strings.EqualFold(m.at, "latest"):
+		return askedMoment{Time: archive.Latest.Local()}, nil
+	}
+	t, err := parseMoment("at", m.at, now)
+	return askedMoment{Time: t, age: moment.IsAge(m.at)}, err
+}
+
+func parseMoment(flagName, text string, now time.Time) (time.Time, error) {
+	t, err := moment.Parse(text, now, time.Local)
+	if err != nil {
+		return t, fmt.Errorf("--%s: %w", flagName, err)
+	}
+	return t, nil
+}

@@ -1,0 +1,144 @@
+package recovery
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+const (
+	// exportMemory sizes the caches of a data directory's stores, which are read once.
+	exportMemory = 256 << 20
+
+	// etcd's defaults of --quota-backend-bytes and --max-request-bytes.
+	etcdQuotaBytes   = 2 << 30
+	etcdRequestBytes = 3 << 19
+)
+
+// Export is `witan export`.
+func Export() command.Command {
+	return command.Command{
+		Name:    "export",
+		Summary: "write a snapshot that etcd 3.4 to 3.7 restore",
+		Usage:   []string{"BACKUP|DIR --to FILE"},
+		Text: `etcd gets the keys, revisions, leases, users and roles of v3. The snapshot carries the rest
+too, for witan restore. The disk of FILE needs room for twice the size of the keys, and for
+a copy of DIR, which is not changed.`,
+		Terms:  backupHelp + dirHelp,
+		Source: true,
+		Define: defineExport,
+	}
+}
+
+func defineExport(flags *flag.FlagSet) command.Run {
+	to := flags.String("to", "", "a new file, which gets its name when it is complete")
+	salvage := flags.Bool("salvage", false, "take what can be read of a damaged DIR, and say what may be missing")
+	var identityFiles []string
+	flags.Func("identity", identityHelp, appendTo(&identityFiles))
+	return func(ctx context.Context, call *command.Call) error {
+		if call.Source == "" || *to == "" {
+			return command.Usagef("export needs a backup or a data directory, and --to")
+		}
+		return exportTo(*to, call.Stdout, func(f *os.File) (offline.Exported, error) {
+			return exportFrom(ctx, call, identityFiles, *salvage, f)
+		})
+	}
+}
+
+// writeNewFile lets write fill a temporary file, and gives that the name path. what names the content in an error.
+func writeNewFile(path, what string, write func(*os.File) error) error {
+	if path == "-" || strings.Contains(path, "://") {
+		return fmt.Errorf("--to: %q is no file; %s cannot be written as a stream", path, what)
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("--to: %s exists; name a new file", path)
+	}
+	temp, err := durable.CreateIn(filepath.Dir(path))
+	if err != nil {
+		return fmt.Errorf("--to: %w", err)
+	}
+	defer temp.Discard()
+	if err := write(temp.File); err != nil {
+		return err
+	}
+	return temp.Commit(path)
+}
+
+// exportTo lets write fill the new file path, and reports.
+func exportTo(path string, stdout io.Writer, write func(*os.File) (offline.Exported, error)) error {
+	var x offline.Exported
+	err := writeNewFile(path, "a snapshot for etcd", func(f *os.File) (err error) {
+		x, err = write(f)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	printExported(stdout, &x)
+	fmt.Fprintf(stdout, "%s is a snapshot for etcd 3.4 to 3.7, of %s\n", path, humanize.IBytes(uint64(x.Bytes)))
+	return nil
+}
+
+func exportFrom(ctx context.Context, call *command.Call, identityFiles []string, salvage bool, to *os.File) (offline.Exported, error) {
+	from, stderr := call.Source, call.Stderr
+	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
+		if err := config.RejectEtcdData(from); err != nil {
+			return offline.Exported{}, err
+		}
+		program := call.Version
+		if salvage {
+			program = salvagedPrefix + program
+		}
+		x, err := offline.ExportDir(ctx, offline.Config{DataDir: from, Salvage: salvage, MemoryLimit: exportMemory, Logger: command.NewLogger(stderr, "error")}, to, program)
+		warnOfLostUsers(stderr, &x.Damage)
+		return x, err
+	}
+	if salvage {
+		return offline.Exported{}, fmt.Errorf("--salvage: %s is not a data directory", sourceName(from))
+	}
+	in, err := backups.Open(withRetries(ctx, stderr), from, identityFiles...)
+	if err != nil {
+		return offline.Exported{}, err
+	}
+	defer func() { _ = in.Close() }() // it was only read
+	return offline.Export(ctx, in, to)
+}
+
+// printExported says what a snapshot has, and what etcd cannot take.
+func printExported(w io.Writer, x *offline.Exported) {
+	fmt.Fprintf(w, "v3 keys exported: %d, leases: %d, as of revision %d; in etcd all older revisions count as compacted\n",
+		x.FlatKeys, x.Leases, max(x.Revision, 1))
+	printUsersOf(w, "v3", "exported", x.FlatUsers)
+	printDetached(w, x.Etcd)
+	printDamage(w, "", &x.Damage)
+	printNoQuorum(w, &x.Info)
+	for _, note := range []struct {
+		applies bool
+		text    string
+	}{
+		{x.Undecided.Count > 0, fmt.Sprintf("not exported: %d changes that this member does not know to be committed, such as %q; witan recover compares the members' directories",
+			x.Undecided.Count, x.Undecided.Keys)},
+		{x.Leases > 0, "etcd cannot take the time that a lease has left: each begins anew"},
+		{x.Nodes > 0, fmt.Sprintf("etcd cannot take the keys and directories of v2: %d; witanctl mirror copies them into etcd 3.4 or 3.5", x.Nodes)},
+		{x.TreeUsers.Users > 0, fmt.Sprintf("etcd cannot take the users of v2: %d, and their roles: %d", x.TreeUsers.Users, x.TreeUsers.Roles)},
+		{x.TreeUsers.Enabled && !x.FlatUsers.Enabled, "only v2 has auth enabled, so etcd will serve the v3 keys to everybody; enable auth there"},
+		{x.LargestKey >= etcdRequestBytes, fmt.Sprintf("the largest key has %d bytes with its value; to write it again, etcd needs a higher --max-request-bytes", x.LargestKey)},
+		{x.Bytes >= etcdQuotaBytes*3/4, "etcd refuses writes once its database has 2 GiB; start it with a higher --quota-backend-bytes"},
+	} {
+		if note.applies {
+			fmt.Fprintln(w, note.text)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package recovery
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
+	"github.com/witan-kv/witan/internal/agefile"
+)
+
+// replayCommand is what `witan replay` is asked to do.
+type replayCommand struct {
+	source                     archiveSource
+	moment                     momentFlags
+	to                         string
+	recipients, recipientFiles []string
+}
+
+// Replay is `witan replay`.
+func Replay() command.Command {
+	return command.Command{
+		Name:    "replay",
+		Summary: "write a backup of any moment in an archive",
+		Usage:   []string{"ARCHIVE --at TIME --to FILE"},
+		Text: `The disk of FILE needs room for a member's data beside the backup.
+witanctl restore then puts keys from FILE back into the running cluster.`,
+		Terms:  archiveHelp,
+		Source: true,
+		Define: defineReplay,
+	}
+}
+
+func defineReplay(flags *flag.FlagSet) command.Run {
+	var c replayCommand
+	c.source.addFlags(flags)
+	c.moment.addFlags(flags)
+	flags.StringVar(&c.to, "to", "", "a new file, which gets its name when it is complete")
+	flags.Func("recipient", "encrypt FILE to this public key of age or SSH; may be repeated", appendTo(&c.recipients))
+	flags.Func("recipients-file", "a file of such keys; may be repeated", appendTo(&c.recipientFiles))
+	return func(ctx context.Context, call *command.Call) error {
+		if c.source.from = call.Source; call.Source == "" || c.to == "" || !c.moment.given() {
+			return command.Usagef("replay needs an archive, --at or --before, and --to")
+		}
+		return c.run(ctx, call.Stdout, call.Stderr)
+	}
+}
+
+func (c *replayCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	at, err := c.moment.parse(time.Now())
+	if err != nil {
+		return err
+	}
+	recipients, err := agefile.ReadRecipients(c.recipients, c.recipientFiles)
+	if err != nil {
+		return err
+	}
+	err = writeNewFile(c.to, "a replayed backup", func(f *os.File) error {
+		return recipients.Encrypt(f, func(w io.Writer) error {
+			got, err := c.source.replay(ctx, at, filepath.Dir(c.to), w, stdout, stderr)
+			if err == nil {
+				fmt.Fprintf(stdout, "v2 index: %d, v3 revision: %d\n", got.Index, got.Revision)
+			}
+			return err
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if len(recipients) == 0 && (len(c.source.identityFiles) > 0 || filepath.Ext(c.to) == agefile.Suffix) {
+		command.Warn(stderr, c.to+" is not encrypted; --recipient or --recipients-file would encrypt it")
+	}
+	fmt.Fprintf(stdout, "%s is a backup of that moment\n", c.to)
+	return nil
+}
