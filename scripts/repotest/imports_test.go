@@ -19,8 +19,12 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "peer doctor leadrank cmd/witan/... httpapi/... cluster store/backup discovery offline agefile startindex loneauth shell buildinfo durable writable clusterkey pemfile tlserror archive", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "agefile cluster clusterkey s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline buildinfo writable", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan/internal/config", "agefile cluster clusterkey leadrank s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/command", "config systemd spelling", "it parses and describes commands, and is given their table"},
+	{"cmd/witan/internal/provision", "command config offline peer tlsconn clusterkey durable shell", "it writes files and starts no member"},
+	{"cmd/witan/internal/recovery", "command config backups memlimit s3 offline store/backup agefile archive durable loneauth shell startindex writable", "it works on files and starts no member"},
+	{"cmd/witan/internal/health", "command config doctor tlsconn clusterkey pemfile tlserror", "it is a client of the health routes"},
 	{"cmd/witan/internal/backups", "agefile cluster s3 observe durable archive", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
