@@ -1,14 +1,11 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,54 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/witan-kv/witan/internal/poll"
-	"github.com/witan-kv/witan/openapi/client/witantest"
 )
-
-// TestBackupPage runs the examples of docs/backup.md against a member, and then starts the restored
-// member.
-func TestBackupPage(t *testing.T) {
-	witantest.Program(t, "curl")
-	p := startProcess(t, t.TempDir())
-	put(t, p.url, "/dir/key", "value")
-	put(t, p.url, "/_hidden", "secret")
-	dir := t.TempDir()
-	all := examples(t, "../../docs/backup.md")
-	if len(all) < 5 {
-		t.Fatalf("found only %d examples", len(all))
-	}
-	for _, e := range all {
-		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-		cmd := exec.CommandContext(ctx, "sh", "-c", strings.ReplaceAll(e.command, "http://127.0.0.1:2379", p.url))
-		cmd.Dir = dir
-		out, err := cmd.CombinedOutput()
-		cancel()
-		if err != nil && !errors.As(err, new(*exec.ExitError)) {
-			t.Fatalf("%s: %v", e.command, err)
-		}
-		got := strings.TrimRight(string(out), "\n")
-		if !matchesLines(e.want, got) || cmd.ProcessState.ExitCode() != shownStatus(e.want) {
-			t.Errorf("%s: status %d\n got %s\nwant %s", e.command, cmd.ProcessState.ExitCode(), got, e.want)
-		}
-	}
-	restored := startProcess(t, filepath.Join(dir, "new.witan"), "--name", "infra1")
-	for key, value := range map[string]string{"/dir/key": "value", "/_hidden": "secret"} {
-		if code, body := get(t, restored.url+"/v2/keys"+key); code != http.StatusOK || !strings.Contains(body, `"value":"`+value+`"`) {
-			t.Errorf("%s: %d %s", key, code, body)
-		}
-	}
-	if code, body := get(t, restored.url+"/v2/keys/dir?wait=true&recursive=true&waitIndex=4"); code != http.StatusBadRequest || !strings.Contains(body, `"errorCode":401`) {
-		t.Errorf("a watch from before: %d %s", code, body)
-	}
-	if code, body := put(t, restored.url, "/new", "key"); code != http.StatusCreated || !regexp.MustCompile(`"modifiedIndex":\d{14},`).MatchString(body) {
-		t.Errorf("a new key: %d %s", code, body)
-	}
-	if code, body := get(t, restored.url+"/v3/keys/leased"); code != http.StatusOK || body != "value" {
-		t.Errorf("the v3 key: %d %s", code, body)
-	}
-	if _, body := get(t, restored.url+"/version"); !strings.Contains(body, `"etcdcluster":"3.7.0"`) {
-		t.Errorf("/version: %s", body)
-	}
-}
 
 // newIdentity returns a public key of age, and the file with its private key.
 func newIdentity(t *testing.T) (recipient, file string) {

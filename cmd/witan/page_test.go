@@ -123,40 +123,41 @@ func shownCluster(t *testing.T) names {
 	return names{strings.NewReplacer(real...), strings.NewReplacer(page...)}
 }
 
-// TestDiscoveryPage does what docs/discovery.md says, with other ports.
-func TestDiscoveryPage(t *testing.T) {
-	const page = "../../docs/discovery.md"
-	service := startProcess(t, t.TempDir())
-	ports := []string{"http://127.0.0.1:2379", service.url}
-	for _, shown := range []string{"12379", "12380", "22379", "22380", "32379", "32380"} {
-		ports = append(ports, "http://127.0.0.1:"+shown, freeURL(t))
-	}
-	real := strings.NewReplacer(ports...)
-	run := examples(t, page)
-	if len(run) != 4 {
-		t.Fatalf("%d examples, want 4", len(run))
-	}
-	runExample(t, run[0], real)
-	b, err := os.ReadFile(page)
+// keylessSection returns a section of docs/without-key.md, and its first "sh" block.
+func keylessSection(t *testing.T, heading string) (text, script string) {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/without-key.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := strings.Split(string(b), "```sh\n")[1:]
-	if len(blocks) != 3 {
-		t.Fatalf("%d members, want 3", len(blocks))
+	_, text, _ = strings.Cut(string(page), "# "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n#")
+	_, script, _ = strings.Cut(text, "```sh\n")
+	script, _, _ = strings.Cut(script, "```")
+	if script == "" || len(parseExamples(text)) == 0 {
+		t.Fatalf("%q lacks a script or examples", heading)
 	}
-	dir := t.TempDir()
+	return text, script
+}
+
+// TestDiscoveryPage follows "Discovery" in docs/without-key.md, with other ports.
+func TestDiscoveryPage(t *testing.T) {
+	const shown = "http://127.0.0.1:2379"
+	text, script := keylessSection(t, "Discovery")
+	service := startProcess(t, t.TempDir())
+	runExample(t, parseExamples(text)[0], strings.NewReplacer(shown, service.url))
 	var members []*process
-	for _, block := range blocks {
-		command, _, _ := strings.Cut(block, "```")
-		cmd := exec.Command("sh", "-c", "exec "+real.Replace(command))
-		cmd.Dir = dir
+	for _, name := range []string{"infra1", "infra2", "infra3"} {
+		own := strings.NewReplacer(shown, service.url, "infra1", name, "http://127.0.0.1:12379", freeURL(t), "http://127.0.0.1:12380", freeURL(t))
+		cmd := exec.Command("sh", "-c", "exec "+own.Replace(script))
+		cmd.Dir = t.TempDir()
 		members = append(members, launchCommand(t, cmd))
 	}
 	for _, m := range members {
 		m.await(t)
 	}
-	for _, e := range run[1:] {
-		runExample(t, e, real)
+	put(t, members[0].url, "/message", "hello")
+	if _, body := get(t, members[2].url+"/v2/keys/message?quorum=true"); !strings.Contains(body, "hello") {
+		t.Errorf("the members are not one cluster: %s", body)
 	}
 }

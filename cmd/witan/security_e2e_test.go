@@ -5,7 +5,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -18,20 +17,13 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// TestE2ESecurityPage runs the ten lines of docs/security.md and the commands below them.
+// TestE2ESecurityPage runs the ten lines of docs/without-key.md and the commands below them.
 func TestE2ESecurityPage(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"openssl", "curl", "etcdctl"} {
 		witantest.Program(t, program)
 	}
-	const page = "../../docs/security.md"
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, script, _ := strings.Cut(string(text), "# Mutual TLS in ten lines")
-	_, script, _ = strings.Cut(script, "```sh\n")
-	script, _, _ = strings.Cut(script, "```")
+	text, script := keylessSection(t, "Mutual TLS in ten lines")
 	if n := strings.Count(script, "\n"); n != 10 {
 		t.Errorf("the script has %d lines", n)
 	}
@@ -46,7 +38,7 @@ func TestE2ESecurityPage(t *testing.T) {
 	m := launchCommand(t, shell(script))
 	m.await(t)
 	const etcdctl = " etcdctl --endpoints https://127.0.0.1:2379 "
-	for _, e := range append(examples(t, page),
+	for _, e := range append(parseExamples(text),
 		example{command: "ETCDCTL_API=2" + etcdctl + "--timeout 1m --total-timeout 1m --ca-file client-ca.crt --cert-file alice.crt --key-file alice.key get hello", want: "world"},
 		example{command: "ETCDCTL_API=3" + etcdctl + "--dial-timeout 1m --command-timeout 1m --cacert client-ca.crt --cert alice.crt --key alice.key member list", want: "…started, default, https://…"},
 	) {
@@ -77,7 +69,7 @@ func TestE2EDiscoveryOverTLS(t *testing.T) {
 	c.await("GET", urls[1]+"/v2/keys/k", `"value":"v"`)
 }
 
-// TestE2EMovePeersToTLS follows the three steps of docs/security.md.
+// TestE2EMovePeersToTLS follows the three steps of docs/without-key.md.
 func TestE2EMovePeersToTLS(t *testing.T) {
 	t.Parallel()
 	ca := tlstest.NewCA(t)
@@ -107,7 +99,7 @@ func TestE2EMovePeersToTLS(t *testing.T) {
 }
 
 // TestE2ERenewalsKeepTheQuorum gives one of two members a certificate that the other would reject,
-// and then changes the CA as docs/security.md says. Each restart makes both connect anew.
+// and then changes the CA as docs/without-key.md says. Each restart makes both connect anew.
 func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
 	t.Parallel()
 	old, next, dir := tlstest.NewCA(t), tlstest.NewCA(t), t.TempDir()

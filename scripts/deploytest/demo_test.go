@@ -163,7 +163,7 @@ func (d *demo) shell(t *testing.T, script string) string {
 }
 
 func (d *demo) scale(t *testing.T) {
-	blocks := codeBlocks(t, "containers.md", "Scale under Compose")
+	blocks := codeBlocks(t, "containers.md", "The open demo")
 	d.shell(t, blocks[0])
 	d.writes.verify(t, slices.Concat(d.urls, d.extra)...)
 	d.shell(t, blocks[1]+strings.ReplaceAll(blocks[1], "witan5", "witan4"))
@@ -179,7 +179,7 @@ func (d *demo) recover(t *testing.T) {
 }
 
 func (d *demo) restore(t *testing.T) {
-	d.shell(t, "curl -fsS --noproxy '*' -o backup.wbk "+d.urls[0]+"/v2/backup\n"+codeBlocks(t, "containers.md", "Restore under Compose")[0])
+	d.shell(t, "curl -fsS --noproxy '*' -o backup.wbk "+d.urls[0]+"/v2/backup\n"+codeBlocks(t, "containers.md", "The open demo")[2])
 	d.verify(t, 0, 1, 2)
 }
 

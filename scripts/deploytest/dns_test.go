@@ -149,3 +149,12 @@ func TestLongHAProxyBesideACutOffMember(t *testing.T) {
 		awaitOutput(t, "for i in $(seq 100); do curl -so /dev/null -w '%{http_code}\\n' "+front+"version; sleep 0.05; done | sort -u", "200")
 	})
 }
+
+func startMember(t *testing.T, dir string, i int, flags ...string) *launch.Child {
+	client, peer := fmt.Sprintf("http://10.0.0.%d:2379", i), fmt.Sprintf("http://10.0.0.%d:2380", i)
+	cmd := exec.Command(dir+"/witan", "--name", fmt.Sprint("infra", i), "--data-dir", fmt.Sprint("/run/infra", i),
+		"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+		"--initial-cluster", "infra1=http://10.0.0.1:2380,infra2=http://10.0.0.2:2380,infra3=http://10.0.0.3:2380")
+	cmd.Args = append(cmd.Args, flags...)
+	return launch.ForTest(t, cmd)
+}

@@ -1,7 +1,7 @@
 // Package deploytest runs what is in deployments: the Compose demo, the Debian
-// package and the pods of the StatefulSet, the steps of docs/operations.md,
+// package and the pods of the StatefulSet, the commands of the operators' pages,
 // the proxies of docs/proxy.md and the resolvers of docs/dns.md.
-// The proxies belong to `make e2e`, and the tests named TestLong to `make deploytest`.
+// The pages and proxies belong to `make e2e`, and the tests named TestLong to `make deploytest`.
 //
 // The demo needs a Docker engine. The other tests need root on Linux; they run
 // in namespaces of their own and change nothing on the machine. A test that

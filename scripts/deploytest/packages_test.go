@@ -58,9 +58,10 @@ func newSystem(t *testing.T, name, dir string) *system {
 	run(t, "mount", "--bind", "/dev", s.root+"/dev")
 	run(t, "mount", "-t", "proc", "proc", s.root+"/proc")
 	run(t, "mount", "-t", "tmpfs", "tmpfs", s.root+"/run")
-	run(t, "cp", "-rT", dir, s.root+"/packages")
+	run(t, "mount", "--mkdir", "--bind", dir, s.root+"/packages")
 	// The machine may have witan installed, or be told not to install manual pages.
-	s.sh(t, "rm -f /etc/dpkg/dpkg.cfg.d/* /var/lib/man-db/auto-update; dpkg --purge witan-etcd witan; rm -rf /etc/witan /etc/etcd /var/lib/witan /var/lib/etcd")
+	s.sh(t, "rm -f /etc/dpkg/dpkg.cfg.d/* /var/lib/man-db/auto-update; [ ! -e /etc/witan ] || dpkg --purge witan-etcd witan")
+	s.sh(t, "rm -rf /etc/witan /etc/etcd /var/lib/witan /var/lib/etcd /var/backups/witan")
 	return s
 }
 

@@ -91,10 +91,18 @@ func step(t *testing.T, name string, f func(*testing.T)) {
 	}
 }
 
-// isolated calls prepare, and then test in a child process with its own mount,
+// isolated is inNamespaces for a parallel test.
+func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
+	inNamespaces(t, func(t *testing.T, dir string) {
+		prepare(t, dir) // before Parallel, so that only one make runs at a time
+		t.Parallel()
+	}, test)
+}
+
+// inNamespaces calls prepare, and then test in a child process with its own mount,
 // network and process namespaces. Both get the same empty directory. However
 // the test ends, the kernel removes its mounts, devices and processes.
-func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
+func inNamespaces(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 	const variable = "DEPLOYTEST_DIR"
 	if dir := os.Getenv(variable); dir != "" && os.Getpid() == 1 {
 		run(t, "mount", "-t", "tmpfs", "tmpfs", "/run")
@@ -106,8 +114,7 @@ func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 	need(t, "unshare and ip", "sh", "-c", "command -v unshare && command -v ip")
 	needPrivilege(t, "root and namespaces", append(unshare, "ip", "link")...)
 	dir := t.TempDir()
-	prepare(t, dir) // before Parallel, so that only one make runs at a time
-	t.Parallel()
+	prepare(t, dir)
 	cmd := exec.Command(unshare[0], append(unshare[1:], os.Args[0], "-test.v", "-test.timeout=10m", "-test.run=^"+t.Name()+"$")...)
 	cmd.Env = append(os.Environ(), variable+"="+dir)
 	out, err := cmd.CombinedOutput()
