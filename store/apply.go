@@ -45,6 +45,7 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 			return results, s.base.Fail(tx.err)
 		}
 		s.commit(&tx)
+		s.keepVersions(&tx, &r)
 		if !r.Repeat {
 			for _, events := range [...][]*Event{{r.Event}, r.Batch, r.Expired} {
 				s.filter.record(tx.view.DB(), tx.head.HistoryStart(), events...)

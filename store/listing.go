@@ -243,8 +243,7 @@ func (t *Tree) fill(r *childCursor, size int) error {
 	}
 	var held, scanned int
 	var failed error
-	since := r.source.view.head.removals.scanHint(treekey.ParentPath(r.next), t.at)
-	err := r.source.view.scanVisibleSince(r.next, r.end, t.at, since, func(key string, v mvcc.Version) bool {
+	err := r.source.view.scanChildren(r.next, r.end, t.at, func(key string, v mvcc.Version) bool {
 		scanned += len(key) + len(v.Value) + keyWork
 		listed := !v.Tombstone && (key[r.prefix] != '_' || t.selection.Hidden)
 		if listed {

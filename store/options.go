@@ -45,6 +45,9 @@ type Options struct {
 	// Headroom returns how many bytes compactions may write to the disk now, before they free their
 	// input. It must be safe for concurrent use. nil means no limit.
 	Headroom func() int64
+
+	// Lasting is nil for tools, which carry on the lasting versions that a store has, and begin none.
+	Lasting *LastingOptions
 }
 
 // The defaults of Options.

@@ -5,7 +5,7 @@ import "github.com/witan-kv/witan/store/internal/replicated"
 // ReclaimOptions configures Store.Reclaim.
 type ReclaimOptions struct {
 	// HistoryBytes is how much the history may keep: its events, and the versions that they have
-	// replaced or deleted.
+	// replaced or deleted. The lasting versions may keep as much again.
 	HistoryBytes int64
 	// MaxIndex is the highest index whose event may be dropped.
 	MaxIndex uint64
@@ -20,6 +20,7 @@ type ReclaimOptions struct {
 //
 // The history is local to a replica, so the tree and the running hash stay as they are.
 func (s *Store) Reclaim(o ReclaimOptions) (dropped int, err error) {
+	s.shrinkVersions(o.HistoryBytes)
 	return s.base.Reclaim(replicated.ReclaimOptions(o))
 }
 

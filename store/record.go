@@ -15,6 +15,10 @@ type record struct {
 	deadline          int64 // on the group clock, nanoseconds; with hasTTL
 	expiration        int64 // shown to clients, Unix nanoseconds; with hasTTL
 	value             string
+
+	// What it was decoded from.
+	version uint64
+	stored  string
 }
 
 // The flags of an encoded record. They are part of the layout of the database.
@@ -52,7 +56,7 @@ func (r *record) encode(index uint64) string {
 func decodeRecord(s string, index uint64) (record, error) {
 	in := wire.NewReader(s)
 	flags := in.Byte()
-	r := record{dir: flags&recordDir != 0, hasTTL: flags&recordTTL != 0, modified: index}
+	r := record{dir: flags&recordDir != 0, hasTTL: flags&recordTTL != 0, modified: index, version: index, stored: s}
 	r.created = index - in.Uvarint()
 	if flags&recordModified != 0 {
 		r.modified = index - in.Uvarint()

@@ -14,7 +14,7 @@ func TestRecord(t *testing.T) {
 		{created: 1, modified: 9, hasTTL: true, value: "\x00\xff"},
 	} {
 		got, err := decodeRecord(r.encode(9), 9)
-		if err != nil || got != r {
+		if r.version, r.stored = 9, r.encode(9); err != nil || got != r {
 			t.Errorf("%+v becomes %+v, %v", r, got, err)
 		}
 	}

@@ -164,7 +164,6 @@ func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
 				all = false
 				return false
 			}
-			r.value = ""
 			nodes = append(nodes, descendant{k, r})
 			if i, found := slices.BinarySearch(lengths, len(k.path)); r.dir && !found {
 				lengths = slices.Insert(lengths, i, len(k.path))

@@ -26,6 +26,11 @@ type RevisionPage struct {
 	Position
 	Revisions []Revision // newest first
 	Next      uint64     // Before of the next page; 0 if the history has no more
+
+	// Since is the index above which no change of the key is missing, or 0 if none that the query asks for is.
+	// SinceTime is a time from which that holds, in Unix milliseconds, or 0.
+	Since     uint64
+	SinceTime int64
 }
 
 // The history can only be read forwards. Revisions reads it in ranges, the newest first. The first
@@ -46,7 +51,7 @@ type match struct {
 // first. The work of a call is bounded, so a page may be short or empty though
 // Next is not 0. The error says that the history cannot be read.
 func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
-	v, err := s.historyView()
+	v, older, err := s.revisionsView(k, q)
 	if err != nil {
 		return RevisionPage{}, err
 	}
@@ -56,6 +61,7 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 		return RevisionPage{}, s.failIfDamaged(err)
 	}
 	page := RevisionPage{Position: Position{Index: v.head.Frontier, RaftIndex: v.head.RaftIndex}, Next: next}
+	page.Since, page.SinceTime = older.since, older.sinceTime
 	if !k.IsRoot() {
 		v.ReadBack(treekey.Node(k.path), min(len(matches), q.Limit)+1)
 	}
@@ -72,7 +78,10 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 		size += e.size()
 		page.Revisions = append(page.Revisions, Revision{Event: e, Time: m.ref.time, User: m.ref.user})
 	}
-	return page, nil
+	if page.Next == 0 {
+		err = older.fill(&page, size, &v, k, q)
+	}
+	return page, s.failIfDamaged(err)
 }
 
 // newestMatches returns the events that the query asks for, newest first, and one

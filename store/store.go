@@ -25,6 +25,7 @@ type Store struct {
 	sessions *replicated.Sessions
 	digest   *replicated.Digest
 	staged   []mvcc.Mutation // buffer that transactions reuse
+	keeper   keeper
 
 	sweeperWake chan struct{}
 	closing     <-chan struct{} // base.Closing
@@ -38,10 +39,11 @@ func newStore(o Options) (*Store, error) {
 	}
 	s := &Store{opt: o, filter: newHistoryFilter(), sweeperWake: make(chan struct{}, 1)}
 	base := replicated.New(o.base(), replicated.Machine[head]{
-		Head:   func(h *head) *replicated.Head { return &h.Head },
-		Encode: encodeCheckpoint,
-		Decode: decodeCheckpoint,
-		Resume: s.resume,
+		Head:    func(h *head) *replicated.Head { return &h.Head },
+		Encode:  encodeCheckpoint,
+		Decode:  decodeCheckpoint,
+		Resume:  s.resume,
+		Journal: s.journal,
 		NewLineage: func(h *head) {
 			if o.FirstIndex > h.Frontier {
 				h.renumber(o.FirstIndex)
@@ -69,13 +71,19 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	s.base.Go(s.runSweeper)
+	if o.Lasting != nil && o.Lasting.Age > 0 {
+		s.base.Go(s.runAging)
+	}
 	return s, nil
 }
 
 // resume continues from a database that was opened or restored.
 func (s *Store) resume() error {
 	s.wakeSweeper()
-	return s.shrinkHistory()
+	if err := s.shrinkHistory(); err != nil {
+		return err
+	}
+	return s.loadVersions()
 }
 
 // Applied returns the position of the last log entry that is durable in the store.

@@ -39,7 +39,7 @@ type prior struct {
 // begin starts a transaction, with the frontier raised to floor. The caller holds applyMu.
 func (s *Store) begin(floor uint64) txn {
 	v, h := s.engine.WriterView()
-	tx := txn{store: s, view: view{v, h}, head: h, staged: s.staged[:0]}
+	tx := txn{store: s, view: view{View: v, head: h}, head: h, staged: s.staged[:0]}
 	tx.head.Frontier = max(h.Frontier, floor)
 	return tx
 }
@@ -166,6 +166,7 @@ func (tx *txn) change(action Action, k Key, r record, old prior, refresh bool) *
 
 // put stages a node and updates its entry in the expiry queue.
 func (tx *txn) put(k Key, r record, old prior, index uint64) {
+	tx.store.keeper.note(replacement{key: k, index: index, old: old, lasting: !r.hasTTL})
 	tx.stage(treekey.Node(k.path), mvcc.Version{Index: index, Value: r.encode(index)})
 	if old.hasTTL && r.hasTTL && old.deadline == r.deadline {
 		return
@@ -204,6 +205,7 @@ func (tx *txn) remove(action Action, k Key, r record) *Event {
 }
 
 func (tx *txn) deleteNode(k Key, r *record, index uint64) {
+	tx.store.keeper.note(replacement{key: k, index: index, old: prior{*r, true}})
 	tx.stageTombstone(treekey.Node(k.path), index)
 	if r.hasTTL {
 		tx.unqueue(k, r, index)

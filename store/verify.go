@@ -6,6 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/witan-kv/witan/store/internal/lasting"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
@@ -66,7 +67,7 @@ func (c *checker) fault(format string, args ...any) {
 func (c *checker) run() (Report, error) {
 	h := &c.view.head
 	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.Hash, Lineage: h.Lineage}
-	for _, check := range []func() error{c.nodes, c.queue, c.history} {
+	for _, check := range []func() error{c.nodes, c.queue, c.history, c.versions} {
 		if err := check(); err != nil {
 			return c.report, errors.Join(errors.Join(c.faults...), fmt.Errorf("%w: %w", err, ErrDamaged))
 		}
@@ -179,4 +180,13 @@ func (c *checker) history() error {
 		c.fault("the newest event is %d, the group is at %d", h.Newest, h.Frontier)
 	}
 	return nil
+}
+
+// versions checks that the lasting versions can be read.
+func (c *checker) versions() error {
+	journal, err := c.view.DB().Journal()
+	if err == nil {
+		_, err = lasting.Load(journal, c.view.head.Newest, lastingBytes)
+	}
+	return err
 }

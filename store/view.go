@@ -14,6 +14,7 @@ import (
 type view struct {
 	mvcc.View
 	head head
+	past *past // nil unless it is from pastView; only record and scanChildren use it
 }
 
 // currentView returns a view of the tree at the frontier.
@@ -34,7 +35,12 @@ func (s *Store) historyView() (v view, err error) {
 // record reads the node at k, which is not the root, as it was at index at.
 func (v *view) record(k Key, at uint64) (r record, found bool, err error) {
 	var buf [mvcc.ShortKeyBytes]byte
-	version, found, err := v.getVisible(treekey.AppendNode(buf[:0], k.path), at)
+	var version mvcc.Version
+	if key := treekey.AppendNode(buf[:0], k.path); v.past == nil {
+		version, found, err = v.getVisible(key, at)
+	} else {
+		version, found, err = v.getPast(key, at)
+	}
 	if err != nil || !found {
 		return record{}, false, err
 	}

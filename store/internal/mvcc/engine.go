@@ -23,8 +23,7 @@ type Config[H Head] struct {
 	WriteLock sync.Locker
 	// Encode returns the record of a [Checkpoint]. It is called with WriteLock held.
 	Encode func(head H, trimmed uint64) []byte
-	// Journal, if not nil, returns what a flush does to the journal. It is called with WriteLock held,
-	// and must return nothing unless the head has changed since the last call.
+	// Journal, if not nil, returns what a flush does to the journal. It is called with WriteLock held.
 	Journal func() JournalWrite
 	// BeforeFlush, if not nil, may free disk space. It is called without WriteLock.
 	BeforeFlush func()

@@ -84,7 +84,7 @@ func (e *Engine[H]) rotateLocked() (*Memtable, Checkpoint[H]) {
 // flushLocked makes the immutable memtable durable and drops it. The caller holds flushMu.
 func (e *Engine[H]) flushLocked(t *Memtable, c Checkpoint[H]) {
 	db, bounds := e.layers.db, c.Head.bounds()
-	if c.Head == e.Checkpoint().Head {
+	if c.Head == e.Checkpoint().Head && len(t.journal.Bytes) == 0 {
 		e.layers.dropImmutable(bounds)
 		return
 	}

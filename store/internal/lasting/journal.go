@@ -1,0 +1,161 @@
+package lasting
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/timeindex"
+	"github.com/witan-kv/witan/store/internal/wire"
+)
+
+// On disk and in snapshots the log is the journal of package mvcc, which becomes durable atomically with the tree.
+// It is a format byte and then records, each of which begins with its kind.
+const (
+	kindChange = iota + 1 // path, and the fields of a Change
+	kindLost              // path, index
+	kindMark              // index, time, age
+	kindEnd               // of a flush: the tree's newest event, floor, age
+)
+
+// The flags of a change.
+const (
+	flagRemoves = 1 << iota
+	flagContinues
+)
+
+// Off is the journal of a store that has stopped keeping versions. A journal cannot be empty.
+const Off = string(rune(formats.LastingVersions))
+
+// The journal is rewritten when it has twice the size of the log, and slack. Each flush counts with an overhead.
+const (
+	journalSlack  = 256 << 10
+	flushOverhead = 64
+)
+
+// journal is how the log differs from its stored form.
+type journal struct {
+	rewrite bool // the next flush writes all, so that nothing need be collected
+	pending []byte
+	dirty   []*node
+
+	// What is stored.
+	bytes, marks int
+	newest       uint64
+	age          time.Duration
+}
+
+func (j *journal) startOver() { *j = journal{rewrite: true} }
+
+// Unsaved reports whether the log needs a flush even if the tree does not. An idle store saves its age hourly,
+// as long as anything can expire.
+func (l *Log) Unsaved() bool {
+	j := &l.journal
+	return j.rewrite || j.marks < len(l.marks) || len(l.nodes) > 1 && l.age-j.age >= time.Hour
+}
+
+// Flush returns what must be appended to the journal, or replace it. newest is the index of the tree's last event.
+func (l *Log) Flush(newest uint64) (b []byte, replace bool) {
+	l.allowance = min(l.allowance+flushAllowance, maxAllowance)
+	j := &l.journal
+	if newest == j.newest && !l.Unsaved() {
+		return nil, false
+	}
+	if replace = j.rewrite || j.bytes > 2*l.size+32*len(l.marks)+journalSlack; replace {
+		j.startOver()
+		j.pending = append(make([]byte, 0, l.size-len(l.nodes)*nodeBytes), Off...)
+		l.nodes[""].walk(func(n *node) {
+			j.dirty = append(j.dirty, n)
+			for i := range n.changes {
+				j.pending = appendChange(j.pending, n.path, &n.changes[i])
+			}
+		})
+	}
+	b = j.pending
+	for _, n := range j.dirty {
+		b, n.dirty = appendNumbers(wire.AppendText(append(b, kindLost), n.path), n.lost), false
+	}
+	for _, m := range l.marks[j.marks:] {
+		b = appendNumbers(append(b, kindMark), m.Index, uint64(m.Time), uint64(m.age))
+	}
+	b = appendNumbers(append(b, kindEnd), newest, l.floor, uint64(l.age))
+	*j = journal{bytes: j.bytes + len(b) + flushOverhead, marks: len(l.marks), newest: newest, age: l.age}
+	return b, replace
+}
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, n)
+	}
+	return b
+}
+
+func appendChange(b []byte, path string, c *Change) []byte {
+	var flags byte
+	if c.Removes {
+		flags |= flagRemoves
+	}
+	if c.Continues {
+		flags |= flagContinues
+	}
+	b = append(wire.AppendText(append(b, kindChange), path), flags, c.Action)
+	b = appendNumbers(b, c.Index, c.OldIndex, uint64(c.Time), uint64(c.Above))
+	return wire.AppendText(wire.AppendText(b, c.Old), c.User)
+}
+
+// Load returns the log in a journal. It is nil if there is none, or if the tree, whose last event is newest,
+// has been changed by a program that does not keep the journal.
+func Load(stored string, newest uint64, limit int) (*Log, error) {
+	if stored == "" || stored == Off {
+		return nil, nil
+	}
+	l, in := New(0, limit), wire.NewReader(stored)
+	if format := in.Byte(); format != formats.LastingVersions {
+		return nil, fmt.Errorf("lasting versions: format %d is unknown", format)
+	}
+	var kind byte
+	for in.Rest() != "" {
+		kind = in.Byte()
+		l.readRecord(kind, &in)
+	}
+	if in.Err() != nil || kind != kindEnd {
+		return nil, fmt.Errorf("lasting versions: %w", wire.ErrMalformed)
+	}
+	if l.journal.newest != newest {
+		return nil, nil
+	}
+	l.settled, l.journal = l.floor, journal{bytes: len(stored), marks: len(l.marks), newest: newest, age: l.age}
+	return l, nil
+}
+
+func (l *Log) readRecord(kind byte, in *wire.Reader) {
+	var path string
+	if kind == kindChange || kind == kindLost {
+		if path = in.Text(); len(path) > wire.MaxPathBytes || !wire.CanonicalPath(path) {
+			in.Fail()
+			return
+		}
+	}
+	switch kind {
+	case kindChange:
+		flags := in.Byte()
+		c := Change{
+			Action: in.Byte(), Index: in.Uvarint(), OldIndex: in.Uvarint(), Time: int64(in.Uvarint()), Above: uint16(in.Uvarint()),
+			Old: strings.Clone(in.Text()), User: strings.Clone(in.Text()), Removes: flags&flagRemoves != 0, Continues: flags&flagContinues != 0,
+		}
+		if int(c.Above) >= len(path) || c.OldIndex >= c.Index {
+			in.Fail()
+		}
+		l.Add(path, c)
+	case kindLost:
+		l.node(path).lost = in.Uvarint()
+	case kindMark:
+		l.marks = append(l.marks, mark{timeindex.Stamp{Index: in.Uvarint(), Time: int64(in.Uvarint())}, time.Duration(in.Uvarint())})
+	case kindEnd:
+		l.journal.newest, l.floor, l.age = in.Uvarint(), in.Uvarint(), time.Duration(in.Uvarint())
+	default:
+		in.Fail()
+	}
+}
