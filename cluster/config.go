@@ -98,6 +98,9 @@ type Config struct {
 	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
 
+	// KeepVersions is for how long the replaced versions of v2's keys without a TTL are kept. 0 leaves only the history.
+	KeepVersions time.Duration
+
 	// The v3 key space. Each zero value selects the default.
 	Retention       Retention
 	QuotaBytes      int64 // size above which writes that add to it are rejected; by default only the disk limits it
@@ -147,6 +150,7 @@ func DefaultConfig() Config {
 		Token:           "etcd-cluster",
 		Groups:          1,
 		EventHistory:    100_000,
+		KeepVersions:    30 * 24 * time.Hour,
 		SnapshotCount:   10_000,
 		Heartbeat:       100 * time.Millisecond,
 		ElectionTimeout: time.Second,
@@ -170,6 +174,7 @@ func (c *Config) validate() error {
 	fault(len(c.ListenPeerURLs) == 0, "no peer URL to listen on")
 	fault(c.Groups < 1 || c.Groups > MaxGroups, "%d groups: must be 1 to %d", c.Groups, MaxGroups)
 	fault(c.EventHistory < 1, "an event history of %d: must be at least 1", c.EventHistory)
+	fault(c.KeepVersions < 0, "keeping versions for %v: must not be negative", c.KeepVersions)
 	fault(c.MemoryLimit < 0, "a memory limit of %d bytes: must be at least 0", c.MemoryLimit)
 	fault(c.Retention.Age < 0 || c.Retention.Revisions < 0, "a retention of %v and %d revisions: must be at least 0", c.Retention.Age, c.Retention.Revisions)
 	fault(c.QuotaBytes < 0, "a quota of %d bytes: must be at least 0", c.QuotaBytes)
@@ -217,6 +222,8 @@ func (c *Config) startup() *startup.Config {
 			EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, MaxRequestBytes: c.MaxRequestBytes, SnapshotCount: c.SnapshotCount,
 			Timing: raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout), Now: c.Now, SyncDelay: c.SyncDelay, Logger: c.Logger,
 			V3Config: v3group.Config{Retention: v3group.Retention(c.Retention), QuotaBytes: c.QuotaBytes, MaxTxnOps: c.MaxTxnOps, WallClock: c.WallClock},
+
+			KeepVersions: c.KeepVersions,
 		},
 		Join: startup.JoinMode(c.Join), TokenGiven: c.Token != DefaultConfig().Token && c.Token != "",
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,

@@ -77,6 +77,9 @@ type Read struct {
 
 	// Time, if set, chooses At by a time, which needs a quorum. The Node fills in Started.
 	Time *timeindex.Query
+
+	// Partial allows a listing of the past that lacks the keys of store.Tree.Unknown.
+	Partial bool
 }
 
 // Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller

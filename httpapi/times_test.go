@@ -66,7 +66,14 @@ func TestAtTime(t *testing.T) {
 		for range 8 {
 			apitest.Expect(t, a, "POST /v2/keys/d?value=x", "", 201, "")
 		}
-		apitest.Expect(t, a, "GET /v2/keys/?"+full, "", 400, "before the history")
+		apitest.Expect(t, a, "GET /v2/keys/d/a?"+full, "", 200, "old") // a lasting version
+		apitest.Expect(t, a, "GET /v2/keys/d/ttl?partial=true&"+full, "", 400, `"errorCode":401`)
+		for _, list := range []string{"/v2/keys/?recursive=true&", "/v2/search?q=old&"} {
+			apitest.Expect(t, a, "GET "+list+full, "", 400, `"errorCode":401`)
+			if h, _ := apitest.Expect(t, a, "GET "+list+"partial=true&"+full, "", 200, "d/b"); h.Get("X-Witan-Unknown") != "/d/ttl" {
+				t.Errorf("%s has the headers %v", list, h)
+			}
+		}
 
 		apitest.EnableAuth(t, c.Nodes[0])
 		apitest.Expect(t, a, "GET /v3/keys/d?atTime=1d", "", 401, "")

@@ -58,3 +58,24 @@ func (c *Client) History(ctx context.Context, key string) iter.Seq2[*Event, erro
 		}
 	}
 }
+
+// HistoryStart says how far back the history of a key is complete.
+type HistoryStart struct {
+	Index uint64     // no later change is missing; 0 if none is missing at all
+	Time  *time.Time // no later change is missing; nil if no such time is known
+}
+
+// HistoryStart returns how far back [Client.History] is complete, or nil if the server does not tell. Witan only.
+func (c *Client) HistoryStart(ctx context.Context, key string) (*HistoryStart, error) {
+	none := &api.GetHistoryParams{After: new(int64(1))}
+	h, err := c.call(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), none)), new(Events))
+	if err != nil || h.Get("X-Witan-Since") == "" {
+		return nil, err
+	}
+	var start HistoryStart
+	if at, err := time.Parse(time.RFC3339, h.Get("X-Witan-Since-Time")); err == nil {
+		start.Time = &at
+	}
+	start.Index, err = strconv.ParseUint(h.Get("X-Witan-Since"), 10, 64)
+	return &start, err
+}

@@ -30,6 +30,10 @@ type GetOptions struct {
 	// AtTime reads the state at this time, in place of AtIndex. Response.Index is the index that the member chose.
 	// A time before the history is [ErrHistoryCleared].
 	AtTime time.Time
+
+	// Unknown, if not nil, allows a listing of the past that is incomplete, in place of [ErrHistoryCleared].
+	// The keys at or below which nodes may be missing are added to it. The listed nodes are right.
+	Unknown *[]string
 }
 
 func (o GetOptions) params() *api.GetKeyParams {
@@ -85,7 +89,8 @@ func keyParam(key string) string {
 // Get reads a key or lists a directory. For large directories use [Client.List].
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
 	o := orZero(opts)
-	r, err := c.keyCall(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params())))
+	r, err := c.keyCall(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params()))))
+	o.noteUnknown(orZero(r).Header)
 	// etcd ignores AtIndex, and responds with the present.
 	if o.AtIndex > 0 && (IsMissing(err) || err == nil && r.Index != o.AtIndex) {
 		if err := c.requireWitan(ctx, "reading at an index"); err != nil {

@@ -133,10 +133,12 @@ func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Se
 
 // Count returns how many nodes are in a directory, or with opts.Recursive below it. Witan only.
 func (c *Client) Count(ctx context.Context, dir string, opts *GetOptions) (int64, error) {
-	p := orZero(opts).params()
+	o := orZero(opts)
+	p := o.params()
 	p.Count = new(true)
 	var resp struct{ Count *int64 }
-	_, err := c.call(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p)), &resp)
+	h, err := c.call(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p))), &resp)
+	o.noteUnknown(h)
 	if err == nil && resp.Count == nil {
 		err = fmt.Errorf("counting %w", ErrNeedsWitan)
 	}

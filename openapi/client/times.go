@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,11 +18,34 @@ var ErrTimeIgnored = errors.New("reading at a time needs witan 0.5.0 or later, a
 // IndexAt returns the index that shows key, and all below it, as they were at a time. The key need not have existed.
 // With several groups the index holds only for the key's top-level directory. A zero time means now. Witan only.
 func (c *Client) IndexAt(ctx context.Context, key string, at time.Time) (uint64, error) {
-	r, err := c.Get(ctx, key, &GetOptions{AtTime: at, Limit: 1, KeysOnly: true})
+	r, err := c.Get(ctx, key, &GetOptions{AtTime: at, Limit: 1, KeysOnly: true, Unknown: new([]string)})
 	if e, ok := errors.AsType[*Error](err); ok && IsMissing(err) {
 		return e.Index, nil
 	}
 	return orZero(r).Index, err
+}
+
+// allowPartial lets a read of the past succeed though some keys are unknown, if the caller will learn of those.
+func (o GetOptions) allowPartial(req request) request {
+	if req.err == nil && o.Unknown != nil && (o.AtIndex > 0 || !o.AtTime.IsZero()) {
+		req.URL.RawQuery += "&partial=true"
+	}
+	return req
+}
+
+func (o GetOptions) noteUnknown(h http.Header) {
+	if o.Unknown == nil {
+		return
+	}
+	for escaped := range strings.SplitSeq(h.Get("X-Witan-Unknown"), ",") {
+		key, err := url.PathUnescape(escaped)
+		if err != nil {
+			key = "/" // it could be any key
+		}
+		if key != "" && !slices.Contains(*o.Unknown, key) {
+			*o.Unknown = append(*o.Unknown, key)
+		}
+	}
 }
 
 func optionalTime(t time.Time) *string {

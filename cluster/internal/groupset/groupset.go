@@ -30,6 +30,7 @@ import (
 // Config holds the settings of a member's groups. cluster.Config explains them.
 type Config struct {
 	EventHistory    int
+	KeepVersions    time.Duration
 	MemoryLimit     int64
 	MaxRequestBytes int
 	SnapshotCount   uint64

@@ -13,6 +13,9 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/sweeper"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -115,5 +118,11 @@ func (s *Set) storeConfig() *groupstore.Config {
 		DataDir: s.Dir.Path, Identity: s.Dir.Identity, EventHistory: s.EventHistory,
 		MemoryLimit: s.MemoryLimit, BeforeWrite: s.Disk.BeforeWrite, Headroom: s.Disk.Room, StoreRoom: s.Disk.StoreRoom,
 		Logger: s.Logger, ReplaceOutdated: s.ReplaceOutdated && !s.Life.Reached(lifecycle.OpeningLog),
+		Lasting: &store.LastingOptions{
+			Age:     s.KeepVersions,
+			Bytes:   raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize) / 8, // their journal takes up to three times as much
+			Skip:    []string{coord.LocksDir, coord.ElectionsDir, coord.BarriersDir, coord.QueuesDir, coord.TopicsDir, service.Dir},
+			Durable: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterRetention },
+		},
 	}
 }

@@ -38,6 +38,8 @@ type Config struct {
 
 	// ReplaceOutdated makes OpenOrRebuild look for a newer and smaller store. It needs StoreRoom.
 	ReplaceOutdated bool
+
+	Lasting *store.LastingOptions // see store.Options
 }
 
 // Options returns the options of a group's store. That of an added group is alone in its key space.
@@ -53,6 +55,7 @@ func (c *Config) Options(group groupid.Entry) store.Options {
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
 	}
 	if group.Kind == groupid.TreeKind {
+		o.Lasting = c.Lasting
 		o.MemoryBytes /= int64(c.Identity.Groups)
 		o.Group, o.Groups, o.FirstIndex = group.Number(), c.Identity.Groups, c.Identity.FirstIndex
 	} else if id := c.Identity; id.Lineage != "" && !slices.Contains(id.Inherited, group.Kind) {

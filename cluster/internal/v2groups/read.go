@@ -19,6 +19,7 @@ type Read struct {
 	Seen, At          uint64
 	History           *store.RevisionQuery
 	Time              *timeindex.Query
+	Partial           bool
 }
 
 // ErrIndexNotReached means that WaitIndex has timed out.
@@ -125,13 +126,11 @@ func (k *Keyspace) getAt(ctx context.Context, r Read) (Response, error) {
 		return Response{}, err
 	}
 	g := k.Route(r.Key)
-	var found store.Reading
-	var rejected *store.Error
+	stores := []*store.Store{g.Store}
 	if r.Key.IsRoot() {
-		found, rejected = store.ReadRoot(k.Stores(), r.Recursive, r.At)
-	} else {
-		found, rejected = g.Store.ReadAt(r.Key, r.Recursive, r.At)
+		stores = k.Stores()
 	}
+	found, rejected := store.ReadPast(stores, r.Key, r.Recursive, r.At, r.Partial)
 	if rejected != nil {
 		return Response{Index: rejected.Index}, rejected
 	}

@@ -33,9 +33,17 @@ func (k *Keyspace) indexAt(ctx context.Context, key store.Key, q timeindex.Query
 	if err != nil {
 		return 0, err
 	}
+	index, err := k.findTime(key, q, (*store.Store).Times)
+	if _, outside := errors.AsType[*timeindex.RangeError](err); outside {
+		return k.findTime(key, q, (*store.Store).PastTimes)
+	}
+	return index, err
+}
+
+func (k *Keyspace) findTime(key store.Key, q timeindex.Query, times func(*store.Store) (timeindex.History, error)) (uint64, error) {
 	var all, wanted []timeindex.History
 	for _, g := range k.Groups {
-		h, err := g.Store.Times()
+		h, err := times(g.Store)
 		if err != nil {
 			return 0, err
 		}

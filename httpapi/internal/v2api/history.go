@@ -56,6 +56,10 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	for _, revision := range page.Revisions {
 		share.Force(eventSizeHint(revision.Event))
 	}
+	w.Header().Set("X-Witan-Since", strconv.FormatUint(page.Since, 10))
+	if page.SinceTime != 0 {
+		w.Header().Set("X-Witan-Since-Time", time.UnixMilli(page.SinceTime).UTC().Format(time.RFC3339Nano))
+	}
 	if page.Next != 0 {
 		linkOlder(w.Header(), r, key, page.Next, &o)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
@@ -79,12 +80,27 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 		Seen:      p.seen,
 		At:        p.read.atIndex,
 		Time:      when,
+		Partial:   p.read.partial,
 	})
+	if result.Tree != nil {
+		setUnknown(w.Header(), result.Tree.Unknown())
+	}
 	e, rejected := errors.AsType[*store.Error](err)
 	if when != nil && (err == nil || rejected && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir)) {
 		w.Header().Set(moment.Header, moment.Format(when.At, time.UTC))
 	}
 	return result, err
+}
+
+// setUnknown names the keys at or below which a listing of the past may lack nodes.
+func setUnknown(h http.Header, keys []store.Key) {
+	var names []string
+	for _, k := range keys {
+		names = append(names, escapeParameter(k.String()))
+	}
+	if names != nil {
+		h.Set("X-Witan-Unknown", strings.Join(names, ","))
+	}
 }
 
 // awaitIndex waits for minIndex, if the request has one.
