@@ -21,6 +21,10 @@ func TestE2EClearedHistory(t *testing.T) {
 	runClusterScript(t, "cleared", witantest.StartCluster(t, 1, "--event-history", "1000"))
 }
 
+func TestE2ELastingVersions(t *testing.T) {
+	runClusterScript(t, "lasting", witantest.StartCluster(t, 1, "--event-history", "1"))
+}
+
 func TestE2ETerminal(t *testing.T) {
 	witantest.Program(t, "script")
 	runClusterScript(t, "terminal", witantest.StartCluster(t, 1))

@@ -46,7 +46,7 @@ func (m *meddler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 //	release     lets it go on
 func TestUnfinishedChanges(t *testing.T) {
 	t.Parallel()
-	member, err := url.Parse(witantest.Start(t, "--event-history", "1000").URL)
+	member, err := url.Parse(witantest.Start(t, "--event-history", "1000", "--keep-versions", "0").URL)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,6 +77,24 @@ func TestE2EBringBack(t *testing.T) {
 	})
 }
 
+func TestE2EBringBackBeyondTheHistory(t *testing.T) {
+	t.Parallel()
+	url := witantest.Start(t, "--event-history", "1").URL
+	put := func(keyAndQuery string) { send(t, http.MethodPut, url+"/v2/keys/app/"+keyAndQuery, "") }
+	put("color?value=blue")
+	put("leader?value=a&ttl=3600")
+	p := newPage(t, url)
+	then := p.moment()
+	for _, write := range []string{"color?value=red", "leader?value=b&ttl=3600", "leader?value=c", "added?value=1"} {
+		put(write)
+	}
+	p.open("#/past?dir=/app&api=v2&at=" + escapeAll(then))
+	p.see("blue", "left out, at or below: /app/leader")
+	p.click("Bring back…")
+	p.within("dialog").see("left alone, at or below: /app/leader", "0 keys will be created, 1 overwritten and 1 deleted")
+	p.shot("past-unknown")
+}
+
 func TestE2ETimesAreInTheBrowsersZone(t *testing.T) {
 	t.Parallel()
 	if *inFirefox {

@@ -3,7 +3,9 @@ package cli
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -76,6 +78,14 @@ func (p *Point[N]) Resolve(ctx context.Context, app *App, f IndexFinder, key str
 	p.Number = N(index)
 	app.Warnf("%s is %s %d.", moment.Format(*p.Time, time.Local), app.IndexName(), index)
 	return nil
+}
+
+// WarnUnknown names the keys of client.GetOptions.Unknown, if there are any, and says what becomes of them.
+func (a *App) WarnUnknown(keys []string, fate string) {
+	if len(keys) > 0 {
+		names := strings.Join(slices.Compact(slices.Sorted(slices.Values(keys))), ", ")
+		a.Warnf("Keys whose past is unknown are %s, at or below: %s", fate, Printable(names))
+	}
 }
 
 // V3Times asks a member about the times of revisions. The user must be allowed to read the key of each question.

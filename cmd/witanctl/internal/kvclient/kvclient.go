@@ -37,6 +37,8 @@ type Client interface {
 	Search(ctx context.Context, text string, o client.SearchOptions) iter.Seq2[*Entry, error]
 	// History yields the retained versions of a key, newest first. In v3 their times take a request each.
 	History(ctx context.Context, key string, withTimes bool) iter.Seq2[Version, error]
+	// HistoryStart returns how far back History is complete, or nil if the server does not tell.
+	HistoryStart(ctx context.Context, key string) (*client.HistoryStart, error)
 	// AwaitChange returns nil when what Walk has read at index may be out of date. It fails when no
 	// endpoint responds, so that the user hears of it.
 	AwaitChange(ctx context.Context, root string, index uint64) error
@@ -52,6 +54,8 @@ type WalkOptions struct {
 	Reached bool   // a response has shown At, so a member that lags waits for it
 	Hidden  bool   // also v2's keys that begin with an underscore
 	TTLs    bool   // also how long leases have left, which takes a request for each
+
+	Unknown *[]string // see client.GetOptions
 }
 
 // OutlineOptions are the options of Client.Outline.
@@ -60,6 +64,7 @@ type OutlineOptions struct {
 	MinIndex         uint64 // v2: a member that lags waits for this index
 	Depth            int    // 0 for all levels
 	Hidden, KeysOnly bool
+	Unknown          *[]string // see client.GetOptions
 }
 
 // Entry is a node for showing it.
@@ -73,10 +78,11 @@ type Entry struct {
 type Version struct {
 	Index         uint64
 	Action, Value string
-	Time          *time.Time // if known
-	User          string     // v2, if known
-	Number, Lease int64      // v3: the number of puts since the key's creation
-	JSON          any        // what -o json prints for it
+	Time          *time.Time   // if known
+	User          string       // v2, if known
+	Number, Lease int64        // v3: the number of puts since the key's creation
+	Replaced      *client.Node // v2: the version before it, if there was one
+	JSON          any          // what -o json prints for it
 }
 
 // Scratch is a set of keys for a benchmark.

@@ -46,7 +46,7 @@ func (s v2) Get(ctx context.Context, key string) (*treefile.Node, error) {
 }
 
 func (s v2) Walk(ctx context.Context, root string, o WalkOptions, visit func(treefile.Node) error) (uint64, error) {
-	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Base64: true, Quorum: true, AtIndex: o.At}
+	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Base64: true, Quorum: true, AtIndex: o.At, Unknown: o.Unknown}
 	if o.Reached {
 		opts.MinIndex = o.At
 	}
@@ -69,7 +69,7 @@ func nodeOf(n *client.Node) treefile.Node {
 func (s v2) Outline(ctx context.Context, root string, o OutlineOptions) ([]*Entry, error) {
 	r, err := s.client.Get(ctx, root, &client.GetOptions{
 		Recursive: true, Sorted: true, Base64: true, Depth: o.Depth, KeysOnly: o.KeysOnly, Hidden: o.Hidden, AtIndex: o.At,
-		MinIndex: o.MinIndex,
+		MinIndex: o.MinIndex, Unknown: o.Unknown,
 	})
 	if err != nil {
 		return nil, err
@@ -95,8 +95,12 @@ func (s v2) IndexAt(ctx context.Context, root string, at time.Time) (uint64, err
 
 func (s v2) History(ctx context.Context, key string, _ bool) iter.Seq2[Version, error] {
 	return convert(s.client.History(ctx, key), func(e *client.Event) Version {
-		return Version{Index: e.Node.ModifiedIndex, Action: e.Action, Value: e.Node.Value, Time: e.Time, User: e.User, JSON: e}
+		return Version{Index: e.Node.ModifiedIndex, Action: e.Action, Value: e.Node.Value, Time: e.Time, User: e.User, Replaced: e.PrevNode, JSON: e}
 	})
+}
+
+func (s v2) HistoryStart(ctx context.Context, key string) (*client.HistoryStart, error) {
+	return s.client.HistoryStart(ctx, key)
 }
 
 // convert maps the items of a sequence that an error ends.

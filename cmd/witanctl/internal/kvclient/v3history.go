@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 func (s *v3) times() cli.V3Times { return cli.V3Times{Client: s.client, Timeout: s.timeout} }
@@ -49,6 +50,30 @@ func (s *v3) History(ctx context.Context, key string, withTimes bool) iter.Seq2[
 			yield(Version{}, err)
 		}
 	}
+}
+
+// HistoryStart searches for the lowest revision that can be read. Unlike a watch, that gives an answer with any etcd.
+func (s *v3) HistoryStart(ctx context.Context, key string) (*client.HistoryStart, error) {
+	now, err := s.get(ctx, key, clientv3.WithCountOnly())
+	if err != nil {
+		return nil, err
+	}
+	low, high := int64(1), now.Header.Revision
+	for at := low; low < high; at = low + (high-low)/2 {
+		switch _, err := s.get(ctx, key, clientv3.WithCountOnly(), clientv3.WithRev(at)); {
+		case err == nil:
+			high = at
+		case errors.Is(err, rpctypes.ErrCompacted):
+			low = at + 1
+		default:
+			return nil, err
+		}
+	}
+	if low == 1 {
+		return &client.HistoryStart{}, nil
+	}
+	made, _ := s.times().TimeOf(ctx, key, low) // the revision alone is an answer too
+	return &client.HistoryStart{Index: uint64(low), Time: made}, nil
 }
 
 func (s *v3) history(ctx context.Context, key string, visit func(n treefile.Node, action string, number int64) bool) error {

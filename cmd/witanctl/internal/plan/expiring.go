@@ -17,13 +17,20 @@ func (p *Plan) LeaveExpiring(ctx context.Context, s kvclient.Client) (left int, 
 	if err != nil {
 		return 0, err
 	}
-	stays := map[string]bool{}
-	for c := range p.ByKey() {
-		expires := expiring[c.Key()]
-		for dir := range p.parents(c.Key()) {
+	return p.leave(func(key string) bool {
+		expires := expiring[key]
+		for dir := range p.parents(key) {
 			expires = expires || expiring[dir]
 		}
-		if !expires {
+		return expires
+	}), nil
+}
+
+// leave drops the changes of the chosen keys, and of the directories that hold them. It returns the number of those keys.
+func (p *Plan) leave(chosen func(key string) bool) (left int) {
+	stays := map[string]bool{}
+	for c := range p.ByKey() {
+		if !chosen(c.Key()) {
 			continue
 		}
 		if !stays[c.Key()] { // a key that becomes a directory has two changes
@@ -44,7 +51,7 @@ func (p *Plan) LeaveExpiring(ctx context.Context, s kvclient.Client) (left int, 
 	for i := range p.unchanged {
 		p.unchanged[i] = p.unchanged[i] || stays[p.wanted.At(i).Key]
 	}
-	return left, nil
+	return left
 }
 
 var errSeen = errors.New("the first node was seen")
@@ -64,7 +71,7 @@ func (p *Plan) findExpiring(ctx context.Context, s kvclient.Client) (map[string]
 	}
 	for dir := range p.parents(p.wanted.Root) {
 		for _, at := range []uint64{p.wanted.Index, 0} {
-			_, err := s.Walk(ctx, dir, kvclient.WalkOptions{At: at}, func(n treefile.Node) error {
+			_, err := s.Walk(ctx, dir, kvclient.WalkOptions{At: at, Unknown: new([]string)}, func(n treefile.Node) error {
 				note(n)
 				return errSeen
 			})

@@ -9,9 +9,11 @@ import (
 
 // Read returns every node at and below root, hidden ones too, as they were right after the index at,
 // or as they are now if at is 0. A root that does not exist gives an empty tree.
+// A plan from a tree of the past needs LeaveUnknown.
 func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*treefile.Tree, error) {
 	var nodes treefile.Builder
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
+	var unknown []string
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown}, func(n treefile.Node) error {
 		nodes.Add(n)
 		return nil
 	})
@@ -19,7 +21,7 @@ func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*tree
 		return treefile.New(s.Layout(), root), nil
 	}
 	t := nodes.Tree(s.Layout(), root)
-	t.Index = index
+	t.Index, t.Unknown = index, unknown
 	return t, err
 }
 

@@ -24,6 +24,8 @@ type Tree struct {
 	Root   string
 	Index  uint64 // at which it was read; 0 if unknown
 
+	Unknown []string // the keys at or below which a tree of the past may lack nodes
+
 	records  records
 	refs     []ref
 	from, to string // the prefix of all stored keys, and what replaces it

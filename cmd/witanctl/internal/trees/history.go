@@ -3,7 +3,7 @@ package trees
 import (
 	"cmp"
 	"context"
-	"iter"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -24,6 +24,7 @@ func historyCommand(app *cli.App) *cobra.Command {
 		Use:   "history KEY",
 		Short: "List the retained versions of a key",
 		Long: `List the retained versions of a key, newest first: index, time, user, action and value.
+A note on standard error says how far back the list is complete.
 
 In v3 those are the revisions that are not compacted, each with revision, version,
 lease, action and value. A terminal, -o table and -o json also get the time.`,
@@ -31,14 +32,14 @@ lease, action and value. A terminal, -o table and -o json also get the time.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
-			return printHistory(app, otherapi.Listing(ctx, s.History(ctx, args[0], app.Pretty() || app.JSON())), s.Layout().Key(args[0]), limit)
+			return printHistory(ctx, app, s, args[0], limit)
 		}),
 	}
 	cmd.Flags().IntVar(&limit, "limit", 0, "show at most this `number` of versions")
 	return cmd
 }
 
-func printHistory(app *cli.App, versions iter.Seq2[kvclient.Version, error], key string, limit int) error {
+func printHistory(ctx context.Context, app *cli.App, s kvclient.Client, key string, limit int) error {
 	table, shown := app.Table("INDEX", "TIME", "USER", "ACTION", "VALUE"), 0
 	details := func(v kvclient.Version) []any {
 		return []any{formatTime(app, v.Time), cli.Printable(cmp.Or(v.User, "-"))}
@@ -53,7 +54,8 @@ func printHistory(app *cli.App, versions iter.Seq2[kvclient.Version, error], key
 			return cells
 		}
 	}
-	for v, err := range versions {
+	var oldest kvclient.Version
+	for v, err := range otherapi.Listing(ctx, s.History(ctx, key, app.Pretty() || app.JSON())) {
 		if err == nil && app.JSON() {
 			err = app.PrintJSON(v.JSON)
 		} else if err == nil {
@@ -63,13 +65,37 @@ func printHistory(app *cli.App, versions iter.Seq2[kvclient.Version, error], key
 			return err
 		}
 		if shown++; shown == limit {
-			break
+			return table.Flush()
 		}
+		oldest = v
 	}
 	if shown == 0 {
-		app.Warnf("The history has no change of %s.", key)
+		app.Warnf("The history has no change of %s.", s.Layout().Key(key))
 	}
-	return table.Flush()
+	if n := oldest.Replaced; n != nil && !n.Dir && app.Pretty() { // its own event is gone, but a rollback can bring it back
+		table.Row(n.ModifiedIndex, "-", "-", "-", app.Preview(n.Value))
+	}
+	if err := table.Flush(); err != nil {
+		return err
+	}
+	return printStart(ctx, app, s, key)
+}
+
+// printStart says how far back the history of a key is complete. A script hears of it only if changes may be missing.
+func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string) error {
+	switch start, err := s.HistoryStart(ctx, key); {
+	case err != nil || start == nil:
+		return err
+	case start.Index > 0:
+		since := fmt.Sprint(app.IndexName(), " ", start.Index)
+		if start.Time != nil {
+			since = formatTime(app, start.Time) + " (" + since + ")"
+		}
+		app.Warnf("The history is complete since %s.", since)
+	case app.Pretty():
+		app.Warnf("The history is complete since the cluster began.")
+	}
+	return nil
 }
 
 // formatTime gives a person the exact time, at which a rollback finds that version. Scripts expect whole seconds.
@@ -104,7 +130,10 @@ func diffCommand(app *cli.App) *cobra.Command {
 					return err
 				}
 			}
-			return printChanges(ctx, app, plan.Replace(states[0], states[1]).ByKey())
+			p := plan.Replace(states[0], states[1])
+			p.LeaveUnknown(states[:]...)
+			app.WarnUnknown(slices.Concat(states[0].Unknown, states[1].Unknown), "left out")
+			return printChanges(ctx, app, p.ByKey())
 		}),
 	}
 }

@@ -35,6 +35,9 @@ type journal struct {
 	Index     uint64     `json:"index"`
 	Command   string     `json:"command"` // finishes the rollback
 
+	// Unknown is Tree.Unknown of the saved tree. A release that would remove those keys rejects the field.
+	Unknown [][]byte `json:"unknown,omitempty"`
+
 	dir       string // "" until it is saved
 	lastWrite time.Time
 }
@@ -137,6 +140,11 @@ func (j *journal) create(place, prefix string, tree *treefile.Tree) (err error) 
 	if j.dir, err = os.MkdirTemp(place, prefix); err != nil {
 		return err
 	}
+	if j.Unknown = nil; tree != nil {
+		for _, key := range tree.Unknown {
+			j.Unknown = append(j.Unknown, []byte(key))
+		}
+	}
 	if err := j.writeJSON(journalFile, j); err != nil || tree == nil {
 		return err
 	}
@@ -194,7 +202,11 @@ func (j *journal) readTree(layout treefile.Layout, root string) (*treefile.Tree,
 		n.Index = index
 		nodes.Add(n)
 	}
-	return nodes.Tree(layout, root), nil
+	tree := nodes.Tree(layout, root)
+	for _, key := range j.Unknown {
+		tree.Unknown = append(tree.Unknown, string(key))
+	}
+	return tree, nil
 }
 
 // touch notes that the rollback has been writing until now.

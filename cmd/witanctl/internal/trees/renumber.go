@@ -63,7 +63,7 @@ func (r *review) fitIDs(ctx context.Context, s kvclient.Client, wanted *treefile
 		}
 	}
 	fitted := nodes.Tree(wanted.Layout, wanted.Root)
-	fitted.Index = wanted.Index
+	fitted.Index, fitted.Unknown = wanted.Index, wanted.Unknown
 	return fitted, nil
 }
 

@@ -51,6 +51,8 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 			r.app.Warnf("Left %s alone; --expiring includes such keys.", cli.Count(left, "expiring key"))
 		}
 	}
+	p.LeaveUnknown(wanted)
+	r.app.WarnUnknown(wanted.Unknown, "left alone")
 	changes := plan.Count(p.ByKey())
 	if changes == 0 {
 		r.app.Warnf("Nothing to change.")

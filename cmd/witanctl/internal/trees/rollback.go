@@ -31,6 +31,7 @@ type rollback struct {
 	review
 	cmd      *cobra.Command
 	expiring bool
+	when     string // --at
 
 	root    string
 	at      cli.Point[uint64]
@@ -55,23 +56,38 @@ In v3 too, /app means that key and the keys below /app/, and not /apple.
 Going back by time leaves locks and other expiring keys alone: all that have or had
 a TTL or a lease, or a directory with a TTL above them. An index, or --expiring,
 reverts them too. A key whose lease has ended then expires again at once.
+Keys whose past is no longer known are named, and always left alone.
 
 A rollback that fails prints the command that finishes it. If it takes several
 batches, it keeps the old values in ~/.local/state/witanctl until it is finished.`,
-		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run /app 14:02\n  witanctl rollback /app/db/host 41",
-		Args:              cobra.ExactArgs(2),
+		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run --at 14:02 /app\n  witanctl rollback /app/db/host 41",
+		Args:              r.checkArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE:              withSpace(app, r.rollBack),
 	}
 	r.cmd, r.write = cmd, r.writeWithJournal
 	r.bind(cmd)
 	cmd.Flags().BoolVar(&r.expiring, "expiring", false, "with a time, also revive and remove locks and other expiring keys")
+	cmd.Flags().StringVar(&r.when, "at", "", "the `time` or index, in place of WHEN")
 	return cmd
+}
+
+func (r *rollback) checkArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case !cmd.Flags().Changed("at"):
+		return cobra.ExactArgs(2)(cmd, args)
+	case len(args) == 2:
+		return cli.Usagef("give either WHEN or --at")
+	}
+	return cobra.ExactArgs(1)(cmd, args)
 }
 
 func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []string) (err error) {
 	if args[0] == "" { // an unset shell variable must not mean "everything"
 		return cli.Usagef("key required")
+	}
+	if len(args) == 1 {
+		args = []string{args[0], r.when}
 	}
 	if r.at, err = parsePoint(r.app, args[1]); err != nil {
 		return err
@@ -83,7 +99,7 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 	if err := r.readWanted(ctx, s); err != nil {
 		return err
 	}
-	if r.wanted.Len() == 0 {
+	if r.wanted.Len() == 0 && len(r.wanted.Unknown) == 0 {
 		where, index := r.root, args[1]
 		if r.at.Time != nil {
 			index = strconv.FormatUint(r.at.Number, 10)
@@ -143,10 +159,10 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 	return nil
 }
 
-// readWanted prefers the history to the journal, because the cluster knows which leases have ended since.
+// readWanted prefers a complete history to the journal, because the cluster knows which leases have ended since.
 func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error) {
 	r.wanted, err = readAt(ctx, r.app, s, r.root, &r.at)
-	if !kvclient.IsCompacted(err) {
+	if worse := err == nil && len(r.wanted.Unknown) > 0 && r.journal.hasTree(); !worse && !kvclient.IsCompacted(err) {
 		return err
 	}
 	if !r.journal.hasTree() {
@@ -165,7 +181,11 @@ func (r *rollback) writeWithJournal(ctx context.Context, s kvclient.Client, chan
 	if r.at.Time != nil { // an index would revert expiring keys too
 		exact = moment.Format(*r.at.Time, time.Local)
 	}
-	j.Command = r.app.CommandLine(r.cmd, r.root, exact)
+	args := []string{r.root, exact}
+	if r.when != "" { // the command line repeats the flags
+		r.when, args = exact, args[:1]
+	}
+	j.Command = r.app.CommandLine(r.cmd, args...)
 	first := j.dir == ""
 	if first {
 		j.Index = r.wanted.Index

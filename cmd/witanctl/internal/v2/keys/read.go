@@ -109,6 +109,8 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 	if err := l.resolve(ctx, l.app, c, dir); err != nil {
 		return err
 	}
+	l.Unknown = new([]string)
+	defer func() { l.app.WarnUnknown(*l.Unknown, "left out") }()
 	switch {
 	case l.count:
 		n, err := c.Count(ctx, dir, &l.GetOptions)

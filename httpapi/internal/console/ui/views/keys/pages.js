@@ -3,7 +3,7 @@
 import { fetchJSON, hasStatus, keyPath, send } from "../../core/api.js";
 import { fromBase64, percentDecode, toKey } from "../../core/bytes.js";
 import { deadlineIn } from "../../core/countdown.js";
-import { valueOfV3 } from "../value/subtree.js";
+import { unknownIn, valueOfV3 } from "../value/subtree.js";
 import { compareKeys } from "./paths.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -26,6 +26,7 @@ import { compareKeys } from "./paths.js";
  * @property {number} position the index or revision that it shows
  * @property {string} [next] the key after which the next page begins
  * @property {boolean} [missing] v2 has no such directory
+ * @property {string[]} [unknown] see unknownIn
  */
 
 /**
@@ -55,7 +56,8 @@ async function readTree(dir, query, signal) {
     const position = Number(response.headers.get("X-Etcd-Index"));
     /** @type {(child: Record<string, any>) => Entry} */
     const withValue = (child) => ({ ...entryOf(child), value: child.dir ? undefined : fromBase64(child.value ?? "") });
-    return { entries: nodes.map(query.keysOnly ? entryOf : withValue), position, next: next ? percentDecode(next) : undefined, missing: node && !node.dir };
+    const entries = nodes.map(query.keysOnly ? entryOf : withValue);
+    return { entries, position, unknown: unknownIn(response), next: next ? percentDecode(next) : undefined, missing: node && !node.dir };
   } catch (error) {
     const NOT_FOUND = 100, NOT_A_DIRECTORY = 104;
     if (!hasStatus(error, 403, 404) || ![NOT_FOUND, NOT_A_DIRECTORY].includes(error.body.errorCode)) throw error;

@@ -1,7 +1,9 @@
 // Turns a typed time into an index or a revision. The server parses it, but does not know the browser's time zone.
 
 import { hasStatus, keyPath, send } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
 import { formatTime } from "../../core/format.js";
+import { notice } from "../../core/widgets.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {{position: number, time?: string}} Moment an index or a revision, and in RFC 3339 the time that chose it */
@@ -31,7 +33,7 @@ export function withZone(text) {
 /** @type {(api: Api, dir: string, text: string, signal: AbortSignal) => Promise<Moment>} a bare number is an index or a revision */
 export async function findMoment(api, dir, text, signal) {
   if (/^[1-9]\d{0,15}$/.test(text)) return { position: Number(text) };
-  const query = { atTime: withZone(text), prefix: api === "v3", keysOnly: true, limit: 1 };
+  const query = { atTime: withZone(text), prefix: api === "v3", keysOnly: true, limit: 1, partial: api === "v2" || undefined };
   const { headers } = await send({ path: keyPath(api, dir), query }, signal).catch((error) => (hasStatus(error, 404) ? error : Promise.reject(error)));
   const time = headers.get("X-Witan-Time");
   if (!time) throw new Error("The member that answers runs an older release, which cannot go back by time. Enter an index instead.");
@@ -39,10 +41,14 @@ export async function findMoment(api, dir, text, signal) {
 }
 
 /** @type {(api: Api, moment: Moment) => import("../../core/router.js").Query} with a quorum, a member of v2 that lags catches up first */
-export const queryAt = (api, { position }) => (api === "v2" ? { atIndex: position, quorum: true } : { revision: position });
+export const queryAt = (api, { position }) => (api === "v2" ? { atIndex: position, quorum: true, partial: true } : { revision: position });
 
 /** @type {(api: Api, moment: Moment) => string} such as "2026-03-01 14:05:09 +01:00 (index 41)" */
 export function formatMoment(api, { position, time }) {
   const number = `${api === "v2" ? "index" : "revision"} ${position}`;
   return time ? `${formatTime(new Date(time))} ${offsetAt(new Date(time))} (${number})` : number;
 }
+
+/** @type {(keys: Set<string>, fate: string) => HTMLElement | false} */
+export const unknownNotice = (keys, fate) =>
+  keys.size > 0 && notice("warn", `Keys whose past is unknown are ${fate}, at or below: ${printable([...keys].join(", "))}`);

@@ -10,7 +10,7 @@ import { checkNames, readSubtree } from "../value/subtree.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../value/subtree.js").Item} Item */
-/** @typedef {{items: Map<string, Item>, expiring: Set<string>}} State a directory precedes its content; expiring also covers the ancestors */
+/** @typedef {{items: Map<string, Item>, expiring: Set<string>, unknown: Set<string>}} State a directory precedes its content; expiring also covers the ancestors */
 
 const ITEM_BYTES = 200; // about what a key takes in memory besides its name and value
 
@@ -20,14 +20,15 @@ const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [
 /** @type {(api: Api, dir: string, at: number | undefined, signal: AbortSignal) => Promise<State>} at an index or a revision, or now */
 export async function readState(api, dir, at, signal) {
   /** @type {State} */
-  const state = { items: new Map(), expiring: new Set() };
+  const state = { items: new Map(), expiring: new Set(), unknown: new Set() };
   let size = 0;
   try {
     for (const key of withAncestors(api, dir).slice(1).reverse().filter((above) => may(api, "read", above))) {
-      const { node } = await fetchJSON({ path: keyPath(api, key), query: { atIndex: at, quorum: true, keysOnly: true, limit: 1 } }, signal);
+      const { node } = await fetchJSON({ path: keyPath(api, key), query: { atIndex: at, partial: true, quorum: true, keysOnly: true, limit: 1 } }, signal);
       if (node.expiration) state.expiring.add(key);
     }
-    for await (const { items } of readSubtree(api, dir, signal, at)) {
+    for await (const { items, unknown = [] } of readSubtree(api, dir, signal, at)) {
+      for (const key of unknown) state.unknown.add(key);
       if (api === "v2") checkNames(items);
       for (const item of items) {
         state.items.set(item.key, item);
@@ -58,12 +59,15 @@ const same = (a, b) => sameKind(a, b) && sameValue(a?.value, b?.value) && (a?.le
 export function plan(api, then, now, withExpiring) {
   /** @type {(key: string) => boolean} */
   const stays = (key) => !withExpiring && withAncestors(api, key).some((k) => then.expiring.has(k) || now.expiring.has(k));
-  const occupied = new Set([...now.items.keys()].filter(stays).flatMap((key) => withAncestors(api, key)));
+  /** @type {(key: string) => boolean} it may have existed then, which is impossible below a value */
+  const unknown = (key) => !then.items.has(key) && ["/", ...withAncestors(api, key)].some((k) => then.unknown.has(k))
+    && withAncestors(api, key).every((k) => !then.items.has(k) || then.items.get(k)?.dir);
+  const occupied = new Set([...now.items.keys()].filter((key) => stays(key) || unknown(key)).flatMap((key) => withAncestors(api, key)));
   const removals = [], writes = [];
   let left = 0;
   for (const key of new Set([...now.items.keys(), ...then.items.keys()])) {
     const wanted = then.items.get(key), old = now.items.get(key), inPlace = sameKind(wanted, old);
-    if (same(wanted, old)) continue;
+    if (same(wanted, old) || unknown(key)) continue;
     if (stays(key) || (occupied.has(key) && !inPlace)) {
       if ([wanted, old].some((item) => item && (!item.dir || item.ttl))) left++;
       continue;

@@ -9,7 +9,7 @@ import { errorNotice, messageOf, toast } from "../../core/widgets.js";
 import { ROOT } from "../keys/paths.js";
 import { changeList } from "../value/import.js";
 import { apply } from "../value/merge.js";
-import { formatMoment } from "./moment.js";
+import { formatMoment, unknownNotice } from "./moment.js";
 import { plan, readState } from "./plan.js";
 
 /** @typedef {import("../value/merge.js").Change} Change */
@@ -60,7 +60,7 @@ export async function rollBack(api, dir, moment) {
       then ??= await readState(api, dir, moment.position, signal);
       const { changes, left } = plan(api, then, await readState(api, dir, undefined, signal), expiring.checked);
       signal.throwIfAborted();
-      fill(preview, describe((shown = changes), left));
+      fill(preview, unknownNotice(then.unknown, "left alone"), describe((shown = changes), left));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, compare));
     }

@@ -14,7 +14,7 @@ import { below } from "../value/dumpfile.js";
 import { keyInput, typedKey } from "../value/fields.js";
 import { concealed } from "../value/secrets.js";
 import { summaryOf, viewer } from "../value/viewer.js";
-import { findMoment, formatMoment, queryAt } from "./moment.js";
+import { findMoment, formatMoment, queryAt, unknownNotice } from "./moment.js";
 import { rollBack } from "./rollback.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -56,12 +56,12 @@ export function mount(root, params, signal) {
 function listing(api, dir, moment, signal) {
   /** @type {(other: string) => string} names the moment itself, since an age would drift */
   const link = (other) => href("past", { api, dir: other, at: moment.time ?? moment.position });
-  const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div");
+  const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div"), gaps = h("div", { hidden: true }), allUnknown = new Set();
   const bringBack = h("button", { class: "primary", hidden: true, onclick: () => rollBack(api, dir, moment) }, "Bring back…");
   readMore();
   return h("section", { class: "card" },
     h("div", { class: "card-header" }, h("nav", { class: "crumbs", "aria-label": "Directory" }, breadcrumbs({ api, dir }, link)), bringBack),
-    h("div", { class: "card-body stack" }, notice("info", `As it was at ${formatMoment(api, moment)}`), rows, end));
+    h("div", { class: "card-body stack" }, notice("info", `As it was at ${formatMoment(api, moment)}`), gaps, rows, end));
 
   /** @param {string} [after] the last key that is listed */
   async function readMore(after) {
@@ -69,11 +69,14 @@ function listing(api, dir, moment, signal) {
     fill(end, h("p", { class: "muted" }, "Loading…"));
     try {
       const only = api === "v2" && { encoding: "base64", hidden: true, maxBytes: 4 << 20 };
-      const { entries, next, missing } = await readPage(api, dir, { ...queryAt(api, moment), after, limit: ROWS, keysOnly: false, ...only }, signal);
+      const { entries, next, missing, unknown = [] } = await readPage(api, dir, { ...queryAt(api, moment), after, limit: ROWS, keysOnly: false, ...only }, signal);
+      for (const key of unknown) allUnknown.add(key);
+      fill(gaps, unknownNotice(allUnknown, "left out"));
+      gaps.hidden = !allUnknown.size;
       rows.append(...entries.map(row));
       bringBack.hidden = !rows.firstChild || !mayBelow(api, "write", dir);
       fill(end, next ? h("button", { onclick: () => readMore(next) }, "Show more")
-        : !rows.firstChild && empty(missing ? "There was no such directory then" : "There were no keys here then"));
+        : !rows.firstChild && gaps.hidden && empty(missing ? "There was no such directory then" : "There were no keys here then"));
     } catch (error) {
       fill(end, failure(error, () => readMore(after)));
     }

@@ -21,7 +21,8 @@ import { PAGE, historyCall, v2Versions, v3Versions } from "./versions.js";
  * @returns {{element: HTMLElement, show: (params: Params, changed: boolean) => void}} changed says that there may be new versions
  */
 export function historyView({ api, key, link, replace }, signal) {
-  const open = () => (api === "v2" ? v2Versions : v3Versions)(key, signal);
+  let since = "";
+  const open = () => (api === "v2" ? v2Versions : v3Versions)(key, signal, (start) => (since = start));
   const unit = api === "v2" ? "Index" : "Revision";
   const failure = h("div"), list = h("div", { class: "stack" }, h("p", { class: "muted" }, "Loading…")), bar = h("div", { class: "row spread" }), changes = h("div");
   /** @type {Version[]} one more than is listed, if there is one, so that the last in the list has a diff */
@@ -98,6 +99,7 @@ export function historyView({ api, key, link, replace }, signal) {
       !to ? empty("No history", "No change of this key is kept.") : h("nav", { class: "versions", "aria-label": "Versions" },
         versions.slice(0, listed).map((v) => row(v, v === to)),
         versions.length > listed && h("button", { class: "quiet", onclick: showOlder }, "Show older")),
+      since !== "" && h("small", {}, `The history is complete since ${since}.`),
       api === "v3" && h("small", {}, "v3 stores no author. Revisions go back to the last compaction."),
       [params.from, params.to].some((index) => index && !find(index)) && h("small", {}, "A version that this link names is not in the history."));
     const choices = versions.filter((v) => v !== to);

@@ -5,7 +5,7 @@ import { fromBase64, percentDecode, toBytes, toKey } from "../../core/bytes.js";
 import { entryOf } from "./store.js";
 
 /** @typedef {import("./store.js").Entry & {key: string}} Item */
-/** @typedef {{items: Item[], position: number, more: boolean}} Page position is the index or revision */
+/** @typedef {{items: Item[], position: number, more: boolean, unknown?: string[]}} Page position is the index or revision; see unknownIn */
 /** @typedef {(dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} Reader */
 
 /** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
@@ -17,6 +17,9 @@ export const valueOfV3 = (kv) => (kv.valueBase64 ? fromBase64(kv.valueBase64) : 
 /** @type {(api: import("./store.js").Api, dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} now, or at a past position */
 export const readSubtree = (api, dir, signal, at) => (api === "v2" ? readTree : readFlat)(dir, signal, at);
 
+/** @type {(response: Response) => string[]} the keys at or below which a listing of v2's past may lack keys */
+export const unknownIn = (response) => response.headers.get("X-Witan-Unknown")?.split(",").map((key) => percentDecode(key)) ?? [];
+
 /** @type {(items: Item[]) => void} for keys of v2, whose names come in JSON */
 export function checkNames(items) {
   const odd = items.find(({ key }) => key.includes("\ufffd"));
@@ -25,7 +28,7 @@ export function checkNames(items) {
 
 /** @type {Reader} with hidden keys and directories, also dir itself unless it is the root */
 async function* readTree(dir, signal, at) {
-  const query = { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20 };
+  const query = { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20, partial: at ? true : undefined };
   const dirs = new Set(); // a page repeats the directories in which it begins
   /** @type {{after?: string, atIndex?: number}} */
   let next = { atIndex: at };
@@ -35,7 +38,7 @@ async function* readTree(dir, signal, at) {
     for (const node of nodes) if (node.dir) dirs.add(node.key);
     const after = response.headers.get("X-Witan-After"), position = next.atIndex ?? Number(response.headers.get("X-Etcd-Index"));
     [next, more] = [{ after: percentDecode(after ?? ""), atIndex: position }, after !== null];
-    yield { items: nodes.map((node) => ({ ...entryOf(node), key: node.key })), position, more };
+    yield { items: nodes.map((node) => ({ ...entryOf(node), key: node.key })), position, more, unknown: unknownIn(response) };
   }
 }
 

@@ -2,10 +2,11 @@
 
 import { ApiError, hasStatus, keyPath, send } from "../../core/api.js";
 import { percentEncode } from "../../core/bytes.js";
+import { formatTime } from "../../core/format.js";
 import { entryOf, key64, read, v3Call } from "./store.js";
 
 /** @typedef {{index: number, action: string, value?: Uint8Array, time?: string, user?: string}} Version without a value, the key was gone */
-/** @typedef {(key: string, signal: AbortSignal) => AsyncGenerator<Version>} Source */
+/** @typedef {(key: string, signal: AbortSignal, onStart?: (since: string) => void) => AsyncGenerator<Version>} Source onStart learns how far back it is complete */
 
 export const PAGE = 20;
 
@@ -13,11 +14,13 @@ export const PAGE = 20;
 export const historyCall = (key, after) => ({ path: `v2/history${percentEncode(key)}`, query: { encoding: "base64", limit: PAGE + 1, quorum: true, after } });
 
 /** @type {Source} */
-export async function* v2Versions(key, signal) {
+export async function* v2Versions(key, signal, onStart) {
   let oldest, after;
   do {
     /** @type {Response} */
     const response = await send(historyCall(key, after), signal);
+    const since = response.headers.get("X-Witan-Since"), sinceTime = response.headers.get("X-Witan-Since-Time");
+    if (since) onStart?.(since === "0" ? "the cluster began" : sinceTime ? formatTime(new Date(sinceTime)) : `index ${since}`);
     for (const event of (await response.json()).events ?? []) {
       const { action, node, prevNode, time, user } = (oldest = event);
       const gone = /delete|expire/i.test(action);

@@ -1,0 +1,28 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+// LeaveUnknown drops the changes of keys of which one of the trees cannot tell whether they existed.
+func (p *Plan) LeaveUnknown(trees ...*treefile.Tree) {
+	for _, t := range trees {
+		if len(t.Unknown) > 0 {
+			p.leave(func(key string) bool { return p.isUnknown(t, key) })
+		}
+	}
+}
+
+func (p *Plan) isUnknown(t *treefile.Tree, key string) bool {
+	if _, listed := t.Find(key); listed {
+		return false
+	}
+	for dir := range p.parents(key) {
+		if i, listed := t.Find(dir); listed && !t.At(i).Dir { // nothing was below a value
+			return false
+		}
+	}
+	return slices.ContainsFunc(t.Unknown, func(top string) bool { return treefile.Within(key, top) })
+}
