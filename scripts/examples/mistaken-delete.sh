@@ -24,12 +24,12 @@ all_is_there() {
   assert "the later order is still there" '[ "$(witanctl get /orders/1)" = paid ]'
 }
 
-step "If the mistake is noticed soon, the cluster's own history has the directory."
+step "For 30 days the cluster itself has the directory."
 run 'witanctl rollback /app $moment --dry-run'
 run 'witanctl rollback /app $moment'
 all_is_there
 
-step "Days later only the archive would have it. Delete it again, and find the first delete there."
+step "Later only the archive would have it. Delete it again, and find the first delete there."
 run 'witanctl rm --recursive /app'
 await "the archive to have the delete" 'witan changes --from backups /app | grep delete'
 run 'witan changes --from backups /app'
