@@ -163,6 +163,7 @@ paths:
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/atIndex'
         - $ref: '#/components/parameters/atTime'
+        - $ref: '#/components/parameters/partial'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/heartbeat'
@@ -200,6 +201,7 @@ paths:
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/atIndex'
         - $ref: '#/components/parameters/atTime'
+        - $ref: '#/components/parameters/partial'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/knownETags'
@@ -432,6 +434,7 @@ paths:
         - $ref: '#/components/parameters/quorum'
         - $ref: '#/components/parameters/atIndex'
         - $ref: '#/components/parameters/atTime'
+        - $ref: '#/components/parameters/partial'
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/seen'
@@ -445,6 +448,7 @@ paths:
             X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
             Link: { $ref: '#/components/headers/Link' }
             X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+            X-Witan-Unknown: { $ref: '#/components/headers/X-Witan-Unknown' }
             X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
           content:
             application/json:
@@ -1555,7 +1559,7 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/history/app/color?limit=1'
         {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
       description: |
-        The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+        The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
         refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
       parameters: &historyParameters
         - name: after
@@ -1572,6 +1576,8 @@ paths:
         '200':
           description: The changes; none for a key that is not in the history.
           headers:
+            X-Witan-Since: { $ref: '#/components/headers/X-Witan-Since' }
+            X-Witan-Since-Time: { $ref: '#/components/headers/X-Witan-Since-Time' }
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
             X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
@@ -3523,7 +3529,7 @@ components:
     atIndex:
       name: atIndex
       in: query
-      description: Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+      description: Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     atTime:
       name: atTime
@@ -3532,6 +3538,11 @@ components:
         Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC.
         It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
       schema: { type: string }
+    partial:
+      name: partial
+      in: query
+      description: With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+      schema: { type: boolean }
     minIndex:
       name: minIndex
       in: query
@@ -3723,6 +3734,15 @@ components:
     X-Witan-Time:
       description: The moment that `atTime` names, in RFC 3339; also with status 404. If it is missing, the server has ignored `atTime`.
       schema: { type: string }
+    X-Witan-Unknown:
+      description: With `partial`, the keys at or below which nodes may be missing, percent-encoded and separated by commas. The listed nodes are right. Each page may name other keys.
+      schema: { type: string }
+    X-Witan-Since:
+      description: The history has every change of the key after this index. 0 means that it has all.
+      schema: { type: integer, format: int64 }
+    X-Witan-Since-Time:
+      description: The history has every change of the key after this time, in RFC 3339.
+      schema: { type: string }
     X-Witan-Revision-Time:
       description: When `X-Witan-Revision` was made, in RFC 3339. Only for one key at a past revision or time; also with status 404.
       schema: { type: string }
@@ -3825,6 +3845,7 @@ components:
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
+        X-Witan-Unknown: { $ref: '#/components/headers/X-Witan-Unknown' }
         Link: { $ref: '#/components/headers/Link' }
         X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
         Content-Security-Policy:

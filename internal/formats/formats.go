@@ -78,6 +78,9 @@ const (
 	CheckpointTrimmed  = 65
 )
 
+// LastingVersions is the format of the journal of a tree.
+const LastingVersions = 1
+
 // The formats in which a store is sent to another member.
 const (
 	SnapshotPlain   = 1
@@ -162,6 +165,7 @@ var All = []Format{
 
 	{"archive", Archive, sixth, ClusterContinuity, "compression with zstd"},
 	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse"},
+	{"lasting versions", LastingVersions, sixth, ClusterRetention, "the replaced versions of v2's keys, as a journal in the tree's database and snapshots"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -27,6 +28,12 @@ func names(t *testing.T) []string {
 	return strings.Fields(m[1])
 }
 
+// guided returns the examples that have a guide. The page of mistaken-delete is run with the operators' pages.
+func guided(t *testing.T) []string {
+	t.Helper()
+	return slices.DeleteFunc(names(t), func(name string) bool { return name == "mistaken-delete" })
+}
+
 var (
 	shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
 	lineEnd    = regexp.MustCompile(`( +[&\\])?((^| +)#.*)?$`)
@@ -47,11 +54,11 @@ func commands(page string) (lines []string) {
 // Each line of a guide's sh blocks stands literally in its example, and so is run by TestE2EExamples.
 func TestGuidesQuoteTheirExamples(t *testing.T) {
 	guides, _ := filepath.Glob("../../docs/guides/*.md")
-	if len(guides) != len(names(t)) {
+	if len(guides) != len(guided(t)) {
 		t.Errorf("the guides are %q, but the Makefile has the examples %q", guides, names(t))
 	}
 	readme := read(t, "../../README.md")
-	for _, name := range names(t) {
+	for _, name := range guided(t) {
 		t.Run(name, func(t *testing.T) {
 			start, guide := "make example NAME="+name, read(t, "../../docs/guides/"+name+".md")
 			if !strings.Contains(guide, start) || !strings.Contains(readme, start) {
@@ -75,10 +82,7 @@ func TestGuidesQuoteTheirExamples(t *testing.T) {
 func TestGuidesBeginWithCurl(t *testing.T) {
 	const uses = `(locks|elections|barriers|queues|topics|services)/`
 	route, rawKey := regexp.MustCompile(`(?s)curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
-	for _, name := range names(t) {
-		if name == "mistaken-delete" { // an operator's task, which has no route
-			continue
-		}
+	for _, name := range guided(t) {
 		guide := read(t, "../../docs/guides/"+name+".md")
 		if name == "locks-queues" { // a safe lock takes seven lines of bash, so witanctl comes first
 			guide = strings.Replace(guide, shellBlock.FindString(guide), "", 1)
@@ -95,7 +99,7 @@ func TestGuidesBeginWithCurl(t *testing.T) {
 // A default nginx takes a member for dead when a request has waited there for 60 s.
 func TestGuidesLimitTheirWaits(t *testing.T) {
 	waits, limited := regexp.MustCompile(`\$(url|topic)/\S*(wait=true|barriers/)`), regexp.MustCompile(`&timeout=30["&]`)
-	for _, name := range names(t) {
+	for _, name := range guided(t) {
 		for _, line := range commands(read(t, "../../docs/guides/"+name+".md")) {
 			if waits.MatchString(line) && !limited.MatchString(line) {
 				t.Errorf("%s waits without timeout=30: %s", name, line)

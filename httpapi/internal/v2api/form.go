@@ -48,6 +48,7 @@ const (
 	paramHidden
 	paramAtIndex
 	paramAtTime
+	paramPartial
 	paramMinIndex
 	paramTimeout
 	paramHeartbeat
@@ -87,6 +88,7 @@ var paramNames = [numParams]string{
 	paramHidden:           "hidden",
 	paramAtIndex:          "atIndex",
 	paramAtTime:           "atTime",
+	paramPartial:          "partial",
 	paramMinIndex:         "minIndex",
 	paramTimeout:          "timeout",
 	paramHeartbeat:        "heartbeat",

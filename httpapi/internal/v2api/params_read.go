@@ -36,6 +36,7 @@ type readOptions struct {
 
 	atIndex, minIndex uint64
 	atTime            string // as it was typed
+	partial           bool
 
 	timeout, heartbeat time.Duration
 	eventStream        bool // server-sent events
@@ -63,6 +64,9 @@ func (f *form) readOptions() readOptions {
 	}
 	if f.given[paramAtTime] && (o.atTime == "" || o.atIndex > 0 || f.bool(paramWait)) {
 		f.fail(apierror.V2InvalidField, `"atTime" needs a time, and cannot be used with "atIndex" or "wait"`)
+	}
+	if o.atIndex > 0 || o.atTime != "" {
+		o.partial = f.bool(paramPartial)
 	}
 	if f.given[paramAfter] {
 		o.after = f.key(paramAfter)

@@ -118,6 +118,7 @@ type Config struct {
 	SnapshotFormat   string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`
 	Groups           int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; cannot be changed later"`
 	EventHistory     int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
+	KeepVersions     time.Duration `flag:"keep-versions" default:"720h" help:"how long the replaced versions of v2's keys without a TTL are kept for undo; 0 drops them"`
 	MaxValueBytes    int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
 	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
 	MemoryLimit      string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`

@@ -25,6 +25,7 @@ func (c *Config) Node(version string, memory int64, log zerolog.Logger) cluster.
 		AdvertiseClientURLs: c.AdvertiseClient,
 		Groups:              c.Groups,
 		EventHistory:        c.EventHistory,
+		KeepVersions:        c.KeepVersions,
 		Retention:           c.V3.Retention,
 		QuotaBytes:          int64(max(c.V3.QuotaBytes, 0)),
 		MaxRequestBytes:     c.GRPC.RequestLimit(),

@@ -40,10 +40,12 @@ as a key and as a directory. Without DIR, "." stands for all keys.`,
 			if opts.At = at.Number; at.Time != nil {
 				opts.MinIndex = at.Number
 			}
+			opts.Unknown = new([]string)
 			tops, err := s.Outline(ctx, root, opts)
 			if err != nil {
 				return err
 			}
+			app.WarnUnknown(*opts.Unknown, "left out")
 			otherapi.Found(ctx, slices.ContainsFunc(tops, func(top *kvclient.Entry) bool { return !top.Dir || len(top.Children) > 0 }))
 			return drawing{app: app, out: bufio.NewWriter(app.Stdout), values: !opts.KeysOnly}.print(root, tops)
 		}),
