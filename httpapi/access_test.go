@@ -122,6 +122,8 @@ var accessRows = map[string]accessRow{
 	"/v2/traffic":   {rankRoot, rankRoot, "/v2/traffic?duration=100ms", ""},
 	"/v2/history/*": {rankReader, rankRoot, "/v2/history/app/a", ""},
 
+	"/v2/settings/*": {rankReader, rankRoot, "/v2/settings/app", ""},
+
 	"/v2/services":   {read: rankReader, write: rankRoot},
 	"/v2/services/*": {rankReader, rankRoot, "/v2/services/app", ""},
 

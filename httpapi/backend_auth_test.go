@@ -29,6 +29,9 @@ app 200 GET /v2/keys/app?count=true
 app 200 GET /v2/search?prefix=/app&q=E
 app 200 GET /v2/events?prefix=/app&since=4
 app 200 GET /v2/history/app/a
+app 200 GET /v2/settings/app
+app 401 GET /v2/settings/app/../dir
+app 401 GET /v2/settings/missing
 app 201 POST /v2/keys/app
 app 401 GET /v2/keys/apple
 app 401 GET /v2/keys/apple?raw=true
@@ -54,6 +57,7 @@ app 401 POST /v2/batch {"ops":[{"op":"check","key":"/apple","prevValue":"x"}]}
 below 401 GET /v2/keys/apple
 below 401 GET /v2/keys/apple?recursive=true
 below 401 GET /v2/history/apple
+below 401 GET /v2/settings/apple
 below 401 GET /v2/search?prefix=/apple&q=E
 below 200 GET /v2/events?prefix=/apple&since=4
 below 200 GET /v2/keys/apple?wait=true&waitIndex=4
@@ -73,6 +77,7 @@ exact 401 GET /v2/keys/dir?count=true
 exact 401 GET /v2/keys/dir?limit=1&keysOnly=true
 exact 401 GET /v2/keys/dir?wait=true&recursive=true
 exact 200 GET /v2/history/dir
+exact 401 GET /v2/settings/dir
 exact 401 DELETE /v2/keys/dir?recursive=true
 exact 401 POST /v2/batch {"ops":[{"op":"delete","key":"/dir","recursive":true}]}
 exact 401 PUT /v2/keys/dir ttl=1&prevExist=true

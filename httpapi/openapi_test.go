@@ -44,6 +44,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 
+		"/v2/settings/*":      {"/v2/settings/{key}"},
 		"/v2/services/*":      {"/v2/services/{name}"},
 		"/v2/barriers/{name}": {"/v2/barriers/{barrier}"},
 

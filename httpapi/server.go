@@ -254,7 +254,7 @@ func (s *Server) Start(b Backend) {
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
 	keys := v2api.New(b, v2api.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory,
+		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory, Groups: len(b.Status().Groups),
 		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})

@@ -331,6 +331,7 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/traffic":    "TestTrafficOfAnotherMember",
 		"/v2/services":   "TestServices",
 		"/v2/services/*": "TestServices",
+		"/v2/settings/*": "TestSettings",
 
 		"/v2/services/{name}/{id}": "TestServiceWrites",
 		"/v2/auth/unified":         "TestAccessMatrix",

@@ -30,7 +30,7 @@ func harmless(r *http.Request) bool {
 }
 
 // waitsFromNow reports whether r is a long poll whose start only its member knows. A second copy would start
-// later, and skip what has happened in between. Streams and the watches of /v2/keys tell their start at once.
+// later, and skip what has happened in between. Streams and the plain watches of /v2/keys tell their start at once.
 func waitsFromNow(r *http.Request) bool {
 	if r.Method != http.MethodGet || !httpserver.BoolParameter(r, "wait") {
 		return false
@@ -41,11 +41,13 @@ func waitsFromNow(r *http.Request) bool {
 	}
 	switch rt := route.Of(r); {
 	case rt.Pattern == "/v2/events":
-		return query("since") == ""
+		return query("since") == "" && strings.Trim(query("waitIndex"), "0") == ""
 	case rt.Label == route.Services:
 		return strings.Trim(query("waitIndex"), "0") == ""
 	case httpserver.AcceptsEventStream(r):
 		return false
+	case rt.Pattern == route.Keys:
+		return query("maxStale") != "" && !httpserver.BoolParameter(r, "stream") && strings.Trim(query("waitIndex"), "0") == ""
 	case rt.Label == route.Topics:
 		return query("after") == "now"
 	case rt.Label == route.Elections:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
@@ -40,6 +41,9 @@ func (f *Reporter) Rejection(r *http.Request, err error) *apierror.Error {
 	}
 	if !errors.Is(err, context.Canceled) { // else the client is gone
 		f.Log(r.Method, r.URL.Path, r.RemoteAddr, err)
+	}
+	if route.Of(r).Declines {
+		return apierror.New(apierror.Unavailable, f.Cause(err)+"; this member may have no quorum, so ask another member").Retry(time.Second)
 	}
 	return apierror.New(apierror.Internal, f.Cause(err))
 }

@@ -56,6 +56,10 @@ type Route struct {
 	// BothAPIs marks a route of v2 that also shows v3 keys.
 	BothAPIs bool
 
+	// Declines makes a failure of the member, such as a lost quorum, a 503 with Retry-After in place of etcd's 500.
+	// Clients and gateways then ask another member, so the route must only read.
+	Declines bool
+
 	// Once says that the handlers of POST and DELETE read HeaderIdempotencyKey.
 	Once bool
 

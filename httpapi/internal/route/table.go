@@ -8,6 +8,8 @@ const (
 	History = "/v2/history"
 	Members = "/v2/members"
 
+	Settings = "/v2/settings"
+
 	Usage   = "/v2/usage"
 	Traffic = "/v2/traffic"
 
@@ -44,6 +46,7 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
+	{Pattern: Settings + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Settings, Waits: InHandler, Declines: true},
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too

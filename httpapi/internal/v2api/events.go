@@ -26,6 +26,8 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	req := watch.Request{Key: f.key(paramPrefix), Recursive: true, Stream: true}
 	if f.given[paramSince] {
 		req.From = max(f.uint(paramSince), 1)
+	} else {
+		req.From = f.uint(paramWaitIndex)
 	}
 	wait, o := f.bool(paramWait), f.readOptions()
 	if wait && r.Method != http.MethodGet {
@@ -52,7 +54,7 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 }
 
 // writeEvents responds with one page of the available events. If wait is set, it waits
-// for at least one.
+// for at least one. A page that is cut short may end inside a batch, and says "more".
 func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscription, wait bool, o *readOptions) error {
 	e, err := sub.poll()
 	if wait && e == nil && err == nil {
@@ -61,8 +63,8 @@ func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscr
 	buf, share, charged := takeBuffer(), s.config.Memory.Share(), 0
 	defer buf.release()
 	defer share.Close()
-	for count := 1; e != nil; count++ {
-		if count > 1 {
+	for count := 0; e != nil && count < cmp.Or(o.limit, defaultLimit) && len(buf.b) < o.pageBytes(); count++ {
+		if count > 0 {
 			buf.b = append(buf.b, ',')
 		}
 		buf.b = appendEventAs(buf.b, e, o.base64)
@@ -70,18 +72,22 @@ func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscr
 		if err := buf.charge(&share, &charged); err != nil {
 			return err
 		}
-		if count == cmp.Or(o.limit, defaultLimit) || len(buf.b) >= o.pageBytes() {
-			break
-		}
-		e, err = sub.poll()
+		e, err = sub.pollSettled()
 	}
 	if err != nil && !errors.Is(err, watch.ErrEnded) {
 		return err
 	}
 	sub.result.Index = sub.position()
+	if e != nil { // the first of the next page
+		sub.result.Index = e.Index - 1
+	}
+	end := "]}\n"
+	if e != nil || err != nil && len(buf.b) > 0 {
+		end = `],"more":true}` + "\n"
+	}
 	sub.watcher.Close() // so that no events queue up during a slow write
 	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.result.Index)...)
-	buf.b = append(buf.b, "]}\n"...)
+	buf.b = append(buf.b, end...)
 	writeResponse(w, r, http.StatusOK, sub.result, buf.b)
 	return nil
 }

@@ -51,6 +51,8 @@ const (
 	paramMinIndex
 	paramTimeout
 	paramHeartbeat
+	paramMaxStale
+	paramView
 	paramSince
 	paramPrefix
 	paramQuery
@@ -90,6 +92,8 @@ var paramNames = [numParams]string{
 	paramMinIndex:         "minIndex",
 	paramTimeout:          "timeout",
 	paramHeartbeat:        "heartbeat",
+	paramMaxStale:         "maxStale",
+	paramView:             "view",
 	paramSince:            "since",
 	paramPrefix:           "prefix",
 	paramQuery:            "q",
@@ -273,6 +277,14 @@ func (f *form) duration(p param) time.Duration {
 		f.fail(apierror.V2InvalidField, "invalid value for "+p.quoted()+": "+err.Error())
 	}
 	return max(d, time.Nanosecond)
+}
+
+// maxStale returns that parameter. An explicit zero is the same as none, as for services.
+func (f *form) maxStale() time.Duration {
+	if d := f.duration(paramMaxStale); d > time.Nanosecond {
+		return d
+	}
+	return 0
 }
 
 // choice returns one of the allowed words, "" if the parameter is not given.

@@ -3,16 +3,25 @@ package v2api
 import (
 	"runtime"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/store"
 )
 
 // New returns a Server for the keys of b.
 func New(b Backend, c Config) *Server {
-	return &Server{
+	s := &Server{
 		backend:     &authBackend{Backend: traced(limitKeys(b, &c), &c), guard: c.Guard},
 		config:      c,
 		encodeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
+	s.settings = settingsDirs{unchecked: b, config: &s.config, slots: s.encodeSlots, byScope: map[store.Scope]*settingsDir{}}
+	s.fresh.Confirm = func() error {
+		root, err := b.Get(c.Closing, cluster.Read{Quorum: true}) // it is in every group
+		closeTree(root)
+		return err
+	}
+	return s
 }
 
 // Backend returns the keys behind the checks of permissions and limits, for other routes that use keys.
@@ -26,5 +35,7 @@ func (s *Server) Handlers() route.Handlers {
 		"/v2/batch":          s.handleBatch,
 		"/v2/events":         s.handleEvents,
 		"/v2/search":         s.handleSearch,
+
+		route.Settings + "/*": s.handleSettings,
 	}
 }

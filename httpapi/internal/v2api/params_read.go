@@ -37,6 +37,7 @@ type readOptions struct {
 	atIndex, minIndex uint64
 	atTime            string // as it was typed
 
+	maxStale           time.Duration
 	timeout, heartbeat time.Duration
 	eventStream        bool // server-sent events
 }
@@ -57,6 +58,7 @@ func (f *form) readOptions() readOptions {
 		atTime:    f.values[paramAtTime],
 		minIndex:  f.uint(paramMinIndex),
 		heartbeat: f.duration(paramHeartbeat),
+		maxStale:  f.maxStale(),
 	}
 	if o.minIndex > 0 || f.bool(paramWait) { // elsewhere it means nothing and is ignored, as in v2
 		o.timeout = f.duration(paramTimeout)

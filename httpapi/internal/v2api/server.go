@@ -1,5 +1,5 @@
 // Package v2api serves the routes of etcd's v2 API that read and write keys: /v2/keys, and the
-// additions /v2/batch, /v2/events, /v2/history and /v2/search.
+// additions /v2/batch, /v2/events, /v2/history, /v2/search and /v2/settings.
 //
 // A handler parses its request once into a typed command, read or watch, calls the [Backend], and
 // encodes the result. The wire format is etcd's; comments give the reason wherever it differs.
@@ -49,6 +49,8 @@ type Config struct {
 	Memory    *budget.Budget // for large responses
 	ClusterID []string       // the value of X-Etcd-Cluster-Id, shared by all responses
 
+	Groups int // the number of key groups
+
 	MaxValueBytes, MaxBatchBytes int
 	MaxKeyBytes, MaxKeyDepth     int // 0 means the store's limits
 
@@ -67,6 +69,8 @@ type Server struct {
 	backend     Backend
 	config      Config
 	encodeSlots chan struct{} // semaphore: listings that are being encoded
+	fresh       Freshness
+	settings    settingsDirs
 }
 
 // untilClose returns a context that ends with the request, or when the server begins to close.

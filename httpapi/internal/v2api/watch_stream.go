@@ -33,7 +33,7 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 		return
 	}
 	defer sub.close()
-	if req.Stream || p.read.timeout == 0 {
+	if req.Stream || p.read.timeout == 0 && p.read.maxStale == 0 {
 		st := stream{server: s, w: w, sub: sub, options: p.read}
 		st.serve(r)
 	} else if err := s.awaitEvent(w, r, sub, p.read.base64); err != nil {
@@ -41,8 +41,8 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	}
 }
 
-// awaitEvent serves a long poll with a timeout. The status depends on the outcome, so the header is
-// not sent in advance.
+// awaitEvent serves a long poll with a timeout or maxStale. The status depends on the outcome, so the
+// header is not sent in advance.
 func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base64 bool) error {
 	e, err := sub.next(nil)
 	if errors.Is(err, watch.ErrEnded) {
@@ -91,7 +91,7 @@ func (st *stream) serve(r *http.Request) {
 	for st.err == nil {
 		e, err := st.next()
 		switch {
-		case errors.Is(err, watch.ErrEnded):
+		case errors.Is(err, watch.ErrEnded), err != nil && errors.As(err, new(*reply.V2Error)): // the next request is told why
 			return
 		case err != nil:
 			st.server.config.Logger.Warn().Err(err).Msg("a watch failed")

@@ -2,6 +2,7 @@ package v2api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -24,6 +26,10 @@ type subscription struct {
 	done     <-chan struct{}
 	cancel   context.CancelFunc
 	request  *http.Request // nil once OnDisconnect was called
+
+	// With maxStale, the watch fails when the member's copy is older.
+	requireFresh func() (recheck time.Time, _ error) // nil without
+	recheck      time.Time
 }
 
 // subscribe starts a watch. The caller closes it.
@@ -35,6 +41,12 @@ func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (
 	err := s.awaitIndex(r, req.Key, o)
 	if err != nil {
 		return nil, err
+	}
+	if maxStale := o.maxStale; maxStale > 0 {
+		sub.requireFresh = func() (time.Time, error) { return s.fresh.Require(r.Context(), maxStale) }
+		if sub.recheck, err = sub.requireFresh(); err != nil {
+			return nil, err
+		}
 	}
 	req.Hidden = o.hidden
 	if sub.watcher, sub.result, err = s.backend.Watch(r.Context(), req); err != nil {
@@ -61,6 +73,9 @@ func (sub *subscription) Wake() {
 // poll returns the next available event, or nil, without waiting. The error is also watch.ErrEnded
 // when the client has left or the server closes.
 func (sub *subscription) poll() (*store.Event, error) {
+	if err := sub.checkFresh(); err != nil {
+		return nil, err
+	}
 	for {
 		select {
 		case <-sub.done:
@@ -82,6 +97,30 @@ func (sub *subscription) poll() (*store.Event, error) {
 	}
 }
 
+// checkFresh enforces maxStale. The rejection has an index, which tells a gateway that the watch had begun.
+func (sub *subscription) checkFresh() (err error) {
+	if sub.requireFresh == nil || time.Now().Before(sub.recheck) {
+		return nil
+	}
+	sub.recheck, err = sub.requireFresh()
+	if e, ok := errors.AsType[*apierror.Error](err); ok {
+		stale := reply.V2(e)
+		stale.Index = sub.result.Index
+		return stale
+	}
+	return err
+}
+
+// pollSettled is poll, but never returns nil between two events of a batch. The hub queues those one by one, under a
+// lock for which Position waits.
+func (sub *subscription) pollSettled() (*store.Event, error) {
+	if e, err := sub.poll(); e != nil || err != nil {
+		return e, err
+	}
+	sub.watcher.Position()
+	return sub.poll()
+}
+
 // next waits for an event. It returns nil when idle fires, which may be nil, and
 // watch.ErrEnded when the timeout is over.
 func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
@@ -96,9 +135,14 @@ func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
 		if sub.request != nil { // only now: a client that has half-closed still gets past events
 			sub.cancel, sub.request = clientconn.OnDisconnect(sub.request, sub.cancel), nil
 		}
+		var recheck <-chan time.Time
+		if sub.requireFresh != nil {
+			recheck = time.After(time.Until(sub.recheck))
+		}
 		select {
 		case <-sub.wake:
 		case <-sub.done:
+		case <-recheck:
 		case <-timeout:
 			return nil, watch.ErrEnded
 		case <-idle:

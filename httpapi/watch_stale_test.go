@@ -1,0 +1,87 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+func TestCutOffMemberTellsItsWaiters(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		cutOff := func() { simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)}) }
+		address, other := apitest.ServeMember(t, c, 0, httpapi.Config{}), apitest.ServeMember(t, c, 1, httpapi.Config{})
+		setKey(t, c.Nodes[1], "/app/k", "old")
+		settings := settingsPoll(t, other, "old")
+		const key, events = "/v2/keys/app/k?wait=true", "/v2/events?prefix=/app&wait=true"
+		stream := beginPoll(t, address, key+"&maxStale=2s&heartbeat=4s", apitest.AcceptEvents)
+		beginPoll(t, address, key+"&maxStale=2s&timeout=5s")(204, "")
+
+		var told []func(int, string)
+		for _, target := range []string{settings, settings + "&timeout=1s", settings + "&maxStale=2s", key + "&maxStale=2s", events + "&maxStale=2s"} {
+			told = append(told, beginPoll(t, address, target))
+		}
+		cutOff()
+		for _, expect := range told {
+			expect(503, "ask another member")
+		}
+		stream(200, "heartbeat") // and has ended
+		setKey(t, c.Nodes[1], "/app/k", "new")
+		for target, status := range map[string]int{
+			"/v2/settings/app": 503, "/v2/settings/app?maxStale=1h": 200, "/v2/keys/app/k?maxStale=2s": 503, key + "&stream=true&maxStale=2s": 503,
+			key + "&timeout=10ms": 204, events + "&timeout=10ms&maxStale=0": 200,
+		} {
+			apitest.Expect(t, address, "GET "+target, "", status, "")
+		}
+
+		// A member that is behind does not offer its older state as a change.
+		expect := beginPoll(t, address, settingsPoll(t, other, "new")+"&timeout=1s")
+		simtest.Of(t).Heal()
+		expect(200, "new")
+
+		apitest.EnableAuth(t, c.Nodes[1])
+		cutOff()
+		time.Sleep(3 * time.Second)
+		apitest.Expect(t, address, "GET /v2/settings/app?maxStale=1h", "", 503, "no quorum", apitest.Basic("root:pw"))
+	})
+}
+
+// yielder holds up the hub that wakes it, while other goroutines run.
+type yielder struct{}
+
+func (yielder) Wake() {
+	for range 10_000 {
+		runtime.Gosched()
+	}
+}
+
+func TestEventPagesKeepBatchesWhole(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	address := apitest.Serve(t, m, httpapi.Config{})
+	halfway, err := m.hub.Watch(watch.Request{Key: store.ParseKey("/app/1")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = halfway.Poll(yielder{})
+	c := apitest.OpenConn(t, address)
+	fmt.Fprint(c, "GET /v2/events?wait=true HTTP/1.1\r\nHost: witan\r\n\r\n")
+	poll.Until(t, "the request waits", func() bool { return m.hub.Watchers() == 2 })
+	m.apply(batchOfSets("/app", 4, "v"))
+	if page := readThrough(t, c.Reader, `"events"`); strings.Count(page, `"set"`) != 4 {
+		t.Errorf("the page has part of a batch: %s", page)
+	}
+	apitest.Expect(t, address, "GET /v2/events?waitIndex=1&limit=3", "", 200, `"createdIndex":6}}],"more":true}`)
+	apitest.Expect(t, address, "GET /v2/events?waitIndex=1&limit=4", "", 200, `"createdIndex":7}}]}`)
+}
