@@ -1,0 +1,38 @@
+package client_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestFollowSettings(t *testing.T) {
+	t.Parallel()
+	const dir = "/a b?%"
+	member, ctx := witantest.Start(t), testContext(t)
+	old := httptest.NewServer(http.NotFoundHandler())
+	defer old.Close()
+	wantError(t, errorOf(connect(t, old.URL).Settings(ctx, dir, nil)), client.ErrNoSettings)
+
+	c, step := connect(t, old.URL, member.URL), 0
+	for s, err := range c.FollowSettings(ctx, dir, &client.SettingsOptions{Hidden: true, MaxStale: time.Minute}) {
+		switch step++; step {
+		case 1:
+			wantEqual(t, must(s, err).Exists, false)
+			must(c.Set(ctx, dir, "a value", nil))
+		case 2:
+			wantError(t, err, client.ErrNotDir)
+			must(c.Delete(ctx, dir, nil))
+			must(c.Set(ctx, dir+"/_d/k", "text", nil))
+			must(c.Set(ctx, dir+"/\xff", "\xfe", nil))
+		default:
+			wantEqual(t, must(s, err).Values, map[string]string{"_d/k": "text", "\xff": "\xfe"})
+			return
+		}
+	}
+	t.Errorf("the loop ended after %d steps", step)
+}
