@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -27,7 +29,10 @@ type envRun struct {
 	once, pristine  bool
 	allowMissing    bool
 	signal          syscall.Signal // 0 to restart
-	delay           time.Duration
+	delay, splay    time.Duration
+	cache           string
+
+	keys *source // nil until the cluster was reached
 }
 
 func envCommand(app *cli.App) *cobra.Command {
@@ -39,8 +44,13 @@ func envCommand(app *cli.App) *cobra.Command {
 		Long: `Run a command with a variable for each key below PREFIX: PREFIX/db/host becomes
 DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
 removed, the command keeps running. Without a command, print the variables for a
-shell.`,
+shell.
+
+With --cache, env starts with the last variables if the cluster does not respond,
+and says so. The file has mode 0600, and serves only the same PREFIX, --name-prefix
+and cluster. A rejected password or a missing permission is still an error.`,
 		Example: `  witanctl env /app -- ./server
+  witanctl env /app --cache app.cache --splay 30s -- ./server
   eval "$(witanctl env /app --name-prefix APP_)"
   witanctl v3 env /app -- ./server`,
 		Args: cobra.ExactArgs(1),
@@ -48,6 +58,9 @@ shell.`,
 			e.dir, e.signal = args[0], child.SignalNumber("SIG"+strings.TrimPrefix(strings.ToUpper(signal), "SIG"))
 			if signal != "" && e.signal == 0 {
 				return cli.Usagef("--signal: %q is not the name of a signal, such as HUP or USR1", signal)
+			}
+			if e.splay < 0 {
+				return cli.Usagef("--splay must not be negative")
 			}
 			return e.run(cmd.Context())
 		},
@@ -60,45 +73,93 @@ shell.`,
 	f.BoolVar(&e.once, "once", false, "ignore changes")
 	f.StringVar(&signal, "signal", "", "send this signal instead of restarting; the command keeps its old variables")
 	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
+	f.DurationVar(&e.splay, "splay", 0, "wait a random time up to this before a restart or signal, so that copies do not restart together")
+	f.StringVar(&e.cache, "cache", "", "keep the variables in this `file`, to start while the cluster is away")
 	cmd.MarkFlagsMutuallyExclusive("once", "signal")
 	return cmd
 }
 
 func (e *envRun) run(ctx context.Context) error {
-	space, err := kvclient.Open(ctx, e.app)
+	if err := e.app.RememberPassword(ctx); err != nil { // the command may own the terminal when the cluster is back
+		return err
+	}
+	defer func() {
+		if e.keys != nil {
+			_ = e.keys.space.Close()
+		}
+	}()
+	vars, err := e.first(ctx)
 	if err != nil {
 		return err
 	}
-	defer space.Close()
-	keys := newSource(space, e.app.Warnf, e.dir, "")
-	s, err := keys.read(ctx)
+	if !e.command.Given() {
+		return e.app.Result(vars, "%s", vars.script(cli.IsTerminal(e.app.Stdout)))
+	}
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	changes := make(chan variables)
+	if !e.once {
+		following.Go(func() { e.follow(ctx, vars, changes) })
+	}
+	return e.supervise(ctx, vars, changes)
+}
+
+// read connects if necessary, and reads the keys.
+func (e *envRun) read(ctx context.Context) (*snapshot, error) {
+	if e.keys == nil {
+		space, err := kvclient.Open(ctx, e.app)
+		if err != nil {
+			return nil, err
+		}
+		e.keys = newSource(space, e.app.Warnf, e.dir, "")
+	}
+	return e.keys.read(ctx)
+}
+
+// first returns the variables to start with.
+func (e *envRun) first(ctx context.Context) (variables, error) {
+	s, err := e.read(ctx)
+	if e.cache != "" && ctx.Err() == nil && isOutage(err) {
+		vars, saved, unusable := loadEnvCache(e.cache, e.origin())
+		if unusable == nil {
+			e.app.Warnf("using the variables that were saved in %s at %s: %s", e.cache, saved.Format(time.RFC3339), cli.Message(err))
+			return vars, nil
+		}
+		e.app.Warnf("--cache %s cannot be used: %v", e.cache, unusable)
+	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	vars, err := newVariables(e.namePrefix, s.values)
 	if err != nil {
-		return fmt.Errorf("%s: %w", e.dir, err)
+		return nil, fmt.Errorf("%s: %w", e.dir, err)
 	}
 	if len(vars) == 0 {
 		e.app.Warnf("there are no keys below %s", e.dir)
 	}
 	otherapi.AfterRead(ctx, e.app, len(vars) > 0, otherapi.Rendered(e.dir))
-	if !e.command.Given() {
-		return e.app.Result(vars, "%s", vars.script(cli.IsTerminal(e.app.Stdout)))
+	if s.found || e.allowMissing {
+		e.save(vars)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	changes := make(chan variables)
-	if !e.once {
-		go e.follow(ctx, keys, vars, changes)
+	return vars, nil
+}
+
+// save updates the cache. A failure, such as a full disk, must not keep the command from running.
+func (e *envRun) save(vars variables) {
+	if e.cache == "" {
+		return
 	}
-	return e.supervise(ctx, vars, changes)
+	if err := saveEnvCache(e.cache, e.origin(), vars); err != nil {
+		e.app.Warnf("--cache %s is not updated: %v", e.cache, err)
+	}
 }
 
 // follow sends the variables whenever they differ from the last ones.
-func (e *envRun) follow(ctx context.Context, keys *source, last variables, changes chan<- variables) {
+func (e *envRun) follow(ctx context.Context, last variables, changes chan<- variables) {
 	f := follower{
-		read: keys.read,
+		read: e.read,
 		use: func(ctx context.Context, s *snapshot) error {
 			vars, err := newVariables(e.namePrefix, s.values)
 			if err != nil || maps.Equal(vars, last) {
@@ -107,6 +168,7 @@ func (e *envRun) follow(ctx context.Context, keys *source, last variables, chang
 			if !s.found && !e.allowMissing {
 				return errors.New("it does not exist any more")
 			}
+			e.save(vars)
 			select {
 			case changes <- vars:
 				last = vars
@@ -123,6 +185,8 @@ func (e *envRun) follow(ctx context.Context, keys *source, last variables, chang
 // supervise runs the command until it exits by itself or ctx ends.
 func (e *envRun) supervise(ctx context.Context, vars variables, changes <-chan variables) error {
 	p, err := e.start(ctx, vars)
+	var latest variables
+	var due <-chan time.Time // nil unless a change waits for its splay
 	for err == nil {
 		select {
 		case <-p.Done():
@@ -134,7 +198,15 @@ func (e *envRun) supervise(ctx context.Context, vars variables, changes <-chan v
 		case <-ctx.Done():
 			p.Stop(e.command.KillTimeout)
 			return p.Wait()
-		case vars := <-changes:
+		case latest = <-changes:
+			if due == nil { // further changes do not put it off
+				due = time.After(rand.N(max(e.splay, 1))) //nolint:gosec // jitter
+			}
+		case <-due:
+			if due = nil; maps.Equal(latest, vars) {
+				continue
+			}
+			vars = latest
 			if e.signal != 0 {
 				p.Signal(e.signal)
 				continue

@@ -1,0 +1,129 @@
+package render
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const envCacheFormat = 1
+
+var errNoEnvCache = errors.New("it is not a cache that witanctl env has written; remove it, or name another file")
+
+// envOrigin says which variables a run of env asks for.
+type envOrigin struct {
+	API        string `json:"api"`
+	Dir        string `json:"dir"`
+	NamePrefix string `json:"namePrefix"`
+
+	// Endpoints stand for the cluster, whose id nobody can tell while it is away. One in common is enough, since
+	// members get replaced.
+	Endpoints []string `json:"endpoints"`
+}
+
+// envCache is the content of the file of --cache.
+type envCache struct {
+	strictjson.Format
+	envOrigin
+	Saved     time.Time         `json:"saved"`
+	Variables map[string][]byte `json:"variables"` // a value need not be UTF-8
+}
+
+func (e *envRun) origin() envOrigin {
+	c := e.app.Connection
+	o := envOrigin{API: "v2", Dir: client.CleanKey(e.dir), NamePrefix: e.namePrefix, Endpoints: strings.Fields(strings.Join(c.Endpoints, " "))}
+	if e.app.V3() {
+		o.API, o.Dir = "v3", e.dir
+	}
+	if c.DiscoverySRV != "" {
+		o.Endpoints = []string{strings.TrimSpace(c.DiscoverySRV + " " + c.DiscoverySRVName)}
+	} else if len(o.Endpoints) == 0 {
+		o.Endpoints = []string{"the default endpoints"}
+	}
+	return o
+}
+
+// isOutage reports whether err says that the cluster cannot respond. A rejected password or certificate is a response.
+func isOutage(err error) bool {
+	if kvclient.IsDenied(err) || errors.As(err, new(*tlserror.RefusedError)) {
+		return false
+	}
+	return kvclient.IsTemporary(err) || cli.IsNotConnected(err) || errors.As(err, new(*net.DNSError))
+}
+
+// loadEnvCache returns the variables that a run with the same origin has saved, and when it did.
+func loadEnvCache(path string, want envOrigin) (variables, time.Time, error) {
+	c, info, err := readEnvCache(path)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	// Who can write the file can set LD_PRELOAD. Windows has no user ids.
+	owner, _ := ownerOf(info)
+	if self := os.Geteuid(); self >= 0 && (owner != self && owner != 0 || info.Mode().Perm()&0o022 != 0) {
+		return nil, time.Time{}, errors.New("another user can write it")
+	}
+	sameCluster := slices.ContainsFunc(c.Endpoints, func(endpoint string) bool { return slices.Contains(want.Endpoints, endpoint) })
+	if !sameCluster || c.API != want.API || c.Dir != want.Dir || c.NamePrefix != want.NamePrefix {
+		return nil, time.Time{}, fmt.Errorf("it was saved for %q of the API %q at %q, with the name prefix %q",
+			c.Dir, c.API, strings.Join(c.Endpoints, ","), c.NamePrefix)
+	}
+	vars := variables{}
+	for name, value := range c.Variables {
+		if name == "" || notInName.MatchString(name) { // a shell may evaluate it
+			return nil, time.Time{}, errNoEnvCache
+		}
+		vars[name] = string(value)
+	}
+	return vars, c.Saved, nil
+}
+
+// readEnvCache takes an empty file, as from mktemp, for a file that does not exist.
+func readEnvCache(path string) (c envCache, info fs.FileInfo, err error) {
+	switch info, err = os.Stat(path); {
+	case err != nil:
+		return c, nil, errors.Unwrap(err)
+	case !info.Mode().IsRegular():
+		return c, nil, errors.New("it is not a regular file")
+	case info.Size() == 0:
+		return c, nil, fs.ErrNotExist
+	}
+	text, err := cli.ReadTextFile(path)
+	if err == nil && (strictjson.DecodeFormat([]byte(text), &c, envCacheFormat) != nil || c.API == "" || c.Variables == nil) {
+		err = errNoEnvCache
+	}
+	return c, info, err
+}
+
+// saveEnvCache replaces the file atomically, with mode 0600. It leaves a file alone that is no cache.
+func saveEnvCache(path string, origin envOrigin, vars variables) error {
+	if _, _, err := readEnvCache(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	c := envCache{Format: strictjson.Format{Format: envCacheFormat}, envOrigin: origin, Saved: time.Now(), Variables: map[string][]byte{}}
+	for name, value := range vars {
+		c.Variables[name] = []byte(value)
+	}
+	f, err := durable.CreateIn(filepath.Dir(path)) // copies of a program may share the file
+	if err != nil {
+		return err
+	}
+	defer f.Discard()
+	if err := json.NewEncoder(f).Encode(c); err != nil {
+		return err
+	}
+	return f.Commit(path)
+}

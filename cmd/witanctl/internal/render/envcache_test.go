@@ -1,0 +1,28 @@
+package render
+
+import (
+	"io"
+	"testing"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/internal/tlserror"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+func TestDenialIsNoOutage(t *testing.T) {
+	noEndpoint := func(last error) error { return &client.UnavailableError{Errors: []error{io.EOF, last}} }
+	for _, err := range []error{noEndpoint(io.EOF), &client.Error{Status: 500, Code: client.ErrRaftInternal}, rpctypes.ErrNoLeader} {
+		if !isOutage(err) {
+			t.Errorf("no outage: %v", err)
+		}
+	}
+	for _, err := range []error{
+		nil, &client.Error{Status: 401, Code: client.ErrUnauthorized}, noEndpoint(&client.Error{Status: 429, Code: client.ErrUnauthorized}),
+		noEndpoint(&tlserror.RefusedError{Err: io.EOF, Remote: true}), rpctypes.ErrAuthFailed, rpctypes.ErrPermissionDenied,
+	} {
+		if isOutage(err) {
+			t.Errorf("an outage: %v", err)
+		}
+	}
+}
