@@ -60,12 +60,13 @@ done
 start agent5 'witanctl exec-watch /app/version --after-index $index --parallel 1 -- ./deploy-witanctl agent5'
 
 step "One write notifies all five; a long poll with curl sees it too"
-next=$((index + 1))
-start poll 'curl -fsS "$url/v2/keys/app/version?wait=true&waitIndex=$next&timeout=30"'
+run 'curl -fsS $url/v2/settings/app'
+view=$(jq -r .view <<<"$out")
+start poll 'curl -fsS "$url/v2/settings/app?wait=true&view=$view&timeout=30"'
 run 'curl -fsS $url/v2/keys/app/version -X PUT -d value=v2'
 finish poll || fail "the long poll has failed"
 run 'cat poll.log'
-expect '"value":"v2"'
+expect '"version":"v2"'
 
 step "When all are ready they restart, two at a time"
 run 'version=v2 ./operate'
