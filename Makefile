@@ -36,7 +36,7 @@ IN_MEMORY := $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/
 
 LEAN := $(REUSE_MEMORY) $(IN_MEMORY)
 
-GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go docs/api.md docs/cli.md docs/configuration.md
+GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go openapi/client/usesapi/usesapi.gen.go docs/api.md docs/cli.md docs/commands.md docs/configuration.md
 
 # The commit of the last release.
 RELEASE := $(shell awk '/^[0-9a-f]/ { last = $$1 } END { print last }' scripts/releases.txt 2>/dev/null)
@@ -77,7 +77,7 @@ cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their da
 lived-in: build bin/torture ## run a secure cluster with an application, an archive and Prometheus, for an hour (ARGS="--duration 10m")
 	exec bin/torture lived-in $(ARGS)
 
-EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
+EXAMPLES := settings service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
 EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
 
 .PHONY: example

@@ -167,6 +167,10 @@ paths:
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/heartbeat'
+        - name: maxStale
+          in: query
+          description: Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+          schema: { type: string }
         - $ref: '#/components/parameters/knownETags'
         - $ref: '#/components/parameters/lastEventID'
       responses: &readResponses
@@ -367,6 +371,14 @@ paths:
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/minIndex'
+        - name: maxStale
+          in: query
+          description: Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+          schema: { type: string }
+        - name: waitIndex
+          in: query
+          description: It stands in for a missing `since`, and 0 means from now on.
+          schema: { type: integer, format: int64, minimum: 0 }
       responses:
         '200':
           description: The changes.
@@ -392,6 +404,81 @@ paths:
       description: It cannot `wait`.
       parameters: *eventsParameters
       responses: *headResponses
+
+  /v2/settings/{key}:
+    parameters:
+      - name: key
+        in: path
+        required: true
+        description: The directory without its first slash.
+        schema: { type: string, maxLength: 32768 }
+        example: app
+    get:
+      tags: [keys]
+      operationId: getSettings
+      summary: Read all values below a directory, or wait until they differ
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/settings/app
+        {"view":"…","index":9,"exists":true,"values":{"color":"green"…}}
+      description: |
+        A quorum read that never has part of a batch. A member that is cut off or stops responds with 503. A directory with more than
+        10,000 keys and directories, or 2 MiB of names and values, gets 413. A key with a value is error 104. With several groups, `/` is error 209. Not in etcd.
+      parameters:
+        - name: wait
+          in: query
+          description: Respond when the values differ from `view`, or unchanged after `timeout`.
+          schema: { type: boolean }
+        - name: view
+          in: query
+          description: The `view` of the last response. With any other text, or none, the response comes at once.
+          schema: { type: string }
+        - name: timeout
+          in: query
+          description: The longest wait, such as `30s`. The default and the maximum are ten minutes.
+          schema: { type: string }
+        - name: maxStale
+          in: query
+          description: Accept the member's own copy if a quorum has confirmed it within this time, such as `5m`.
+          schema: { type: string }
+        - name: hidden
+          in: query
+          description: Include the names that begin with `_`.
+          schema: { type: boolean }
+      responses:
+        '200':
+          description: The whole directory.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Settings' }
+              example: { view: 9f2c41d07be35a68c1d4e0f7a2b86c53, index: 812, exists: true, values: { db/host: db1, db/port: '5432' } }
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '413': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    head:
+      tags: [keys]
+      operationId: headSettings
+      summary: The headers of a directory's settings
+      parameters:
+        - name: maxStale
+          in: query
+          description: Accept the member's own copy if a quorum has confirmed it within this time, such as `5m`.
+          schema: { type: string }
+        - name: hidden
+          in: query
+          description: Include the names that begin with `_`.
+          schema: { type: boolean }
+      responses:
+        '200': { $ref: '#/components/responses/Headers' }
+        '400': { $ref: '#/components/responses/Headers' }
+        '401': { $ref: '#/components/responses/Headers' }
+        '413': { $ref: '#/components/responses/Headers' }
+        '503': { $ref: '#/components/responses/Headers' }
+        default: { $ref: '#/components/responses/OtherHeaders' }
 
   /v2/search:
     get:
@@ -4149,9 +4236,25 @@ components:
       required: [index, events]
       properties:
         index: { type: integer, format: int64, description: The page is complete up to this index. }
+        more: { type: boolean, description: "The page was cut short, perhaps inside a batch." }
         events:
           type: array
           items: { $ref: '#/components/schemas/Event' }
+    Settings:
+      type: object
+      required: [view, index, exists, values]
+      properties:
+        view: { type: string, description: "A hash of `exists`, the names and the values. It holds at every member, and after a restore." }
+        index: { type: integer, format: int64, description: An index at which the directory had these values. }
+        exists: { type: boolean, description: Whether the directory exists. }
+        values:
+          type: object
+          description: The values, by their paths below the directory.
+          additionalProperties: { type: string }
+        base64:
+          type: object
+          description: The keys whose name or value is not UTF-8, with both in base64. They are not in `values`.
+          additionalProperties: { type: string }
     ServiceList:
       type: object
       required: [index, view, services, skipped]

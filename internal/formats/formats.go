@@ -99,6 +99,8 @@ const (
 	// MirrorStateV3 is the state of a copy into the v3 key space.
 	MirrorStateV3 = 2
 
+	// EnvCache is the file of witanctl env --cache.
+	EnvCache = 1
 	// ClusterKey is the first byte in the PEM block of cluster.key.
 	ClusterKey = 1
 
@@ -166,6 +168,7 @@ var All = []Format{
 	{"archive", Archive, sixth, ClusterContinuity, "compression with zstd"},
 	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse"},
 	{"lasting versions", LastingVersions, sixth, ClusterRetention, "the replaced versions of v2's keys, as a journal in the tree's database and snapshots"},
+	{"env cache", EnvCache, sixth, ClusterRetention, "the last variables of witanctl env; a client writes it at any cluster version"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

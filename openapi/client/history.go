@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -15,12 +16,16 @@ type EventsOptions struct {
 	Limit  int           // at most so many events; 1,000 by default
 	Wait   time.Duration // how long to wait if there is no event yet
 	Hidden bool          // also report keys that begin with "_"
+
+	// MaxStale leaves a member that has had no quorum for so long. Without it, such a member reports no changes.
+	MaxStale time.Duration
 }
 
 // Events is a run of changes in index order.
 type Events struct {
 	Index  uint64   `json:"index"` // the next run begins at Index + 1
 	Events []*Event `json:"events"`
+	More   bool     `json:"more,omitempty"` // the run was cut short, perhaps inside a batch
 }
 
 // Events returns changes at and below prefix from index since on (0: from now), or
@@ -36,8 +41,12 @@ func (c *Client) Events(ctx context.Context, prefix string, since uint64, opts *
 		Hidden:   optional(o.Hidden),
 		Encoding: new(api.GetEventsParamsEncodingBase64),
 	}
+	req, err := api.NewGetEventsRequest(anyEndpoint, p)
+	if err == nil && o.MaxStale > 0 {
+		req.URL.RawQuery += "&maxStale=" + url.QueryEscape(o.MaxStale.String())
+	}
 	var run Events
-	if _, err := c.call(ctx, generated(api.NewGetEventsRequest(anyEndpoint, p)), &run); err != nil {
+	if _, err := c.call(ctx, generated(req, err), &run); err != nil {
 		return nil, err
 	}
 	return &run, decodeEvents(run.Events)

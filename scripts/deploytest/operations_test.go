@@ -48,7 +48,7 @@ func runGuides(t *testing.T, first machine) {
 	must(t, os.WriteFile("/run/client/root.env", []byte(env), 0o600))
 	var lanes sync.WaitGroup
 	// The first two register the same service, so they must not run at once.
-	for _, lane := range []string{"service-discovery load-balancing", "publish-subscribe coordination locks-queues", "leader-election"} {
+	for _, lane := range []string{"service-discovery load-balancing", "publish-subscribe coordination locks-queues", "leader-election settings"} {
 		lanes.Go(func() {
 			for name := range strings.FieldsSeq(lane) {
 				t.Run(name, func(t *testing.T) {

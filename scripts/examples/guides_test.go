@@ -83,6 +83,9 @@ func TestGuidesBeginWithCurl(t *testing.T) {
 	const uses = `(locks|elections|barriers|queues|topics|services)/`
 	route, rawKey := regexp.MustCompile(`(?s)curl .*/v2/`+uses), regexp.MustCompile(`/v2/keys/`+uses)
 	for _, name := range guided(t) {
+		if name == "settings" { // its route only reads, so witanctl loads the keys first
+			continue
+		}
 		guide := read(t, "../../docs/guides/"+name+".md")
 		if name == "locks-queues" { // a safe lock takes seven lines of bash, so witanctl comes first
 			guide = strings.Replace(guide, shellBlock.FindString(guide), "", 1)

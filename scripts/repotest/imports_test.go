@@ -34,7 +34,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "reauth access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
-		"cluster auth store watch apierror", "it serves keys, and knows no administration"},
+		"cluster auth store watch apierror wakeup", "it serves keys, and knows no administration"},
 	{"httpapi/internal/uses", "coord v2api access queryvalue rawvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
 	{"httpapi/internal/services", "largerev coord v2api access queryvalue reply route clientconn budget httpserver observe " +

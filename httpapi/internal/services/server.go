@@ -47,7 +47,7 @@ type Config struct {
 type Server struct {
 	source Source
 	config Config
-	fresh  freshness
+	fresh  v2api.Freshness
 
 	// slots is a semaphore for building listings. One change wakes all long polls, and processors
 	// must remain for other requests.
@@ -56,8 +56,13 @@ type Server struct {
 
 // New returns a Server for the keys of src.
 func New(src Source, c Config) *Server {
+	confirm := func() error {
+		r, err := open(c.Closing, src, Query{Rights: allRights(c.Guard), Quorum: true})
+		r.close()
+		return err
+	}
 	return &Server{
-		source: src, config: c, fresh: freshness{source: src, guard: c.Guard, closing: c.Closing},
+		source: src, config: c, fresh: v2api.Freshness{Confirm: confirm},
 		slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
@@ -114,7 +119,7 @@ func (s *Server) serveList(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if req.maxStale > 0 {
-		if err := s.fresh.require(r.Context(), req.maxStale); err != nil {
+		if _, err := s.fresh.Require(r.Context(), req.maxStale); err != nil {
 			return err
 		}
 	}

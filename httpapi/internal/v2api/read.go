@@ -58,6 +58,11 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	if after := p.read.after; !after.IsRoot() && !key.Contains(after) {
 		return cluster.Answer{}, reply.NewV2Error(apierror.V2InvalidField, `"after" must be a whole key below `+key.String())
 	}
+	if p.read.maxStale > 0 {
+		if _, err := s.fresh.Require(r.Context(), p.read.maxStale); err != nil {
+			return cluster.Answer{}, err
+		}
+	}
 	if err := s.awaitIndex(r, key, &p.read); err != nil {
 		return cluster.Answer{}, err
 	}

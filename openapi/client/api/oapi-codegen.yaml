@@ -12,7 +12,8 @@ output-options:
   exclude-tags: [documentation, services, locks, elections, barriers, queues, topics, flat keys, v3]
   # The answer of getDocument would make every user of the client import a YAML parser. The others would be new methods.
   exclude-operation-ids: [getDocument, getCluster, headCluster, getUnified, headUnified, unify, separate,
-    getLiveCheck, headLiveCheck, getReadyCheck, headReadyCheck, getUsage, headUsage, getV3Usage, headV3Usage, getTraffic, headTraffic]
+    getLiveCheck, headLiveCheck, getReadyCheck, headReadyCheck, getUsage, headUsage, getV3Usage, headV3Usage, getTraffic, headTraffic,
+    getSettings, headSettings]
   overlay:
     path: overlay.yaml
   # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.

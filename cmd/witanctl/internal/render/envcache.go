@@ -15,12 +15,11 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/strictjson"
 	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/openapi/client"
 )
-
-const envCacheFormat = 1
 
 var errNoEnvCache = errors.New("it is not a cache that witanctl env has written; remove it, or name another file")
 
@@ -102,7 +101,7 @@ func readEnvCache(path string) (c envCache, info fs.FileInfo, err error) {
 		return c, nil, fs.ErrNotExist
 	}
 	text, err := cli.ReadTextFile(path)
-	if err == nil && (strictjson.DecodeFormat([]byte(text), &c, envCacheFormat) != nil || c.API == "" || c.Variables == nil) {
+	if err == nil && (strictjson.DecodeFormat([]byte(text), &c, formats.EnvCache) != nil || c.API == "" || c.Variables == nil) {
 		err = errNoEnvCache
 	}
 	return c, info, err
@@ -113,7 +112,7 @@ func saveEnvCache(path string, origin envOrigin, vars variables) error {
 	if _, _, err := readEnvCache(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	c := envCache{Format: strictjson.Format{Format: envCacheFormat}, envOrigin: origin, Saved: time.Now(), Variables: map[string][]byte{}}
+	c := envCache{Format: strictjson.Format{Format: formats.EnvCache}, envOrigin: origin, Saved: time.Now(), Variables: map[string][]byte{}}
 	for name, value := range vars {
 		c.Variables[name] = []byte(value)
 	}
