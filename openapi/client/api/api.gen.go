@@ -762,6 +762,9 @@ type EventPage struct {
 
 	// Index The page is complete up to this index.
 	Index int64 `json:"index"`
+
+	// More The page was cut short, perhaps inside a batch.
+	More *bool `json:"more,omitempty"`
 }
 
 // GroupStats defines model for GroupStats.
@@ -1085,6 +1088,9 @@ type MinIndex = int64
 // NoValueOnSuccess defines model for noValueOnSuccess.
 type NoValueOnSuccess = bool
 
+// Partial defines model for partial.
+type Partial = bool
+
 // Prefix defines model for prefix.
 type Prefix = string
 
@@ -1260,6 +1266,12 @@ type GetEventsParams struct {
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
+
+	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
+	// WaitIndex It stands in for a missing `since`, and 0 means from now on.
+	WaitIndex *int64 `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 }
 
 // GetEventsParamsEncoding defines parameters for GetEvents.
@@ -1293,6 +1305,12 @@ type HeadEventsParams struct {
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
+
+	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
+	// WaitIndex It stands in for a missing `since`, and 0 means from now on.
+	WaitIndex *int64 `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 }
 
 // HeadEventsParamsEncoding defines parameters for HeadEvents.
@@ -1399,11 +1417,14 @@ type GetRootParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1413,6 +1434,9 @@ type GetRootParams struct {
 
 	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
+
+	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
@@ -1462,11 +1486,14 @@ type HeadRootParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1613,11 +1640,14 @@ type GetKeyParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1627,6 +1657,9 @@ type GetKeyParams struct {
 
 	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
+
+	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
@@ -1676,11 +1709,14 @@ type HeadKeyParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1849,11 +1885,14 @@ type SearchParams struct {
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1918,11 +1957,14 @@ type HeadSearchParams struct {
 	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
 	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
+
+	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -2297,7 +2339,7 @@ type ClientInterface interface {
 
 	// GetHistory Read the past changes of one key, newest first
 	//
-	// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+	// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
 	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 	//
 	// Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
@@ -3189,7 +3231,7 @@ func (c *Client) HeadEvents(ctx context.Context, params *HeadEventsParams, reqEd
 
 // GetHistory Read the past changes of one key, newest first
 //
-// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
 // refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 //
 // Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
@@ -5136,6 +5178,30 @@ func NewGetEventsRequest(server string, params *GetEventsParams) (*http.Request,
 
 		}
 
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.WaitIndex != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "waitIndex", *params.WaitIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -5277,6 +5343,30 @@ func NewHeadEventsRequest(server string, params *HeadEventsParams) (*http.Reques
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.WaitIndex != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "waitIndex", *params.WaitIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -5831,6 +5921,18 @@ func NewGetRootRequest(server string, params *GetRootParams) (*http.Request, err
 
 		}
 
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -5858,6 +5960,18 @@ func NewGetRootRequest(server string, params *GetRootParams) (*http.Request, err
 		if params.Heartbeat != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "heartbeat", *params.Heartbeat, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -6093,6 +6207,18 @@ func NewHeadRootRequest(server string, params *HeadRootParams) (*http.Request, e
 		if params.AtTime != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -6722,6 +6848,18 @@ func NewGetKeyRequest(server string, key Key, params *GetKeyParams) (*http.Reque
 
 		}
 
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -6749,6 +6887,18 @@ func NewGetKeyRequest(server string, key Key, params *GetKeyParams) (*http.Reque
 		if params.Heartbeat != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "heartbeat", *params.Heartbeat, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -6991,6 +7141,18 @@ func NewHeadKeyRequest(server string, key Key, params *HeadKeyParams) (*http.Req
 		if params.AtTime != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -7919,6 +8081,18 @@ func NewSearchRequest(server string, params *SearchParams) (*http.Request, error
 
 		}
 
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -8167,6 +8341,18 @@ func NewHeadSearchRequest(server string, params *HeadSearchParams) (*http.Reques
 		if params.AtTime != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atTime", *params.AtTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partial != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partial", *params.Partial, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8850,7 +9036,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetHistoryWithResponse Read the past changes of one key, newest first
 	//
-	// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+	// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
 	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -11514,12 +11700,14 @@ func (r HeadEventsResponse) ContentType() string {
 
 // GetHistoryResponse200Headers the declared response headers of an HTTP 200 response for GetHistory
 type GetHistoryResponse200Headers struct {
-	Link           *string
-	XEtcdClusterID *string
-	XEtcdIndex     *int64
-	XRaftIndex     *int64
-	XRaftTerm      *int64
-	XWitanAfter    *string
+	Link            *string
+	XEtcdClusterID  *string
+	XEtcdIndex      *int64
+	XRaftIndex      *int64
+	XRaftTerm       *int64
+	XWitanAfter     *string
+	XWitanSince     *int64
+	XWitanSinceTime *string
 }
 
 // GetHistoryResponse400Headers the declared response headers of an HTTP 400 response for GetHistory
@@ -11797,6 +11985,7 @@ type GetRootResponse200Headers struct {
 	XRaftTerm             *int64
 	XWitanAfter           *string
 	XWitanTime            *string
+	XWitanUnknown         *string
 }
 
 // GetRootResponse204Headers the declared response headers of an HTTP 204 response for GetRoot
@@ -12567,6 +12756,7 @@ type GetKeyResponse200Headers struct {
 	XRaftTerm             *int64
 	XWitanAfter           *string
 	XWitanTime            *string
+	XWitanUnknown         *string
 }
 
 // GetKeyResponse204Headers the declared response headers of an HTTP 204 response for GetKey
@@ -14026,6 +14216,7 @@ type SearchResponse200Headers struct {
 	XRaftTerm      *int64
 	XWitanAfter    *string
 	XWitanTime     *string
+	XWitanUnknown  *string
 }
 
 // SearchResponse400Headers the declared response headers of an HTTP 400 response for Search
@@ -15162,7 +15353,7 @@ func (c *ClientWithResponses) HeadEventsWithResponse(ctx context.Context, params
 
 // GetHistoryWithResponse Read the past changes of one key, newest first
 //
-// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
 // refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
@@ -18479,6 +18670,20 @@ func ParseGetHistoryResponse(rsp *http.Response) (*GetHistoryResponse, error) {
 			}
 			headers.XWitanAfter = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Since"); len(values) > 0 {
+			var value int64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Since", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			}
+			headers.XWitanSince = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Since-Time"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Since-Time", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanSinceTime = &value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 400:
 		var headers GetHistoryResponse400Headers
@@ -18895,6 +19100,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 				return nil, err
 			}
 			headers.XWitanTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Unknown"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknown = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
@@ -20133,6 +20345,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.XWitanTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Unknown"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknown = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
@@ -22258,6 +22477,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 				return nil, err
 			}
 			headers.XWitanTime = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Unknown"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknown = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 400:

@@ -483,6 +483,9 @@ type JobState struct {
 
 	Job   string        `json:"job"`
 	State JobStateState `json:"state"`
+
+	// Was After a cancel, the state that the job had. If it is `claimed`, the work may have happened.
+	Was *string `json:"was,omitempty"`
 }
 
 // JobStateState defines model for JobState.State.
@@ -670,9 +673,12 @@ type SkippedKey struct {
 	_ [0]func()
 
 	// API The API that has the key. Absent unless the cluster is unified.
-	API    *SkippedKeyAPI `json:"api,omitempty"`
-	Key    string         `json:"key"`
-	Reason string         `json:"reason"`
+	API *SkippedKeyAPI `json:"api,omitempty"`
+
+	// Cause For the keys of an open API: why the cluster keeps services in the other API, and how to undo that.
+	Cause  *string `json:"cause,omitempty"`
+	Key    string  `json:"key"`
+	Reason string  `json:"reason"`
 }
 
 // SkippedKeyAPI The API that has the key. Absent unless the cluster is unified.
@@ -1164,7 +1170,7 @@ type ClaimJobsParams struct {
 	// Count The most jobs to claim.
 	Count *int `form:"count,omitempty" json:"count,omitempty"`
 
-	// Also Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
+	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
 	// MaxTries A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
@@ -1235,7 +1241,7 @@ type ClaimJobParams struct {
 	// Raw Respond with the job's bytes as the body, and with the claim in headers.
 	Raw *bool `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Also Up to 9 more queues. A claim takes from the first queue that has a job, and waits on all.
+	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
 	// MaxTries A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
@@ -2475,7 +2481,7 @@ func (c *Client) HeadQueue(ctx context.Context, name string, params *HeadQueuePa
 
 // ClaimJobs Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one.
+// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
 //
 // Corresponds with POST /v2/queues/{name}/batch/claims (the `ClaimJobs` operationId).
 func (c *Client) ClaimJobs(ctx context.Context, name string, params *ClaimJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13799,7 +13805,7 @@ func (c *ClientWithResponses) HeadQueueWithResponse(ctx context.Context, name st
 
 // ClaimJobsWithResponse Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one.
+// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
 //
 // Returns a wrapper object for the known response body format(s).
 //
