@@ -49,3 +49,12 @@ func (n *Node) V3Keys() int64 {
 	}
 	return -1
 }
+
+// RaftIndexes returns the last entry that each store has applied.
+func (n *Node) RaftIndexes() (indexes []uint64) {
+	for _, g := range n.groups.All() {
+		_, index := g.Store.Position()
+		indexes = append(indexes, index)
+	}
+	return indexes
+}

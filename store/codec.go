@@ -39,6 +39,7 @@ const (
 	flagUser
 	flagPrevEmpty
 	flagAbsent
+	flagAfter
 	flagsEnd
 )
 
@@ -83,6 +84,9 @@ func (c *Command) AppendTo(b []byte) []byte {
 		b = binary.AppendVarint(b, c.Clock)
 		b = binary.AppendVarint(b, c.Step)
 	}
+	if flags&flagAfter != 0 {
+		b = binary.AppendUvarint(b, c.After)
+	}
 	if flags&flagTime != 0 {
 		b = binary.AppendVarint(b, c.Time)
 	}
@@ -126,6 +130,7 @@ func (c *Command) flags() uint64 {
 	set(flagUser, c.User != "")
 	set(flagPrevEmpty, c.PrevEmpty)
 	set(flagAbsent, c.Absent)
+	set(flagAfter, c.After != 0)
 	return flags
 }
 
@@ -228,6 +233,9 @@ func (c *Command) readFields(in *wire.Reader, flags uint64) {
 	}
 	if c.Op == OpAdvance {
 		c.Clock, c.Step = in.Varint(), in.Varint()
+	}
+	if flags&flagAfter != 0 {
+		c.After = in.Uvarint()
 	}
 	if flags&flagTime != 0 {
 		c.Time = in.Varint()

@@ -72,6 +72,9 @@ type Command struct {
 	// both in nanoseconds. If Clock is out of date, the command does not move the clock.
 	Clock int64
 	Step  int64
+	// After, if not 0, lets Step exceed a Tick, but the clock moves only if the previous command had this
+	// raft index. It needs cluster version 4.
+	After uint64
 }
 
 // Check returns an error if a key or the user name exceeds its limits. Proposers call it to keep

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Tick is the unit of the group clock. One OpAdvance moves the clock by at most a tick. Deadlines
+// Tick is the unit of the group clock. An OpAdvance without After moves the clock by at most a tick. Deadlines
 // are one tick later than requested, so that a key written just before the clock moves does not
 // expire early (docs/internals/design.md §5).
 const Tick = envelope.Tick // 250 ms
@@ -62,7 +62,7 @@ func secondsLeft(deadline, clock int64) int64 {
 }
 
 // deadlineOffset returns the nanoseconds, from 0 to spread, to add to the deadline of a command's
-// key. The group clock moves in steps of about 100 ms, but clients see exact expiration times, from
+// key. A write finds the group clock up to about 100 ms behind, but clients see exact expiration times, from
 // the wall clock of the member that accepted the command. The offset makes keys that are written
 // between two steps expire in the order of those times.
 //
@@ -91,14 +91,15 @@ type dueNode struct {
 }
 
 // advance moves the group clock and expires the nodes that are due (docs/internals/design.md §5). It does nothing if
-// the clock differs from the proposer's reading: another leader was faster. Nodes beyond the limit
+// another leader or another entry was faster. Nodes beyond the limit
 // are left for the next OpAdvance.
 func (tx *txn) advance(c *Command) []*Event {
 	h := &tx.head
-	if c.Clock != h.clock || c.Step <= 0 {
+	step := envelope.StepAt(envelope.Envelope{Clock: c.Clock, Step: c.Step, After: c.After}, h.clock, tx.view.head.RaftIndex)
+	if step == 0 {
 		return nil
 	}
-	h.clock += min(c.Step, int64(Tick))
+	h.clock += step
 	limit := tx.store.opt.limits.expired
 	if tx.old {
 		limit = oldExpired
@@ -152,6 +153,18 @@ func (tx *txn) dueBy(clock int64, limit int) []dueNode {
 		})
 	tx.fail(err)
 	return due
+}
+
+// Due reports whether an OpAdvance to clock may expire a node. If the store cannot be read, the advance will
+// report that.
+func (s *Store) Due(clock int64) bool {
+	v, err := s.currentView()
+	if err != nil {
+		return true
+	}
+	defer v.Release()
+	tx := txn{view: v, head: v.head}
+	return clock >= v.head.nextDue && len(tx.dueBy(clock, 1)) > 0 || tx.err != nil
 }
 
 // Overdue reports whether the last OpAdvance reached its limit of expirations. The next one should

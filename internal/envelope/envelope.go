@@ -7,8 +7,11 @@ package envelope
 
 import "time"
 
-// Tick is the unit of the group clock, and the longest Step (docs/internals/design.md §5).
+// Tick is the unit of the group clock, and the longest Step without After (docs/internals/design.md §5).
 const Tick = 250 * time.Millisecond
+
+// MaxStep is the longest Step with After.
+const MaxStep = 5 * Tick
 
 // Envelope says who proposed a command, and how it moves the group's index and clock.
 type Envelope struct {
@@ -21,6 +24,26 @@ type Envelope struct {
 	// Step is the amount to add to the group clock, and Clock that clock as the proposer read it, both
 	// in nanoseconds. If Clock is out of date, the command does not move the clock.
 	Clock, Step int64
+	// After, if not 0, is the raft index of the previous command. Behind any other entry, the command does not
+	// move the clock. It needs cluster version 4.
+	After uint64
+}
+
+// StepLimit returns the most that the command may add to the clock.
+func StepLimit(e Envelope) int64 {
+	if e.After != 0 {
+		return int64(MaxStep)
+	}
+	return int64(Tick)
+}
+
+// StepAt returns what the command adds to clock, if the previous command had the given raft index. This rule is
+// part of the log's format.
+func StepAt(e Envelope, clock int64, previous uint64) int64 {
+	if e.Clock != clock || e.Step <= 0 || e.After != 0 && e.After != previous {
+		return 0
+	}
+	return min(e.Step, StepLimit(e))
 }
 
 // ID identifies a proposal, so that it is applied at most once.

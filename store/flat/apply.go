@@ -46,9 +46,10 @@ func (s *Store) WantPrevious(want bool) {
 // operation needs to see what an earlier one has staged, because no key is written twice.
 type txn struct {
 	view
-	next    head  // the head to publish
-	time    int64 // of the command
-	failure error // a read has failed, and so has the store
+	next     head   // the head to publish
+	time     int64  // of the command
+	previous uint64 // raft index of the previous command
+	failure  error  // a read has failed, and so has the store
 
 	staged  []mvcc.Mutation
 	purges  [][]string // each in key order
@@ -70,7 +71,7 @@ func (tx *txn) begin(s *Store, raftIndex uint64, time int64) {
 	tx.reset()
 	tx.store, tx.time = s, time
 	tx.View, tx.head = s.engine.WriterView()
-	tx.head.RaftIndex = raftIndex
+	tx.previous, tx.head.RaftIndex = tx.head.RaftIndex, raftIndex
 	tx.next = tx.head
 }
 
@@ -135,7 +136,7 @@ func (tx *txn) dispatch(c *Command, r *Result) error {
 	}
 	switch op := c.Op.(type) {
 	case nil:
-		tx.advance(c.Clock, c.Step)
+		tx.advance(c.Envelope)
 	case *pb.PutRequest:
 		return tx.put(op)
 	case *pb.DeleteRangeRequest:

@@ -38,6 +38,7 @@ const (
 	opAlarm
 	opRenumber
 	opTrim
+	opAdvanceAfter // opNone with Envelope.After
 )
 
 // Append appends the encoding of cmd with the given id to b. It panics if cmd.Op has a wrong type.
@@ -52,6 +53,9 @@ func (c Codec) Append(b []byte, cmd Command, id envelope.ID) []byte {
 	b = appendInts(b, cmd.Clock, cmd.Step, cmd.time)
 	switch op := cmd.Op.(type) {
 	case nil:
+		if cmd.After != 0 {
+			return binary.AppendUvarint(append(b, opAdvanceAfter), cmd.After)
+		}
 		return append(b, opNone)
 	case *pb.PutRequest:
 		return appendPut(b, op)
@@ -87,6 +91,8 @@ func (Codec) Decode(b []byte) (cmd Command, err error) {
 	cmd.Clock, cmd.Step, cmd.time = in.Varint(), in.Varint(), in.Varint()
 	switch kind := in.Byte(); kind {
 	case opNone:
+	case opAdvanceAfter:
+		cmd.After = in.Uvarint()
 	case opPut:
 		cmd.Op = readPut(&in)
 	case opDelete:

@@ -84,14 +84,14 @@ func (tx *txn) endLease(id int64) (keys int) {
 	return len(d.records)
 }
 
-// advance moves the group clock and ends the leases that are due, each in a revision of its own. It does
-// nothing if the clock differs from the proposer's reading: another leader was faster. Leases beyond the
-// limit are left for the next advance.
-func (tx *txn) advance(clock, step int64) {
-	if clock != tx.head.clock || step <= 0 {
+// advance moves the group clock and ends the leases that are due, each in a revision of its own.
+// Leases beyond the limit are left for the next advance.
+func (tx *txn) advance(e envelope.Envelope) {
+	step := envelope.StepAt(e, tx.head.clock, tx.previous)
+	if step == 0 {
 		return
 	}
-	tx.next.clock += min(step, int64(envelope.Tick))
+	tx.next.clock += step
 	leases := &tx.store.leases
 	due := func() bool { return len(leases.queue) > 0 && leases.queue[0].deadline <= tx.next.clock }
 	for work := 0; due() && work < tx.store.limits.expired; {
@@ -110,6 +110,13 @@ func (s *Store) Clock() (now int64, leases int) {
 	return h.clock, int(h.leases.count)
 }
 
+// Due reports whether an advance to clock would end a lease.
+func (s *Store) Due(clock int64) bool {
+	s.leases.mu.RLock()
+	defer s.leases.mu.RUnlock()
+	return len(s.leases.queue) > 0 && s.leases.queue[0].deadline <= clock
+}
+
 // Overdue reports whether the last advance has left leases that are due. The next one should come soon.
 func (s *Store) Overdue() bool {
 	h := s.engine.Head()
@@ -118,6 +125,11 @@ func (s *Store) Overdue() bool {
 
 // TimeToLive describes a lease, with its keys in key order. An unknown one has a TTL of -1.
 func (s *Store) TimeToLive(r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+	return s.TimeToLiveAt(r, 0)
+}
+
+// TimeToLiveAt is TimeToLive for a group clock that has reached at least the given reading.
+func (s *Store) TimeToLiveAt(r *pb.LeaseTimeToLiveRequest, clock int64) (*pb.LeaseTimeToLiveResponse, error) {
 	var (
 		v view
 		l lease
@@ -137,7 +149,7 @@ func (s *Store) TimeToLive(r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveRes
 		return resp, nil
 	}
 	// Some time has passed since the grant, even if the clock has not moved yet.
-	resp.TTL, resp.GrantedTTL = int64((l.left(v.head.clock)-1)/time.Second), l.ttl
+	resp.TTL, resp.GrantedTTL = int64((l.left(max(clock, v.head.clock))-1)/time.Second), l.ttl
 	if r.GetKeys() {
 		err = v.scanLease(l.id, func(indexKey string, _ int) bool {
 			resp.Keys = append(resp.Keys, asBytes(indexKey[leasePrefixBytes:]))

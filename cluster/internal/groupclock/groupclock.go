@@ -1,18 +1,37 @@
 // Package groupclock advances the replicated clock on which a group measures TTLs (docs/internals/design.md §5).
 //
-// The leader proposes the time that has passed, in small steps called advances. A key must never
-// expire early, so the advances that follow an entry in the log may cover at most one envelope.Tick of
-// the time before that entry. Therefore an advance is shorter than a tick, begins where the
-// previous one ended, and is never sent again. It does not wait for the previous one: the duration
-// of a slow commit would either be lost or be counted for keys that were written later.
+// The leader proposes the time that has passed, in steps called advances. A deadline is the clock at
+// its entry, plus the TTL, plus one envelope.Tick. A key must never expire early, so the invariant is:
+// the advances that follow a command in the log cover at most one tick of the time before that command.
+//
+// # Short advances
+//
+// An advance that is shorter than a tick keeps the invariant if it begins where the previous one ended,
+// and is never sent again. It does not wait for the previous one: the duration of a slow commit would
+// either be lost or be counted for keys that were written later.
 //
 // Each advance names the clock value that it starts from. If one is lost, or an advance of another
 // leader comes between, the store ignores the following ones and the leader starts counting again.
+//
+// # Long advances
+//
+// Short advances cost ten syncs a second. So the clock rests while the log ends with the entry of the
+// last advance. One long advance then covers the whole rest: after a second, when a key is due, or
+// when a write arrives. The write carries the advance in front of its own commands, so it costs no
+// second sync, and its deadlines start from the present time.
+//
+// A renewal that got in front of a long advance would lose up to a second. The leader cannot rule that
+// out, because raft itself forwards entries around an election. So a long advance names the entry that it
+// must follow, and the store ignores it anywhere else. The invariant depends only on that rule. An entry
+// that bypasses [Clock.Submit] costs the time of one rest, which makes keys late.
+//
+// Two simpler designs fail. A wider margin on each deadline makes all keys late. And a leader that only
+// reacts to applied renewals must discard the rest before each, so steady renewals would starve the clock.
 package groupclock
 
 import (
 	"context"
-	"slices"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -20,121 +39,111 @@ import (
 	"github.com/witan-kv/witan/internal/envelope"
 )
 
-const (
-	// advanceEvery is the interval between advances, and maxAdvance the longest advance. A timer
-	// may be late by their difference before the clock loses time. The rest of a tick, logWait, is
-	// the time that an advance may wait before it is in the log.
-	advanceEvery = envelope.Tick * 2 / 5
-	maxAdvance   = envelope.Tick * 4 / 5
-	logWait      = envelope.Tick - maxAdvance
-)
-
-// overdueEvery replaces advanceEvery while more keys are due than one advance expires. These extra
-// advances wait for the previous one, which leaves time for other writes.
-const overdueEvery = advanceEvery / 5
-
-// advanceTimeout is the time after which an advance in flight counts as lost. Raft reports no error
-// for a proposal to a leader that steps down.
-const advanceTimeout = 2 * time.Second
-
-// driver decides which advances to propose. It reads no clock, so tests can simulate it.
-type driver struct {
-	send func(envelope.Envelope) error
-	term uint64    // raft term for which the other fields are valid
-	last time.Time // the time up to here has been proposed or discarded
-	base int64     // the clock before the first advance in flight
-	sent []advance // in flight, oldest first
-}
-
-type advance struct {
-	to int64 // the clock after it
-	at time.Time
-}
-
 // Source is the state machine that holds the clock.
 type Source interface {
 	// Clock returns the clock in nanoseconds, and how many keys wait for it.
 	Clock() (now int64, keys int)
+	// Due reports whether an advance to the given clock may expire a key.
+	Due(clock int64) bool
 	// Overdue reports whether more keys are due than the last advance has expired.
 	Overdue() bool
 }
 
-// Run advances the clock of a group whenever this member leads it and st has keys with a TTL. It
-// proposes with send, measures time with now, and returns when ctx ends.
-func Run(ctx context.Context, r *replica.Replica, st Source, send func(envelope.Envelope) error, now func() time.Time) {
-	every := advanceEvery
-	d := driver{send: send}
-	for {
+// Clock advances the clock of one group whenever this member leads it and has keys with a TTL. It is
+// safe for concurrent use.
+type Clock struct {
+	replica     *replica.Replica
+	source      Source
+	longAllowed func() bool
+
+	// mu is held while an entry is handed to raft, so that the driver knows their order. It comes before appliedMu.
+	mu     sync.Mutex
+	driver driver
+	now    func() time.Time // set by Run
+
+	appliedMu sync.Mutex
+	applied   position
+	appliedAt time.Time
+}
+
+// New returns the Clock of a replica. longAllowed reports whether all members understand long advances.
+func New(r *replica.Replica, st Source, longAllowed func() bool) *Clock {
+	return &Clock{replica: r, source: st, longAllowed: longAllowed, driver: driver{due: st.Due}}
+}
+
+// Run proposes advances with send, measures time with now, and returns when ctx ends.
+func (c *Clock) Run(ctx context.Context, send func(envelope.Envelope) error, now func() time.Time) {
+	c.mu.Lock()
+	c.driver.send, c.now = send, now
+	c.mu.Unlock()
+	for every := advanceEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-beat.Next(every):
 		}
-		clock, keys := st.Clock()
-		leader, term, _ := r.Leader()
-		leading := leader == r.Self
-		overdue := leading && st.Overdue()
-		if overdue && d.inFlight(clock) && now().Sub(d.last) < advanceEvery {
-			continue
-		}
-		d.step(now(), clock, term, leading && keys > 0)
-		d.endStep(now())
-		if every = advanceEvery; overdue {
-			every = overdueEvery
-		}
+		every = c.step()
 	}
 }
 
-// inFlight reports whether the last advance has not been applied yet.
-func (d *driver) inFlight(clock int64) bool {
-	return len(d.sent) > 0 && d.sent[len(d.sent)-1].to != clock
+// step proposes an advance if one is needed, and returns the interval until the next look.
+func (c *Clock) step() time.Duration {
+	longAllowed := c.longAllowed()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d, s := &c.driver, c.state()
+	overdue := s.run && c.source.Overdue()
+	d.mayRest = longAllowed && s.run && !overdue
+	if now := c.now(); !overdue || !d.inFlight(s.clock) || now.Sub(d.last) >= advanceEvery {
+		d.step(now, s)
+		d.endStep(now, c.now())
+	}
+	if overdue {
+		return overdueEvery
+	}
+	return advanceEvery
 }
 
-// step proposes the time since the previous step. It starts counting again if run is false, the
-// term has changed, or an advance has failed.
-func (d *driver) step(now time.Time, clock int64, term uint64, run bool) {
-	if !run || term != d.term || !d.confirm(now, clock) || !d.propose(now, clock) {
-		d.term, d.last, d.base, d.sent = term, now, clock, d.sent[:0]
+// Submit calls submit, which must hand one entry to raft without blocking. If the advance has a Step, it
+// must be the first command of that entry.
+func (c *Clock) Submit(submit func(advance envelope.Envelope) error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d := &c.driver
+	if !d.mayCarry() {
+		return d.pass(submit)
+	}
+	s, now := c.state(), c.now()
+	err := d.carry(now, s, submit)
+	d.endStep(now, c.now())
+	return err
+}
+
+// Applied must be called when the store has been opened, has applied an entry, or has installed a snapshot.
+func (c *Clock) Applied(raftIndex uint64) {
+	clock, keys := c.source.Clock()
+	c.appliedMu.Lock()
+	defer c.appliedMu.Unlock()
+	c.applied, c.appliedAt = position{index: raftIndex, clock: clock, moved: clock != c.applied.clock}, time.Time{}
+	if keys > 0 {
+		c.appliedAt = time.Now()
 	}
 }
 
-// endStep discards the time of a step that took long, as in a process that was paused. A renewal may
-// have passed the advance of that step, so the next advance must not cover the same wait too.
-func (d *driver) endStep(now time.Time) {
-	if now.Sub(d.last) > logWait {
-		d.last = now
+// Estimate returns what the clock would show if it never rested. It works on any member, and is only for display.
+func (c *Clock) Estimate() int64 {
+	c.appliedMu.Lock()
+	defer c.appliedMu.Unlock()
+	if c.appliedAt.IsZero() {
+		return c.applied.clock
 	}
+	return c.applied.clock + int64(min(time.Since(c.appliedAt), maxRest))
 }
 
-// propose sends one advance. It returns false if no time has passed or raft rejects the proposal.
-func (d *driver) propose(now time.Time, clock int64) bool {
-	from := clock
-	if n := len(d.sent); n > 0 {
-		from = d.sent[n-1].to
-	}
-	elapsed := now.Sub(d.last)
-	if elapsed <= 0 {
-		return false // the local clock went back; the store rejects a negative step
-	}
-	if elapsed > maxAdvance {
-		// Avoid a round number. If the advances of two leaders led to the same clock value, one
-		// leader would mistake the advance of the other for its own.
-		elapsed = maxAdvance - time.Duration(now.UnixNano()%int64(time.Millisecond))
-	}
-	if d.send(envelope.Envelope{Clock: from, Step: int64(elapsed)}) != nil {
-		return false
-	}
-	d.sent = append(d.sent, advance{from + int64(elapsed), now})
-	d.last = now
-	return true
-}
-
-// confirm removes the applied advances from d.sent. It returns false if none of them explains the
-// value of clock, or if the oldest remaining one has timed out.
-func (d *driver) confirm(now time.Time, clock int64) bool {
-	if i := slices.IndexFunc(d.sent, func(a advance) bool { return a.to == clock }); i >= 0 {
-		d.sent = d.sent[:copy(d.sent, d.sent[i+1:])]
-		d.base = clock
-	}
-	return clock == d.base && (len(d.sent) == 0 || now.Sub(d.sent[0].at) < advanceTimeout)
+func (c *Clock) state() state {
+	_, keys := c.source.Clock()
+	leader, term, _ := c.replica.Leader()
+	c.appliedMu.Lock()
+	defer c.appliedMu.Unlock()
+	return state{position: c.applied, term: term, run: leader == c.replica.Self && keys > 0}
 }

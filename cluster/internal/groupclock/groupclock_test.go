@@ -1,187 +1,105 @@
 package groupclock
 
 import (
-	"errors"
-	"slices"
+	"math/rand/v2"
 	"testing"
 	"time"
-
-	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/internal/envelope"
 )
 
-// logged is an advance in a simulated log.
-type logged struct {
-	appended, applied time.Duration // since the start
-	cmd               envelope.Envelope
+const ms = time.Millisecond
+
+func oneOf[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values))] }
+
+// steady returns random conditions without a fault.
+func steady(r *rand.Rand) conditions {
+	return conditions{
+		writeEvery: oneOf(r, 30*ms, 150*ms, 500*ms, 3000*ms), ttl: 5 * time.Second,
+		wait: oneOf(r, 0, logWait), commit: oneOf(r, ms, 30*ms, 150*ms, 800*ms), timer: oneOf(r, 0, 70*ms),
+	}
 }
 
-// raftLog is a log of advances that two members propose to.
-type raftLog struct {
-	now     time.Duration
-	entries []logged
-}
-
-// add logs cmd after the delay arrives, and applies it after the further delay commits.
-func (l *raftLog) add(cmd envelope.Envelope, arrives, commits time.Duration) {
-	l.entries = append(l.entries, logged{l.now + arrives, l.now + arrives + commits, cmd})
-	slices.SortStableFunc(l.entries, func(a, b logged) int { return int(a.appended - b.appended) })
-}
-
-// TestClockIsNeverEarly simulates two members over a log that commits slowly, loses proposals and
-// changes leaders. The log also accepts advances from a deposed leader that does not know it yet.
-// (Such an advance is superfluous but never old: it gets through only after the first message of
-// the new leader, which also ends the old leadership.) After any write, the clock must not gain
-// more than the real time plus one tick.
+// After any write, the clock must not gain more than the real time plus the tick that each deadline has.
 func TestClockIsNeverEarly(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		depositions := rapid.Bool().Draw(t, "depositions")
-		slack := envelope.Tick
-		if depositions {
-			slack += maxAdvance
+	long := 0
+	for seed := range uint64(2000) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		c := steady(r)
+		c.loss, c.bypass, c.pause, c.vote = oneOf(r, 0, 10, 200), oneOf(r, 0, 1, 10), oneOf(r, 0, 3, 100), oneOf(r, 0, 15, 100)
+		c.short, c.deposed = r.IntN(8) == 0, r.IntN(2) == 0
+		g := simulate(seed, c, time.Minute)
+		if long += g.long; g.gain > envelope.Tick || c.short && g.long > 0 {
+			t.Fatalf("seed %d, %+v: the clock gained %v after a write, with %d long advances", seed, c, g.gain, g.long)
 		}
-		var log raftLog
-		start := time.Now()
-		leader, term := 0, uint64(1)
-		known := []uint64{1, 1} // each member's term
-		clocks := make([]driver, 2)
-		for i := range clocks {
-			clocks[i].send = func(cmd envelope.Envelope) error {
-				arrives := millis(t, "logged", int(logWait/time.Millisecond))
-				switch rapid.IntRange(0, 9).Draw(t, "fate") {
-				case 0:
-					return errors.New("refused")
-				case 1: // lost on its way
-				default:
-					log.add(cmd, arrives, millis(t, "commit", 800))
-				}
-				return nil
+	}
+	if long < 5000 {
+		t.Errorf("only %d long advances were tried", long)
+	}
+}
+
+// Under a steady leader, rests lose no time, and keys expire at the first beat after their deadline.
+func TestClockKeepsTime(t *testing.T) {
+	for seed := range uint64(300) {
+		c := steady(rand.New(rand.NewPCG(seed, 1)))
+		delays := c.timer + c.wait + c.commit + ms
+		for _, c.short = range []bool{true, false} {
+			g := simulate(seed, c, time.Minute)
+			lost := g.drivers[0].last.Sub(epoch) - time.Duration(g.drivers[0].tip())
+			if lost > ms || g.late > envelope.Tick+advanceEvery+delays || g.lag() > maxRest+advanceEvery+delays {
+				t.Fatalf("seed %d, %+v: the clock has lost %v and lags by %v, and a key was %v late", seed, c, lost, g.lag(), g.late)
 			}
 		}
-		for step := range rapid.IntRange(1, 120).Draw(t, "steps") {
-			log.now += advanceEvery + millis(t, "late", 400)
-			if rapid.IntRange(0, 15).Draw(t, "election") == 0 {
-				term, leader = term+1, 1-leader
-			}
-			clock := replay(log.entries, log.now)
-			for i := range clocks {
-				deposed := depositions && i != leader && rapid.IntRange(0, 3).Draw(t, "does not know") == 0
-				if !deposed {
-					known[i] = term
-				}
-				log.now += time.Duration(1 + i*step) // no two measure the same to the nanosecond
-				clocks[i].step(start.Add(log.now), clock, known[i], i == leader || deposed)
-			}
+	}
+}
+
+func TestAnElectionLosesOneRest(t *testing.T) {
+	for _, vote := range []int{8, 30, 300} {
+		g := simulate(1, conditions{vote: vote, commit: ms}, 10*time.Minute)
+		if g.lag() > time.Duration(g.term)*time.Second || g.lag() > g.now/4 {
+			t.Errorf("the clock has lost %v in %d terms", g.lag(), g.term)
 		}
-		checkNeverEarly(t, log.entries, slack)
-	})
+	}
+}
+
+func TestClockRests(t *testing.T) {
+	const seconds = 100
+	for _, every := range []time.Duration{0, 1000 * ms, 300 * ms, 80 * ms} {
+		g := simulate(1, conditions{writeEvery: every, ttl: 24 * time.Hour, commit: 5 * ms, timer: ms}, seconds*time.Second)
+		if g.alone > restAfter+seconds {
+			t.Errorf("%d advances have entries of their own, beside %d writes in %d s", g.alone, g.writes, seconds)
+		}
+	}
 }
 
 // The leader is paused between reading the time and proposing, and a renewal gets into the log first.
 func TestPauseBeforeAnAdvance(t *testing.T) {
-	start := time.Now()
 	var gained time.Duration
 	d := driver{send: func(e envelope.Envelope) error { gained += time.Duration(e.Step); return nil }}
-	d.step(start, 0, 1, true)
-	d.step(start.Add(maxAdvance), 0, 1, true)
-	renewed := start.Add(time.Second)
-	d.endStep(renewed)
-	d.step(renewed.Add(time.Millisecond), 0, 1, true)
+	s, paused, renewed := state{term: 1, run: true}, epoch.Add(maxAdvance), epoch.Add(time.Second)
+	d.step(epoch, s)
+	d.step(paused, s)
+	d.endStep(paused, renewed)
+	d.step(renewed.Add(ms), s)
 	if gained > envelope.Tick {
 		t.Errorf("the clock gains %v in the millisecond after a renewal", gained)
 	}
 }
 
-func millis(t *rapid.T, name string, limit int) time.Duration {
-	return time.Duration(rapid.IntRange(0, limit).Draw(t, name)) * time.Millisecond
-}
-
-// replay returns the clock after all that is applied at now. Entries are
-// applied in order: a slow one holds up those behind it.
-func replay(log []logged, now time.Duration) (clock int64) {
-	for _, e := range log {
-		if e.appended > now || e.applied > now {
-			break
-		}
-		clock = apply(clock, e.cmd)
-	}
-	return clock
-}
-
-// apply is the store's rule for OpAdvance.
-func apply(clock int64, cmd envelope.Envelope) int64 {
-	if cmd.Clock != clock {
-		return clock
-	}
-	return clock + min(cmd.Step, int64(envelope.Tick))
-}
-
-// checkNeverEarly compares, for something written just before each entry, the
-// clock's gain with the real time at every later entry.
-func checkNeverEarly(t *rapid.T, log []logged, slack time.Duration) {
-	var clock int64
-	before := make([]int64, len(log)) // the clock before each entry
-	for i, e := range log {
-		before[i] = clock
-		clock = apply(clock, e.cmd)
-		for j := range log[:i+1] {
-			// Written at the last moment before entry j.
-			gained, passed := time.Duration(clock-before[j]), e.appended-log[j].appended
-			if gained > passed+slack {
-				t.Fatalf("the clock gained %v in %v after what was written at %v", gained, passed, log[j].appended)
-			}
-		}
-	}
-}
-
-// Without faults the group clock follows real time.
-func TestClockKeepsTime(t *testing.T) {
-	const slow = 700 * time.Millisecond // commit, much longer than a step
-	var log []logged
-	var now time.Duration
-	start := time.Now()
-	c := driver{send: func(cmd envelope.Envelope) error {
-		log = append(log, logged{now, now + slow, cmd})
-		return nil
-	}}
-	for now < time.Minute {
-		now += advanceEvery
-		c.step(start.Add(now), replay(log, now), 1, true)
-	}
-	clock := time.Duration(replay(log, now))
-	if lag := now - clock; lag > slow+maxAdvance || lag < 0 {
-		t.Errorf("after %v the clock is at %v", now, clock)
-	}
-}
-
-// If the local clock goes back, the group clock loses time. No negative advance is proposed,
-// because no replica could apply it.
+// If the local clock goes back, no negative advance is proposed, because no replica could apply it.
 func TestClockStepsBack(t *testing.T) {
-	var log []logged
-	var now time.Duration
-	start := time.Now()
-	c := driver{send: func(cmd envelope.Envelope) error {
-		if cmd.Step <= 0 {
-			t.Fatalf("an advance by %v was proposed", time.Duration(cmd.Step))
+	s, now := state{term: 1, run: true}, epoch
+	d := driver{send: func(e envelope.Envelope) error {
+		if s.clock += e.Step; e.Step <= 0 {
+			t.Fatalf("an advance by %v was proposed", time.Duration(e.Step))
 		}
-		log = append(log, logged{now, now, cmd})
 		return nil
 	}}
-	step := func(by time.Duration) {
-		now += by
-		c.step(start.Add(now), replay(log, now+time.Hour), 1, true)
+	for _, by := range []time.Duration{0, advanceEvery, -3 * ms, 0, advanceEvery} {
+		now = now.Add(by)
+		d.step(now, s)
 	}
-	for range 10 {
-		step(advanceEvery)
-	}
-	before := replay(log, now)
-	step(-3 * time.Millisecond)
-	step(0)
-	for range 10 {
-		step(advanceEvery)
-	}
-	if gained := time.Duration(replay(log, now) - before); gained < 9*advanceEvery || gained > 10*advanceEvery {
-		t.Errorf("the clock gained %v in ten steps after one back", gained)
+	if s.clock != int64(2*advanceEvery) {
+		t.Errorf("the clock is at %v", time.Duration(s.clock))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/sweeper"
 	"github.com/witan-kv/witan/cluster/internal/v3group"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -94,6 +95,7 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 		Lineage:   r.Lineage,
 		LogBytes:  raftgroup.LogBytes(s.storeCount(), s.diskSize),
 
+		LongAdvances: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterRetention },
 		LogEntries:   s.SnapshotCount,
 		DroppableLog: func(limit uint64) uint64 { return s.droppableLog(s.ByShard(r.Shard), limit) },
 		Installing:   func() (io.Writer, func(bool)) { return s.beginInstall(r.Entry) },

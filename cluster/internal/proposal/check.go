@@ -48,7 +48,7 @@ func checkCommand[C any](codec Codec[C], cmd *C, member, bootCount, highest uint
 		return fmt.Errorf("proposal %d is settled before it is made", e.Seq)
 	case e.Floor > min(highest, math.MaxInt64)+maxFloorLead:
 		return fmt.Errorf("a floor of %d, where %d is the highest index", e.Floor, highest)
-	case e.Step > int64(envelope.Tick):
+	case e.Step > envelope.StepLimit(e):
 		return fmt.Errorf("the group clock goes on by %d ns at once", e.Step)
 	}
 	return nil

@@ -83,12 +83,12 @@ func (p *Proposer[C, R]) Receive(member uint64, post []byte, check func(entry []
 // permitted it. The member sends again what is dropped here.
 func (p *Proposer[C, R]) admit(entry []byte, permitted uint64) {
 	if permitted == 0 {
-		_, _ = p.replica.Submit(entry)
+		_, _ = p.submit(entry)
 		return
 	}
 	submit := func(version uint64) {
 		if version < permitted {
-			_, _ = p.replica.Submit(entry)
+			_, _ = p.submit(entry)
 		}
 	}
 	if version, current := p.auth.LocalVersion(); current {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/witan-kv/witan/cluster/internal/groupclock"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/internal/reauth"
@@ -33,6 +34,7 @@ type Proposer[C, R any] struct {
 	codec     Codec[C]
 	renewals  Renewals[C, R]
 	auth      Auth
+	clock     *groupclock.Clock
 	replica   *replica.Replica
 	bootCount uint64
 	latency   prometheus.Observer
@@ -78,6 +80,7 @@ type Config[C, R any] struct {
 	Codec     Codec[C]
 	Renewals  Renewals[C, R] // nil if no command is a renewal
 	Store     Backlog
+	Clock     *groupclock.Clock
 	Auth      Auth                // needed if a command has a reauth.Check
 	BootCount uint64              // the number of times this member has started (envelope.ID.Boot)
 	Latency   prometheus.Observer // receives the lifetime of each bundle in seconds
@@ -90,6 +93,7 @@ func New[C, R any](c Config[C, R]) *Proposer[C, R] {
 		codec:     c.Codec,
 		renewals:  c.Renewals,
 		auth:      c.Auth,
+		clock:     c.Clock,
 		replica:   r,
 		bootCount: c.BootCount,
 		latency:   c.Latency,
@@ -149,9 +153,13 @@ func (p *Proposer[C, R]) Tick(ctx context.Context, floor uint64) error {
 
 // Submit hands raft a command without an operation or a number. It neither waits nor sends again.
 func (p *Proposer[C, R]) Submit(e envelope.Envelope) error {
-	cmd := p.codec.Bare(e)
-	_, err := p.replica.Submit(appendCommand(p.codec, nil, &cmd, envelope.ID{}, 0))
+	_, err := p.replica.Submit(p.bareEntry(e))
 	return err
+}
+
+func (p *Proposer[C, R]) bareEntry(e envelope.Envelope) []byte {
+	cmd := p.codec.Bare(e)
+	return appendCommand(p.codec, nil, &cmd, envelope.ID{}, 0)
 }
 
 // awaitTurn passes the throttle and takes a slot. It times out only if the group has stopped moving.

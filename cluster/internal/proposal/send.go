@@ -10,6 +10,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/envelope"
 )
 
 // firstResend is how long a bundle waits for its result before it is sent again. The time doubles
@@ -135,7 +136,7 @@ func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.T
 			return err
 		}
 		if b.posted = leader != 0 && leader != r.Self && p.post(leader, b, permitted); !b.posted {
-			b.request, err = r.Submit(b.entry.bytes)
+			b.request, err = p.submit(b.entry.bytes)
 		}
 		switch {
 		case replica.IsDropped(err):
@@ -178,6 +179,19 @@ func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.T
 			return replica.ErrStopped
 		}
 	}
+}
+
+// submit hands raft an entry of this or another member, with an advance in front if the group clock asks for it.
+// It leaves entry unchanged, so that no advance is sent again.
+func (p *Proposer[C, R]) submit(entry []byte) (request *dragonboat.RequestState, err error) {
+	err = p.clock.Submit(func(advance envelope.Envelope) (err error) {
+		if advance.Step > 0 {
+			entry = append(p.bareEntry(advance), entry...)
+		}
+		request, err = p.replica.Submit(entry)
+		return err
+	})
+	return request, err
 }
 
 // timeoutError distinguishes, as etcd does, whether the leader was lost since b was first sent.

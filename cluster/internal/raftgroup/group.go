@@ -25,6 +25,8 @@ import (
 type Config struct {
 	Replica *replica.Replica
 	Auth    proposal.Auth
+	// LongAdvances reports whether the cluster's version lets the group clock rest.
+	LongAdvances func() bool
 
 	BootCount uint64 // number of times this member has started
 	Lineage   string // names the state that the raft log continues; "" for an empty store
@@ -59,6 +61,7 @@ type Latency struct {
 type Group struct {
 	*replica.Replica
 	Store Store
+	Clock *groupclock.Clock
 	// NewStateMachine starts the replica.
 	NewStateMachine sm.CreateOnDiskStateMachineFunc
 	// Hashes is empty until then.
@@ -89,12 +92,15 @@ type proposer interface {
 
 // New returns the group of a machine whose replica has not started, and the proposer for its commands.
 func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R]) {
+	clock := groupclock.New(c.Replica, m.Store, c.LongAdvances)
 	p := proposal.New(proposal.Config[C, R]{
-		Replica: c.Replica, Codec: m.Codec, Renewals: m.Renewals, Store: m.Store, Auth: c.Auth, BootCount: c.BootCount, Latency: c.Latency.Proposal,
+		Replica: c.Replica, Codec: m.Codec, Renewals: m.Renewals, Store: m.Store, Clock: clock,
+		Auth: c.Auth, BootCount: c.BootCount, Latency: c.Latency.Proposal,
 	})
 	g := &Group{
 		Replica:   c.Replica,
 		Store:     m.Store,
+		Clock:     clock,
 		proposer:  p,
 		droppable: m.Droppable,
 		lineage:   c.Lineage,
@@ -126,7 +132,7 @@ func (g *Group) Receive(member uint64, post []byte, check func(entry []byte) err
 func (g *Group) Run(ctx context.Context, now func() time.Time) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { groupclock.Run(ctx, g.Replica, g.Store, g.proposer.Submit, now) })
+	wg.Go(func() { g.Clock.Run(ctx, g.proposer.Submit, now) })
 	wg.Go(func() { g.runCompaction(ctx) })
 	select {
 	case <-g.Store.Failed(): // in its background work

@@ -72,6 +72,8 @@ func memberOn(st *v3group.Machine, boot uint64, lineage string) *member {
 		LogBytes:  1 << 20,
 		Halt:      func(err error) error { m.halted = err; return err },
 		Latency:   raftgroup.Latency{Proposal: ignore, Apply: ignore, Snapshot: ignore},
+
+		LongAdvances: func() bool { return true },
 	}, machine)
 	return m
 }

@@ -33,6 +33,7 @@ type stateMachine[C, R any] struct {
 // Dragonboat may never call Close (docs/internals/libraries.md §0.12).
 func (m *stateMachine[C, R]) Open(<-chan struct{}) (uint64, error) {
 	m.g.Hashes.record(m.g.Store, true)
+	m.g.Clock.Applied(m.g.Store.Applied())
 	return m.g.Store.Applied(), nil
 }
 
@@ -63,6 +64,7 @@ func (m *stateMachine[C, R]) update(entries []sm.Entry) error {
 			return err
 		}
 		m.g.Hashes.record(m.g.Store, false)
+		m.g.Clock.Applied(e.Index)
 		m.observeEntry(e.Index, e.Cmd, m.commands[first:])
 		e.Result = sm.Result{Value: 1}
 		m.g.logSize.add(e.Index, len(e.Cmd))
@@ -126,6 +128,7 @@ func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct
 		return snapshotError(err)
 	}
 	m.g.Hashes.record(m.g.Store, true)
+	m.g.Clock.Applied(m.g.Store.Applied())
 	if m.machine.Restored != nil {
 		m.machine.Restored()
 	}

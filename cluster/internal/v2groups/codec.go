@@ -39,13 +39,13 @@ func (codec) Decode(b []byte) (store.Command, error) {
 
 func (codec) Envelope(cmd *store.Command) (e envelope.Envelope, hasOperation bool) {
 	e.ID = envelope.ID{Origin: cmd.Origin, Boot: cmd.Boot, Seq: cmd.Seq, Settled: cmd.Settled}
-	e.Floor, e.Clock, e.Step = cmd.Floor, cmd.Clock, cmd.Step
+	e.Floor, e.Clock, e.Step, e.After = cmd.Floor, cmd.Clock, cmd.Step, cmd.After
 	return e, cmd.Op != store.OpAdvance && cmd.Op != store.OpTick
 }
 
 func (codec) Bare(e envelope.Envelope) store.Command {
 	if e.Step > 0 {
-		return store.Command{Op: store.OpAdvance, Floor: e.Floor, Clock: e.Clock, Step: e.Step}
+		return store.Command{Op: store.OpAdvance, Floor: e.Floor, Clock: e.Clock, Step: e.Step, After: e.After}
 	}
 	return store.Command{Op: store.OpTick, Floor: e.Floor}
 }

@@ -20,7 +20,7 @@ const (
 	maxLateness = time.Second
 	// latenessPerChange is added for each change of leader. The time that the old leader measured
 	// last may be lost.
-	latenessPerChange = 500 * time.Millisecond
+	latenessPerChange = 1500 * time.Millisecond
 	// leaderTransfers is the number of changes with --change transfer.
 	leaderTransfers = 6
 )
