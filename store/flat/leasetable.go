@@ -53,6 +53,7 @@ type leaseTable struct {
 
 	// Guarded by the write lock alone.
 	unflushed    []byte // the states since the last flush
+	incomplete   bool   // unflushed lacks some, so the journal must be replaced
 	journalBytes int    // on disk, with partOverhead
 }
 
@@ -63,6 +64,9 @@ type queuedLease struct {
 
 // set adds, changes or removes a lease.
 func (t *leaseTable) set(l lease) {
+	if len(t.unflushed) > t.journalLimit() { // renewals do not hasten a flush, so they must not pile up
+		t.unflushed, t.incomplete = t.unflushed[:0], true
+	}
 	t.unflushed = l.appendTo(t.unflushed)
 	q := t.byID[l.id]
 	if q != nil {
@@ -93,21 +97,23 @@ const (
 	partOverhead = 256
 )
 
+func (t *leaseTable) tableBytes() int   { return (len(t.queue) + 1) * usualLeaseBytes }
+func (t *leaseTable) journalLimit() int { return 2*t.tableBytes() + journalSlack }
+
 // journal returns what a flush must write.
 func (t *leaseTable) journal() mvcc.JournalWrite {
 	w := mvcc.JournalWrite{Bytes: t.unflushed}
 	if t.unflushed = nil; len(w.Bytes) == 0 {
 		return w
 	}
-	whole := (len(t.queue) + 1) * usualLeaseBytes
-	if t.journalBytes += len(w.Bytes) + partOverhead; t.journalBytes <= 2*whole+journalSlack {
+	if t.journalBytes += len(w.Bytes) + partOverhead; t.journalBytes <= t.journalLimit() && !t.incomplete {
 		return w
 	}
-	b := lease{}.appendTo(make([]byte, 0, whole)) // a replacement must not be empty
+	b := lease{}.appendTo(make([]byte, 0, t.tableBytes())) // a replacement must not be empty
 	for _, q := range t.queue {
 		b = q.appendTo(b)
 	}
-	t.journalBytes = len(b)
+	t.journalBytes, t.incomplete = len(b), false
 	return mvcc.JournalWrite{Bytes: b, Replace: true}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -14,6 +15,10 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
+
+// flushInterval is how long a change may be in the raft log alone. A flush costs several syncs. A start after a crash
+// applies the entries of that time again, and a salvage without the log loses them.
+const flushInterval = 5 * time.Second
 
 // Store is a state machine of any kind. The methods and their errors are those of store.Store.
 type Store interface {
@@ -51,6 +56,8 @@ func (c *Config) Options(group groupid.Entry) store.Options {
 		Room:        c.BeforeWrite,
 		Headroom:    c.Headroom,
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
+
+		FlushInterval: flushInterval,
 	}
 	if group.Kind == groupid.TreeKind {
 		o.MemoryBytes /= int64(c.Identity.Groups)

@@ -10,12 +10,16 @@ import (
 const (
 	ampleCompactPause = 250 * time.Millisecond
 	tightCompactPause = 50 * time.Millisecond
-	// An idle store still looks, because reclaiming space makes tables without changing the head.
+	// An idle store still looks, because a trickle of writes makes tables too, and so does reclaiming space.
 	idleCompactPause = 5 * time.Second
 )
 
-// idleLooks is the number of looks without a change after which the store counts as idle.
-const idleLooks = 8
+// A store counts as idle when idleLooks have passed without wakeBytes of writes. That is a fraction of the smallest
+// table, so level 0 cannot fill up between the looks of an idle store.
+const (
+	idleLooks = 8
+	wakeBytes = 256 << 10
+)
 
 // runCompactor keeps compactions within Options.Headroom until the store closes. The flusher may be
 // waiting for a compaction, so this goroutine must never wait for the flusher.

@@ -127,12 +127,12 @@ func isRebuilding(dir string) bool {
 const rebuildingReason = "it is being rebuilt, which has not been finished"
 
 // runMonitor polls the database until it fails or the store is closed. It also tells the
-// compactor of changes, so that an idle store has only this one frequent timer.
+// compactor of writes, so that an idle store has only this one frequent timer.
 func (s *Store[H]) runMonitor() {
-	var last H
+	var last int64
 	for s.Poll() {
-		if head := s.Engine.Head(); head != last {
-			last = head
+		if written := s.Engine.DB().Written() / wakeBytes; written != last || s.Engine.Busy() {
+			last = written
 			select {
 			case s.changed <- struct{}{}:
 			default:
