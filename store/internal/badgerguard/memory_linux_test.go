@@ -33,6 +33,12 @@ func TestPagesAreReleased(t *testing.T) {
 	}
 	must(t, d.VerifyValues())
 	before := residentKB(t, d.dir)
+	for range releaseEvery - 1 {
+		must(t, d.Poll())
+	}
+	if kept := residentKB(t, d.dir); kept < before/2 {
+		t.Errorf("only %d kB of %d were kept for the next reads", kept, before)
+	}
 	must(t, d.Poll())
 	if after := residentKB(t, d.dir); after > before/3 || before == 0 {
 		t.Errorf("%d kB of %d are still resident", after, before)

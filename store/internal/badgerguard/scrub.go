@@ -17,8 +17,9 @@ const PollInterval = 100 * time.Millisecond
 
 // Intervals in calls of Poll.
 const (
-	recordEvery = 10  // the newest table is recorded even if the manifest seems unchanged, or the database rests
-	scrubEvery  = 200 // one table and scrubValueBytes are verified
+	recordEvery  = 10  // the newest table is recorded even if the manifest seems unchanged, or the database rests
+	releaseEvery = 100 // the pages of value logs are released; those in use then cost a page fault each
+	scrubEvery   = 200 // one table and scrubValueBytes are verified
 )
 
 // scrubValueBytes is how much of the entries one step of the scrub reads in order to verify their values.
@@ -59,7 +60,7 @@ func (d *DB) Poll() (err error) {
 		return nil
 	}
 	d.restoreReadaheadLocked()
-	if due || look && p.unverified == nil { // verifying keys in order would fault the same pages in after each poll
+	if p.calls%releaseEvery == 0 || due && p.unverified != nil { // verifying reads all logs
 		d.releasePagesLocked()
 	}
 	if p.unverified != nil {
