@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	everydayRound = 3 * time.Second        // the default of --duration
+	everydayRound = 5 * time.Second        // the default of --duration, and the time between two flushes of witan
 	slowSync      = 5 * time.Millisecond   // is added to each sync of a slow disk
-	flushPause    = 300 * time.Millisecond // after it, witan and etcd have flushed a write to their stores
+	flushPause    = 300 * time.Millisecond // after it, etcd has flushed a write to its store
+	clockPause    = 3 * time.Second        // after it, the clock of witan rests
 	storedSize    = 1000                   // bytes of each value that is stored beforehand
 	idleLeaseName = "idle-lease"
 )
@@ -67,8 +68,16 @@ func pacedPuts(api string, interval, syncDelay time.Duration) measurement {
 			return latency, err
 		})
 		s.diskUse = used
-		return s, err
+		return s, errors.Join(err, t.awaitFlush(ctx, u))
 	}
+}
+
+// awaitFlush keeps witan's last flush out of the next server's turn.
+func (t *target) awaitFlush(ctx context.Context, u turn) error {
+	if t.product.name == etcdName {
+		return nil
+	}
+	return pause(ctx, min(everydayRound, u.duration))
 }
 
 // measureIdleLease measures a server that holds a lease and gets no requests. The figures are for a day.
@@ -80,7 +89,7 @@ func measureIdleLease(ctx context.Context, t *target, u turn) (s sample, err err
 	defer cs.close()
 	leases := pb.NewLeaseClient(cs[0])
 	granted, err := leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: renewedTTL + int64(u.duration.Seconds())})
-	if err := errors.Join(err, pause(ctx, flushPause)); err != nil {
+	if err := errors.Join(err, pause(ctx, min(clockPause, u.duration))); err != nil {
 		return s, err
 	}
 	const day = 24 * time.Hour
@@ -90,7 +99,7 @@ func measureIdleLease(ctx context.Context, t *target, u turn) (s sample, err err
 		return u.duration.Seconds() / day.Seconds(), err
 	})
 	_, revoking := leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: granted.GetID()})
-	return s, errors.Join(err, revoking)
+	return s, errors.Join(err, revoking, t.awaitFlush(ctx, u))
 }
 
 // diskUse is what a server does to its disk for one unit of work.
@@ -99,9 +108,12 @@ type diskUse struct {
 	Syncs   float64 `json:"syncs,omitempty"`
 }
 
-// diskUseOf calls work, which returns how many units it has done. Meanwhile it delays the syncs of the only member.
+// diskUseOf calls work, which returns how many units it has done. Meanwhile it delays the syncs of the members.
 func (t *target) diskUseOf(syncDelay time.Duration, work func() (units float64, err error)) (diskUse, error) {
-	meter := &syncMeter{pid: t.Members[0].Pid(), delay: syncDelay}
+	meter := &syncMeter{delay: syncDelay}
+	for _, m := range t.Members {
+		meter.pids = append(meter.pids, m.Pid())
+	}
 	activeMeter.Store(meter)
 	defer activeMeter.Store(nil)
 	before, err := t.bytesWritten()

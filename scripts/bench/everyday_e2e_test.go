@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -30,5 +31,15 @@ func TestE2EEverydayCountsAndDelaysSyncs(t *testing.T) {
 	}
 	if rows := r.everydayTable().rows; len(rows) != len(everydayWorkloads()) {
 		t.Errorf("the table has the rows %q", rows)
+	}
+}
+
+func TestE2ETypicalCluster(t *testing.T) {
+	if err := interceptSyncs(); err != nil {
+		t.Skip("SKIPPED: ", err)
+	}
+	out := runHere(t, "--typical --servers witan --binary "+witantest.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
+	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*anonymous memory per member +[1-9]`).MatchString(out) {
+		t.Errorf("the table lacks figures:\n%s", out)
 	}
 }

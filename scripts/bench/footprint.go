@@ -9,13 +9,14 @@ import (
 	"syscall"
 )
 
-// measureMemory measures the resident memory in bytes, after a pause as long as a round.
+// measureMemory measures the resident memory and its anonymous part in bytes, after a pause as long as a round.
 func measureMemory(ctx context.Context, t *target, u turn) (sample, error) {
 	if err := pause(ctx, u.duration); err != nil {
 		return sample{}, err
 	}
 	held, err := t.resident()
-	return sample{Cost: float64(held)}, err
+	anon, errAnon := measureAnonMemory(ctx, t, u)
+	return sample{Cost: float64(held), task: task{Anon: anon.Cost}}, errors.Join(err, errAnon)
 }
 
 // measureAnonMemory measures the part of the resident memory that is not pages of files, which the

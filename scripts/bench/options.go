@@ -27,7 +27,7 @@ type options struct {
 	sizing, v3, auth  bool
 	dns, uses         bool
 	replacing         bool
-	everyday          bool
+	everyday, typical bool
 	archive, usage    bool
 	sizes             []int  // numbers of keys, for sizing
 	profiles          string // directory; "" = none
@@ -40,7 +40,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	o := options{sizes: []int{100_000, 1_000_000, 10_000_000}}
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, --everyday and --uses, "+etcd37+")")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, --everyday, --typical and --uses, "+etcd37+")")
 	fs.StringVar(&o.nats, "nats", natsBinary, "the NATS `binary`, for --uses")
 	fs.StringVar(&o.witan, "binary", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
@@ -68,11 +68,13 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.restart, "restart", false, "kill and start the servers between the preparation of a workload and its rounds")
 	fs.IntVar(&o.groups, "groups", 1, "witan's key groups")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
-	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String()+", and with --archive "+archiveRound.String())
+	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String()+
+		", with --typical "+typicalRound.String()+", and with --archive "+archiveRound.String())
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.everyday, "everyday", false, "measure 3 and 100 writes a second, a slow disk and an idle lease, beside etcd 3.7")
+	fs.BoolVar(&o.typical, "typical", false, "measure a typical small cluster with TLS, auth, leases and watchers, beside etcd 3.7")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes, NATS JetStream and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
@@ -103,10 +105,13 @@ func (o *options) fillDefaults(fs *flag.FlagSet) {
 	if o.everyday && !isSet(fs, "duration") {
 		o.duration = everydayRound
 	}
+	if o.typical && !isSet(fs, "duration") {
+		o.duration = typicalRound
+	}
 	if o.archive && !isSet(fs, "duration") {
 		o.duration = archiveRound
 	}
-	if o.v3 = o.v3 || o.auth || o.everyday || o.replacing; o.v3 || o.uses {
+	if o.v3 = o.v3 || o.auth || o.everyday || o.typical || o.replacing; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
@@ -164,6 +169,8 @@ func (o options) validate() error {
 	check(!o.replacing || !o.sizing && !o.auth && slices.Equal(o.servers, []string{witanName}) && cmp.Or(o.replace.members, 3) >= 3,
 		"--replace measures witan alone, with three members or more")
 	check(!o.everyday || !o.auth && !o.replacing && o.replace.members <= 1, "--everyday measures one member, with its own workloads")
+	check(!o.typical || !o.auth && !o.replacing && !o.everyday && !o.restart, "--typical has its own workload, without a restart")
+	check(!o.typical || !o.write || o.replace == parameters{} && o.scale == 1, "--write: the table of --typical cannot show other sizes")
 	if o.archive || o.usage {
 		check(o.archive != o.usage && !o.v3 && !o.sizing && !o.dns && !o.uses, "--archive and --usage each have their own workloads, for both APIs")
 		check(o.against == "" && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--archive and --usage measure one member of witan")
@@ -183,6 +190,8 @@ func (o options) all() []workload {
 	switch {
 	case o.replacing:
 		return replaceWorkloads()
+	case o.typical:
+		return typicalWorkloads()
 	case o.everyday:
 		return everydayWorkloads()
 	case o.archive:
@@ -223,6 +232,8 @@ func (o options) section() string {
 		return "sizing"
 	case o.replacing:
 		return "replace"
+	case o.typical:
+		return typicalName
 	case o.everyday:
 		return "everyday"
 	case o.archive:

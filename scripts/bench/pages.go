@@ -9,12 +9,15 @@ import (
 
 // The pages in which --write replaces a section.
 const (
-	reportFile = "docs/performance.md"
+	reportFile = "docs/internals/benchmarks.md"
 	readmeFile = "README.md"
 )
 
 // machineSection is the section of reportFile that describes the machine for all tables.
 const machineSection = "machine"
+
+// typicalHeadline is the section of readmeFile with the table of --typical.
+const typicalHeadline = "headline-typical"
 
 // summary says how a comparison with etcd is summed up.
 type summary struct {
@@ -54,6 +57,9 @@ func (r report) writePages() error {
 	if err := replaceSection(reportFile, machineSection, bulleted(r.host.facts())); err != nil {
 		return err
 	}
+	if r.options.typical && slices.Equal(r.options.servers, []string{etcdName, witanName}) {
+		return writeHeadline(typicalHeadline, r.typicalTable())
+	}
 	s, has := summaries[r.options.section()]
 	picture := r.picture(s.title)
 	if !has || picture == "" {
@@ -62,13 +68,17 @@ func (r report) writePages() error {
 	if err := os.WriteFile(s.picture, []byte(picture), 0o644); err != nil {
 		return err
 	}
-	headline := r.headline(s.rows)
+	return writeHeadline(s.section, r.headline(s.rows))
+}
+
+// writeHeadline writes a table, unless it is nil, to a section of readmeFile.
+func writeHeadline(section string, headline *table) error {
 	if headline == nil {
 		return nil
 	}
-	text.Reset()
+	var text strings.Builder
 	headline.markdown(&text)
-	return replaceSection(readmeFile, s.section, text.String())
+	return replaceSection(readmeFile, section, text.String())
 }
 
 func bulleted(facts [][2]string) string {
@@ -92,7 +102,7 @@ func (r report) headline(rows [][2]string) *table {
 			return nil
 		}
 		w := all[slices.Index(namesOf(all), row[0])]
-		t.add(row[1], w.format(spreadOf(ours).Median), w.format(spreadOf(theirs).Median))
+		t.add(row[1], r.cost(w, witanName), r.cost(w, etcdName))
 	}
 	return t
 }

@@ -36,6 +36,8 @@ func (r report) tables() []*table {
 		return []*table{r.replaceTable()}
 	case r.options.everyday:
 		return []*table{r.everydayTable()}
+	case r.options.typical:
+		return []*table{r.typicalTable()}
 	case r.options.dns:
 		return r.dnsTables()
 	case r.options.uses, r.options.archive, r.options.usage:
@@ -70,8 +72,11 @@ func (r report) facts() (facts [][2]string) {
 	for _, name := range o.servers {
 		facts = append(facts, [2]string{name, h.Versions[name]})
 	}
-	facts = append(facts, [2]string{"bench", fmt.Sprintf("commit %s; %s of %v; %s",
-		h.Commit, counted(o.rounds, "round"), o.duration, counted(o.groups, "key group"))})
+	rounds := "a single run"
+	if slices.ContainsFunc(o.selected(), func(w workload) bool { return !w.once }) {
+		rounds = fmt.Sprintf("%s of %v", counted(o.rounds, "round"), o.duration)
+	}
+	facts = append(facts, [2]string{"bench", fmt.Sprintf("commit %s; %s; %s", h.Commit, rounds, counted(o.groups, "key group"))})
 	var others, stolen []float64
 	for _, s := range r.samples {
 		if s.Rate > 0 && s.Replacement == nil {
@@ -97,6 +102,7 @@ func (r report) figures(workload, server string, figure func(sample) float64) (l
 
 func costOf(s sample) float64 { return s.Cost }
 func rateOf(s sample) float64 { return s.Rate }
+func anonOf(s sample) float64 { return s.Anon }
 func p50Of(s sample) float64  { return s.P50 }
 
 // comparison returns the table with a row for each workload that all servers have finished. Ratios
@@ -133,11 +139,10 @@ func (r report) row(w workload, servers []string) []string {
 	}
 	row := []string{w.title()}
 	for _, name := range servers {
-		costs := r.figures(w.name, name, costOf)
-		if len(costs) == 0 {
+		if len(r.figures(w.name, name, costOf)) == 0 {
 			return nil
 		}
-		row = append(row, w.format(spreadOf(costs).Median))
+		row = append(row, r.cost(w, name))
 	}
 	for _, name := range servers[1:] {
 		if cost := compare(name, costOf); name == last {
@@ -156,6 +161,15 @@ func (r report) row(w workload, servers []string) []string {
 	}
 	rate, p50 := compare(last, rateOf), compare(last, p50Of)
 	return append(row, marked(withRange(rate, ratio), rate.Median < 1), marked(withRange(p50, ratio), p50.Median > 1))
+}
+
+// cost formats the median cost of w on a server. Resident memory comes with its anonymous part.
+func (r report) cost(w workload, server string) string {
+	text := w.format(spreadOf(r.figures(w.name, server, costOf)).Median)
+	if anon := spreadOf(r.figures(w.name, server, anonOf)).Median; anon > 0 {
+		text += " (" + inBytes(anon) + " anonymous)"
+	}
+	return text
 }
 
 // format formats a cost of w.

@@ -149,6 +149,31 @@ func TestWriteFillsTheReadme(t *testing.T) {
 	}
 }
 
+func TestWriteFillsTheTypicalCluster(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writePage(t, reportFile, "<!-- begin typical: written by scripts/bench -->\n<!-- end typical -->\n"+machineBegins+machineEnds)
+	writePage(t, readmeFile, "<!-- begin headline-typical: written by scripts/bench -->\n<!-- end headline-typical -->\n")
+	r := sampleReport(t, "--typical")
+	r.samples = []sample{{Workload: typicalName, Server: etcdName, Cost: 0.02}, {Workload: typicalName, Server: witanName, Cost: 0.01}}
+	if err := r.writePages(); err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range []string{reportFile, readmeFile} {
+		if got, err := os.ReadFile(page); !strings.Contains(string(got), "share of a core | 1.0 % | 2.0 % |") {
+			t.Errorf("%s has:\n%s%v", page, got, err)
+		}
+	}
+}
+
+func TestReportOfMemoryAlone(t *testing.T) {
+	r := sampleReport(t, "--servers", "witan", "--workloads", "memory")
+	r.samples = []sample{{Workload: "memory", Server: witanName, Cost: 9 << 20, task: task{Anon: 4 << 20}}}
+	var out strings.Builder
+	if err := r.text(&out); err != nil || !strings.Contains(out.String(), "9 MiB (4 MiB anonymous)") || !strings.Contains(out.String(), "a single run") {
+		t.Errorf("%s%v", &out, err)
+	}
+}
+
 func TestPagesHaveTheirMarks(t *testing.T) {
 	for section, s := range summaries {
 		if _, _, err := splitPage("../../"+readmeFile, s.section); err != nil {
@@ -160,10 +185,13 @@ func TestPagesHaveTheirMarks(t *testing.T) {
 			}
 		}
 	}
-	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}} {
+	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}, {typical: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
 		}
+	}
+	if _, _, err := splitPage("../../"+readmeFile, typicalHeadline); err != nil {
+		t.Error(err)
 	}
 	if _, _, err := splitPage("doc.go", "result"); err == nil {
 		t.Error("a file without marks was accepted")

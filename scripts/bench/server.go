@@ -9,8 +9,12 @@ import (
 	"os/exec"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // Names of the products.
@@ -32,6 +36,7 @@ type product struct {
 	binary string
 	v3     bool     // it is called by gRPC
 	dns    bool     // it serves DNS too
+	tls    bool     // for clients and peers
 	flags  []string // for witan
 }
 
@@ -39,7 +44,7 @@ type product struct {
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name, v3: o.v3 || o.archive || o.usage || o.uses && name == etcdName, dns: o.dns}
+		p := product{name: name, v3: o.v3 || o.archive || o.usage || o.uses && name == etcdName, dns: o.dns, tls: o.typical}
 		if o.memoryLimit != "" && name != etcdName {
 			p.flags = []string{"--memory-limit", o.memoryLimit}
 		}
@@ -80,6 +85,8 @@ type cluster struct {
 	dir     string
 	busy    bool // it gets requests all the time, so settle does not wait
 
+	dialOptions []grpc.DialOption // for dialV3, if the product has TLS
+
 	dns        string // the address of DNS, if the product has it
 	releaseDNS func()
 	gateway    *cluster // if set, dns is its address
@@ -104,6 +111,14 @@ func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 		config.Kind, config.Extra = procs.Etcd, []string{"--logger", "capnslog"} // etcd's default
 	}
 	c := &cluster{product: p, groups: groups, dir: dir, releaseDNS: func() {}}
+	if p.tls {
+		flags, err := secure.TLSFlags(dir)
+		if err != nil {
+			return nil, errors.Join(err, os.RemoveAll(dir))
+		}
+		config.HTTPS, config.Extra = true, append(config.Extra, flags...)
+		c.dialOptions = []grpc.DialOption{grpc.WithTransportCredentials(credentials.NewTLS(secure.ClientTLS()))}
+	}
 	if p.dns {
 		if c.dns, c.releaseDNS, err = freeport.Reserve("127.0.0.1"); err != nil {
 			return nil, errors.Join(err, os.RemoveAll(dir))

@@ -30,8 +30,8 @@ type sample struct {
 
 	Replacement *replacement `json:"replacement,omitempty"` // with --replace
 
-	diskUse // with --everyday
-	task    // with --archive and --usage
+	diskUse // with --everyday and --typical
+	task    // with --archive and --usage; rows of memory have Anon
 }
 
 // turn is what a measurement needs to know.
@@ -61,7 +61,7 @@ func (s *session) runAll(ctx context.Context) (err error) {
 	if err := s.emit("host", s.host); err != nil {
 		return err
 	}
-	if s.everyday {
+	if s.everyday || s.typical {
 		if err := interceptSyncs(); err != nil {
 			return err
 		}

@@ -34,7 +34,7 @@ func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 			return createNATSQueue(procs.Address(m.Client), len(c.Members))
 		}
 		if c.product.v3 {
-			return getOnce(ctx, procs.Address(m.Client))
+			return getOnce(ctx, procs.Address(m.Client), c.dialOptions...)
 		}
 		status, err := sendOnce(ctx, procs.Address(m.Client), get(keyPath+"?quorum=true"))
 		if err != nil || status == 200 || status == 404 {

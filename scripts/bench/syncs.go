@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// syncMeter counts and delays the calls of fsync, fdatasync and msync that one process makes.
+// syncMeter counts and delays the calls of fsync, fdatasync and msync that some processes make.
 type syncMeter struct {
-	pid   int
+	pids  []int
 	delay time.Duration
 	count atomic.Int64
 }
@@ -23,8 +23,10 @@ func beforeSync(thread uint32) {
 	if m == nil {
 		return
 	}
-	if _, err := os.Stat(fmt.Sprintf("/proc/%d/task/%d", m.pid, thread)); err == nil {
-		m.count.Add(1)
-		time.Sleep(m.delay)
+	for _, pid := range m.pids {
+		if _, err := os.Stat(fmt.Sprintf("/proc/%d/task/%d", pid, thread)); err == nil {
+			m.count.Add(1)
+			time.Sleep(m.delay)
+		}
 	}
 }

@@ -82,7 +82,7 @@ var taskColumns = []taskColumn{
 	{"CPU", func(s sample) float64 { return s.CPU }, inSeconds},
 	{"times as fast as the history", func(s sample) float64 { return s.Speed }, whole},
 	{"memory before", func(s sample) float64 { return s.Before }, inBytes},
-	{"peak memory", func(s sample) float64 { return s.Anon }, inBytes},
+	{"peak memory", anonOf, inBytes},
 	{"with mapped files", func(s sample) float64 { return s.RSS }, inBytes},
 	{"saved", func(s sample) float64 { return s.Stored }, inBytes},
 	{"bytes listed per byte saved", func(s sample) float64 { return s.Listed }, decimals(2)},

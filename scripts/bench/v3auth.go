@@ -38,7 +38,7 @@ func addKeysAndUsers(ctx context.Context, t *target, p parameters) error {
 	if t.keys > 0 {
 		return nil
 	}
-	cs, err := dialV3(t.addrs(), 1)
+	cs, err := dialV3(t.addrs(), 1, t.dialOptions...)
 	if err != nil {
 		return err
 	}

@@ -55,10 +55,12 @@ func putOp(key, value []byte, lease int64) *pb.RequestOp {
 type channels []*grpc.ClientConn
 
 // dialV3 prepares n connections, spread evenly over addrs. Each connects at its first call.
-func dialV3(addrs []string, n int) (all channels, err error) {
+func dialV3(addrs []string, n int, more ...grpc.DialOption) (all channels, err error) {
+	with := append([]grpc.DialOption{
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30)),
+	}, more...)
 	for i := range n {
-		conn, err := grpc.NewClient("passthrough:///"+addrs[i%len(addrs)], grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithNoProxy(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)))
+		conn, err := grpc.NewClient("passthrough:///"+addrs[i%len(addrs)], with...)
 		if err != nil {
 			all.close()
 			return nil, err
@@ -138,7 +140,7 @@ func loadV3(op operation) measurement {
 
 // forEach calls f for the numbers from first+1 through last, with many callers.
 func (t *target) forEach(p parameters, first, last int, f func(c *caller, n uint64) error) error {
-	cs, err := dialV3(t.addrs(), len(t.Members))
+	cs, err := dialV3(t.addrs(), len(t.Members), t.dialOptions...)
 	if err != nil {
 		return err
 	}
@@ -213,8 +215,8 @@ func passJobsV3(ctx context.Context, t *target, p parameters) error {
 }
 
 // getOnce reads a key over a connection of its own.
-func getOnce(ctx context.Context, addr string) error {
-	cs, err := dialV3([]string{addr}, 1)
+func getOnce(ctx context.Context, addr string, with ...grpc.DialOption) error {
+	cs, err := dialV3([]string{addr}, 1, with...)
 	if err != nil {
 		return err
 	}

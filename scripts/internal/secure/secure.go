@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -48,13 +49,19 @@ func PeerTLS() *tls.Config { return config(peerPEM()) }
 
 // Flags writes the certificates into dir and returns the flags for a member.
 func Flags(dir string) ([]string, error) {
-	flags := []string{"--auth-guest=none", "--bcrypt-cost=4"}
+	flags, err := TLSFlags(dir)
+	return append([]string{"--auth-guest=none", "--bcrypt-cost=4"}, flags...), err
+}
+
+// TLSFlags is the part of Flags that etcd understands too.
+func TLSFlags(dir string) (flags []string, _ error) {
 	for prefix, text := range map[string][]byte{"": clientPEM(), "peer-": peerPEM()} {
-		file, p := filepath.Join(dir, prefix+"tls.pem"), "--"+prefix
-		if err := os.WriteFile(file, text, 0o600); err != nil {
+		file, ca, p := filepath.Join(dir, prefix+"tls.pem"), filepath.Join(dir, prefix+"trusted.pem"), "--"+prefix
+		cert, _ := pem.Decode(text) // etcd rejects a key among its CAs
+		if err := errors.Join(os.WriteFile(file, text, 0o600), os.WriteFile(ca, pem.EncodeToMemory(cert), 0o600)); err != nil {
 			return nil, err
 		}
-		flags = append(flags, p+"cert-file", file, p+"key-file", file, p+"trusted-ca-file", file, p+"client-cert-auth")
+		flags = append(flags, p+"cert-file", file, p+"key-file", file, p+"trusted-ca-file", ca, p+"client-cert-auth")
 	}
 	return flags, nil
 }
