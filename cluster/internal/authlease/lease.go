@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -192,7 +193,7 @@ func (l *Lease) Run(ctx context.Context) {
 			_ = l.manager.ConfirmAuth(ctx, t.Version())
 		}
 		if t.Enabled() {
-			again = time.After(renewInterval)
+			again = beat.Next(renewInterval)
 			_, _ = l.Renew(ctx)
 		}
 		select {
