@@ -13,3 +13,6 @@ var KeepArenas bool
 // DiskSpace returns the free and the total bytes of the simulated disk at dir. The size is 0 if there is none.
 // Package simtest sets it.
 var DiskSpace = func(string) (free, size uint64) { return 0, 0 }
+
+// FlushOften makes a member flush its stores several times a second, so that the faults of a short run hit flushes.
+var FlushOften bool

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/internal/testseam"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -58,6 +59,9 @@ func (c *Config) Options(group groupid.Entry) store.Options {
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
 
 		FlushInterval: flushInterval,
+	}
+	if testseam.FlushOften {
+		o.FlushInterval = store.DefaultFlushInterval
 	}
 	if group.Kind == groupid.TreeKind {
 		o.MemoryBytes /= int64(c.Identity.Groups)

@@ -32,6 +32,7 @@ type Config struct {
 	Links         *links.Net // proxies in front of the peer ports; may be nil
 	HTTPS         bool       // for clients and peers; Extra has the certificates
 	Gateway       bool       // the cluster has a gateway, which gets Extra too
+	FlushOften    bool       // see testseam.FlushOften; it needs a binary with a Seam
 	Token         string     // sent with the requests of v3.go; see Cluster.SetToken
 
 	// FlagsOf, if not nil, returns more flags for one member.

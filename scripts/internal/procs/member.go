@@ -60,6 +60,9 @@ func (m *Member) Start() error {
 	if m.config.OtherBinary != "" { // or the removal of the last older member would lock its release out
 		cmd.Env = append(cmd.Env, "WITAN_MAX_CLUSTER_VERSION=1")
 	}
+	if m.config.FlushOften {
+		cmd.Env = append(cmd.Env, "TORTURE_FLUSH_OFTEN=1")
+	}
 	if m.Seam != "" {
 		cmd.Env = append(cmd.Env, seamVariable+"="+Address(string(m.Seam)))
 	}

@@ -131,17 +131,17 @@ func (d *diskInjector) slow(ctx context.Context, nem *Nemesis) (healFunc, error)
 		nem.release(m)
 		return nil
 	}
-	if err := AwaitDiskHit(ctx, disk, func(b powerfs.Hits) int { return b.Slowed }); err != nil {
+	if err := AwaitDiskHit(ctx, disk, time.Second, func(b powerfs.Hits) int { return b.Slowed }); err != nil {
 		return nil, errors.Join(err, heal(ctx))
 	}
 	return heal, nil
 }
 
 // AwaitDiskHit waits until the counter that count selects has grown, which shows that a fault has
-// hit an operation. It fails after one second.
-func AwaitDiskHit(ctx context.Context, disk *powerfs.Disk, count func(powerfs.Hits) int) error {
+// hit an operation. It fails after limit.
+func AwaitDiskHit(ctx context.Context, disk *powerfs.Disk, limit time.Duration, count func(powerfs.Hits) int) error {
 	before := count(disk.Hits())
-	for end := time.Now().Add(time.Second); time.Now().Before(end); {
+	for end := time.Now().Add(limit); time.Now().Before(end); {
 		if count(disk.Hits()) > before {
 			return nil
 		}
@@ -167,7 +167,7 @@ func (d *diskInjector) failing(faults func(n int, in string) powerfs.Faults) inj
 		}
 		before := disk.Hits()
 		disk.Set(f)
-		if err := AwaitDiskHit(ctx, disk, func(b powerfs.Hits) int { return b.Syncs + b.Writes }); err != nil {
+		if err := AwaitDiskHit(ctx, disk, time.Second, func(b powerfs.Hits) int { return b.Syncs + b.Writes }); err != nil {
 			disk.Set(powerfs.Faults{})
 			if after := disk.Hits(); after == before {
 				nem.release(m)

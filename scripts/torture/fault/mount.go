@@ -21,6 +21,7 @@ type Disks struct {
 // MountDisks mounts one disk per member and sets the data directories in c. The disks are unmounted
 // when the run shuts down. If machines are given, the disks have their sizes.
 func MountDisks(run *harness.Run, c *procs.Config, o powerfs.Options, machines ...harness.Machine) (*Disks, error) {
+	c.FlushOften = true
 	ds := &Disks{}
 	run.SaveOnFailure("disks", ds.save)
 	for i := range c.Members {

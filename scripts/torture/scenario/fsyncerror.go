@@ -27,9 +27,10 @@ type fsyncError struct {
 func newFsyncError() *fsyncError {
 	return &fsyncError{
 		common: common{
-			name:    "fsync-error",
-			summary: "fail one fsync; the member must exit with the reason and lose nothing",
-			Config:  harness.Config{Members: 3, Groups: 1},
+			name:      "fsync-error",
+			summary:   "fail one fsync; the member must exit with the reason and lose nothing",
+			wantsSeam: true,
+			Config:    harness.Config{Members: 3, Groups: 1},
 		},
 		rounds: 8,
 	}
@@ -118,7 +119,8 @@ func (r *fsyncErrorRun) failOnce(ctx context.Context, m *procs.Member, in string
 		return err
 	}
 	disk.Set(powerfs.Faults{Syncs: 1, In: in})
-	if err := fault.AwaitDiskHit(ctx, disk, func(b powerfs.Hits) int { return b.Syncs }); err != nil {
+	const nextFlush = 10 * time.Second // enough for a binary without the seam
+	if err := fault.AwaitDiskHit(ctx, disk, nextFlush, func(b powerfs.Hits) int { return b.Syncs }); err != nil {
 		disk.Set(powerfs.Faults{})
 		if disk.Hits().Syncs == 0 {
 			return fmt.Errorf("no fsync of %s in %s: %w", m.Name, in, err)

@@ -35,9 +35,10 @@ type powerCut struct {
 func newPowerCut() *powerCut {
 	return &powerCut{
 		common: common{
-			name:    "power-cut",
-			summary: "drop the unsynced data of all members; acknowledged writes must survive",
-			draws:   true,
+			name:      "power-cut",
+			summary:   "drop the unsynced data of all members; acknowledged writes must survive",
+			wantsSeam: true,
+			draws:     true,
 		},
 		rounds:  20,
 		entries: string(powerfs.Journaled),
