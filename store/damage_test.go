@@ -129,6 +129,7 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 			info, err := os.Stat(logs[1])
 			return err == nil && info.Size() == 0
 		})
+		poll.Until(t, "no compaction will remove a table", s.engine.DB().Guard.Rest)
 		pollFor(s, time.Second) // records the newest table
 		o.Dir = copied(t, o.Dir)
 	}
