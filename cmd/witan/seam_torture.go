@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 // seamVariable names the loopback address the seam listens on.
@@ -45,6 +46,7 @@ type seam struct {
 
 func openSeam() (*seam, error) {
 	s := &seam{wall: newFakeClock(), stopwatch: newFakeClock(), mux: http.NewServeMux(), done: make(chan struct{})}
+	testseam.FlushOften = os.Getenv("TORTURE_FLUSH_OFTEN") != ""
 	address := os.Getenv(seamVariable)
 	if address == "" {
 		close(s.done)

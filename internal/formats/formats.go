@@ -166,7 +166,7 @@ var All = []Format{
 	{"archive", ArchivePlain, fifth, ClusterContinuity, "store snapshots, and the log entries after them with times, hashes and users"},
 
 	{"archive", Archive, sixth, ClusterContinuity, "compression with zstd"},
-	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse"},
+	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse; long advances of the clock in both key spaces"},
 	{"lasting versions", LastingVersions, sixth, ClusterRetention, "the replaced versions of v2's keys, as a journal in the tree's database and snapshots"},
 	{"env cache", EnvCache, sixth, ClusterRetention, "the last variables of witanctl env; a client writes it at any cluster version"},
 }

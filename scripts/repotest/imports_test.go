@@ -95,9 +95,9 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/raftgroup", "groupclock proposal replica groupid store envelope wakeup", "it knows no keys; of store it uses the errors and ReclaimOptions"},
 	{"cluster/internal/catchup", "groupid wakeup", "it is told how far the members are, and asks nobody"},
 	{"cluster/internal/groupclock", "replica envelope", "it only proposes advances"},
-	{"cluster/internal/proposal", "replica peer envelope reauth strictjson", "it knows only the envelopes of commands"},
+	{"cluster/internal/proposal", "groupclock replica peer envelope reauth strictjson", "it knows only the envelopes of commands"},
 	{"cluster/internal/replica", "raftlog groupid", "it does not know what entries mean"},
-	{"cluster/internal/groupstore", "raftlog datadir peer store groupid", "it works before any replica runs"},
+	{"cluster/internal/groupstore", "raftlog datadir peer store groupid testseam", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob groupid testseam", "it does not know what entries mean"},
 	{"cluster/internal/datadir", "auth v3auth durable dirglob strictjson writable groupid testseam", "it opens neither the log nor a store"},
 	{"cluster/internal/groupid", "", "it only names groups"},
@@ -184,7 +184,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/internal/...", "history secure openapi/client", "it does not know how a run is organised"},
 	{"scripts/internal/procs", "links secure freeport launch", "bench, conformance and torture share it"},
 	{"scripts/internal/longarchive", "archive envelope store store/flat", "it runs the stores itself, because members would need weeks"},
-	{"scripts/bench", "longarchive procs freeport store/backup internal/coord", "it sees the server from outside, and fills large stores and queues from a backup"},
+	{"scripts/bench", "longarchive procs secure freeport store/backup internal/coord", "it sees the server from outside, and fills large stores and queues from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
 

@@ -97,6 +97,7 @@ func (s *Set) groupConfig(r datadir.Replica) raftgroup.Config {
 		Lineage:   r.Lineage,
 		LogBytes:  raftgroup.LogBytes(s.storeCount(), s.diskSize),
 
+		LongAdvances: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterRetention },
 		LogEntries:   s.SnapshotCount,
 		DroppableLog: func(limit uint64) uint64 { return s.droppableLog(s.ByShard(r.Shard), limit) },
 		Installing:   func() (io.Writer, func(bool)) { return s.beginInstall(r.Entry) },

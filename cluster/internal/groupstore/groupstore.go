@@ -6,14 +6,20 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/internal/testseam"
 	"github.com/witan-kv/witan/store"
 )
+
+// flushInterval is how long a change may be in the raft log alone. A flush costs several syncs. A start after a crash
+// applies the entries of that time again, and a salvage without the log loses them.
+const flushInterval = 5 * time.Second
 
 // Store is a state machine of any kind. The methods and their errors are those of store.Store.
 type Store interface {
@@ -53,6 +59,11 @@ func (c *Config) Options(group groupid.Entry) store.Options {
 		Room:        c.BeforeWrite,
 		Headroom:    c.Headroom,
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
+
+		FlushInterval: flushInterval,
+	}
+	if testseam.FlushOften {
+		o.FlushInterval = store.DefaultFlushInterval
 	}
 	if group.Kind == groupid.TreeKind {
 		o.Lasting = c.Lasting
