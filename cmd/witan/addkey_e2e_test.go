@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// TestE2EGiveClusterAKey follows "Giving an existing cluster a key" in docs/security.md.
+// TestE2EGiveClusterAKey follows "Giving a cluster a key" in docs/without-key.md.
 func TestE2EGiveClusterAKey(t *testing.T) {
 	t.Parallel()
 	const v2Users = "witanctl user add root:old; witanctl user add ann:pw; witanctl role add guest; witanctl auth enable"

@@ -21,8 +21,7 @@ import (
 var connections = flag.Int("connections", 100, "how many watches TestE2EManyConnections opens")
 
 // TestE2EManyConnections opens many watches and triggers them. Then it writes while their idle
-// connections and 200 stalled handshakes are open. With -v it prints the figures of
-// docs/security.md.
+// connections and 200 stalled handshakes are open. With -v it prints its figures.
 func TestE2EManyConnections(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	cert := ca.Issue("a")

@@ -8,5 +8,5 @@
 // And waiting watches (httpapi/longpoll) need to write without blocking, which a
 // tls.Conn cannot do: a write that times out breaks it. See [Conn].
 //
-// docs/security.md describes the settings for operators.
+// docs/without-key.md describes the settings for operators.
 package tlsconn

@@ -43,7 +43,7 @@ func (f *Findings) checkCertificates(who, metrics string, now time.Time) {
 		case "intermediate":
 			thing = "intermediate CA"
 		case "ca":
-			thing, advice = "CA", "Renew or replace the CA; see docs/security.md."
+			thing, advice = "CA", "Renew or replace the CA; see docs/without-key.md."
 		case "extra-ca":
 			thing, advice, severity = "CA", "Renew it, or remove it from the CA file if nobody uses it.", Warning
 		case "crl":

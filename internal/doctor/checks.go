@@ -74,7 +74,7 @@ func (f *Findings) checkQuorum(members []*Member) {
 	switch started := len(members) - count[StateUnstarted]; {
 	case count[StateReady] == 0 && leaderless && count[StateUnready]+count[StateReachable] <= started/2:
 		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
-			"Start the others. If they are lost for good, see docs/backup.md.")
+			"Start the others. If they are lost for good, see docs/recovery.md.")
 	case started == 1:
 		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one. To add members, see docs/members.md.")
 	case started%2 == 0 && !joining:
@@ -93,7 +93,7 @@ func (f *Findings) checkSplit(members []*Member) {
 		}
 		if alone.Groups[0].Leader == alone.ID && slices.ContainsFunc(members, ledByAnother) {
 			f.add(Problem, alone.label()+" serves as a cluster of its own, beside the others",
-				"Stop it and keep its data directory. Remove it from the others and add it again; see docs/backup.md.")
+				"Stop it and keep its data directory. Remove it from the others and add it again; see docs/recovery.md.")
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 		urls = slices.Concat(urls, m.PeerURLs, m.ClientURLs)
 	}
 	if i := slices.IndexFunc(urls, isExposed); i >= 0 {
-		f.add(Warning, urls[i]+" is on the network without TLS", "See docs/security.md.")
+		f.add(Warning, urls[i]+" is on the network without TLS", "See docs/without-key.md.")
 	}
 	f.checkAccessSettings(members)
 	f.checkRotation(members)
@@ -201,7 +201,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 			f.checkGuest("every key of v2", guest.Permissions.KV.Read, guest.Permissions.KV.Write)
 		}
 	case !guest.Enabled:
-		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/auth.md.")
+		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/without-key.md.")
 	default:
 		keys := "every key of v2"
 		if len(a.guarded) > 0 {

@@ -134,7 +134,7 @@ func (f Findings) WithEndpoints(c Comparison) Findings {
 	if c.Err() != nil {
 		found.add(Problem, c.describe(), "Each has its own keys. If they should be one cluster, choose which to keep, and back up the others. "+
 			"Stop their members, move their data directories aside, and start them with a --join that names the kept cluster. "+
-			`Without a cluster key, follow "Add a member" in docs/members.md.`)
+			`Without a cluster key, follow "Add or replace a member" in docs/without-key.md.`)
 	}
 	for _, s := range c.silent {
 		found.add(Warning, fmt.Sprintf("the endpoint %s does not respond: %v", s.endpoint, s.err),

@@ -52,7 +52,7 @@ func ifItExits(members []*Member) string {
 	if hasClusterKey(members) {
 		return advice + "move the directory aside and start it again."
 	}
-	return advice + `follow "Replace a lost member" in docs/members.md.`
+	return advice + `follow "Add or replace a member" in docs/without-key.md.`
 }
 
 // peersOn returns a member that hears from m, if any, and whether one reports that it does not.

@@ -9,7 +9,7 @@ import (
 )
 
 // This file has the one exception to the lease on users and roles. A member that is cut off from its quorum gives
-// a backup of its own copy to whoever is root in that copy (docs/auth.md). Nothing else may be granted that way.
+// a backup of its own copy to whoever is root in that copy (docs/backup.md). Nothing else may be granted that way.
 
 // ownCopyKey is the context key of a request that has passed orOwnCopy. Its value says whether the member was cut off.
 type ownCopyKey struct{}

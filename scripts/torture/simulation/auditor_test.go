@@ -24,7 +24,7 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 )
 
-// The promises of docs/point-in-time.md. They are not the product's constants, so that a change of those is noticed.
+// The promises of docs/backup.md. They are not the product's constants, so that a change of those is noticed.
 const (
 	mostLost   = 10 * time.Second // with all machines
 	mostBehind = 5 * time.Second  // a restored moment may lack the writes of this time before it

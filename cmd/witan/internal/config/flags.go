@@ -187,7 +187,7 @@ type Limits struct {
 	IdleTimeout      time.Duration `flag:"idle-timeout" default:"3m" validate:"min=100ms" help:"time between two requests of a connection"`
 }
 
-// TLS holds the flags of docs/security.md.
+// TLS holds the flags of docs/without-key.md.
 type TLS struct {
 	Client    TLSSide
 	PeerFlags peerTLSSide // read through the method Peer

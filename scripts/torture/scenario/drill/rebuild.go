@@ -25,7 +25,7 @@ func (s *site) moveIn(ctx context.Context) error {
 	return nil
 }
 
-// recoverSurvivor follows "Going on with one survivor" of docs/backup.md.
+// recoverSurvivor follows "Two machines" of docs/recovery.md.
 func (s *site) recoverSurvivor(ctx context.Context) error {
 	survivor, lost := s.Cluster.Members[0], s.Cluster.Members[1:]
 	for _, m := range lost {
@@ -57,7 +57,7 @@ func (s *site) recoverSurvivor(ctx context.Context) error {
 	return nil
 }
 
-// restoreBackup follows "Restoring" of docs/backup.md, with a backup that lacks writes which all programs have seen.
+// restoreBackup follows "Recover and restore" of docs/without-key.md, with a backup that lacks writes which all programs have seen.
 func (s *site) restoreBackup(ctx context.Context) error {
 	file := s.file("backup")
 	if err := s.witanctl(ctx, s.Cluster.Members[0], "snapshot", "save", file); err != nil {

@@ -25,7 +25,7 @@ const (
 
 var shortLog = []string{"--snapshot-count", fmt.Sprint(logEntries), "--snapshot-catchup-entries", fmt.Sprint(logEntries / 2)}
 
-// replace follows "Replace a lost member" of docs/members.md.
+// replace follows "Add or replace a member" of docs/without-key.md.
 func (s *site) replace(ctx context.Context) error {
 	lost, via := s.Cluster.Members[0], s.Cluster.Members[1]
 	value := make([]byte, valueBytes)

@@ -1,4 +1,4 @@
-// The dialogs that enable and disable auth, and say what follows from it (docs/auth.md).
+// The dialogs that enable and disable auth, and say what follows from it (docs/without-key.md).
 
 import { printable } from "../../core/bytes.js";
 import { h } from "../../core/dom.js";
