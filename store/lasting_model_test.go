@@ -179,7 +179,8 @@ func (m *lastingModel) checkHistory(k Key) {
 		}
 		return fmt.Sprint(e.Action, r.Time, r.User, describeNode(e.Node), describeNode(e.Prev))
 	}
-	got, since := map[uint64]string{}, uint64(0)
+	var since uint64
+	got := map[uint64]string{}
 	for q := (RevisionQuery{Limit: 1 + m.IntN(9)}); ; {
 		page, err := m.store.Revisions(k, q)
 		if err != nil {
