@@ -46,7 +46,8 @@ DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
 removed, the command keeps running. Without a command, print the variables for a
 shell.
 
-With --cache, env starts with the last variables if the cluster does not respond,
+With --cache, env starts with the last variables if the cluster does not respond
+within --total-timeout, if PREFIX is gone, or if a key cannot become a variable,
 and says so. The file has mode 0600, and serves only the same PREFIX, --name-prefix
 and cluster. A rejected password or a missing permission is still an error.`,
 		Example: `  witanctl env /app -- ./server
@@ -118,23 +119,49 @@ func (e *envRun) read(ctx context.Context) (*snapshot, error) {
 	return e.keys.read(ctx)
 }
 
-// first returns the variables to start with.
+// first returns the variables to start with. The cache serves wherever a running command would keep its variables,
+// unless the cluster rejects the user.
 func (e *envRun) first(ctx context.Context) (variables, error) {
-	s, err := e.read(ctx)
-	if e.cache != "" && ctx.Err() == nil && isOutage(err) {
-		vars, saved, unusable := loadEnvCache(e.cache, e.origin())
-		if unusable == nil {
-			e.app.Warnf("using the variables that were saved in %s at %s: %s", e.cache, saved.Format(time.RFC3339), cli.Message(err))
-			return vars, nil
-		}
-		e.app.Warnf("--cache %s cannot be used: %v", e.cache, unusable)
+	var cached variables // nil without a usable cache
+	var saved time.Time
+	var unusable error
+	if e.cache != "" {
+		cached, saved, unusable = loadEnvCache(e.cache, e.origin())
 	}
+	fallBack := func(why string) bool {
+		if cached != nil {
+			e.app.Warnf("using the variables that were saved in %s at %s: %s", e.cache, saved.Format(time.RFC3339), why)
+		} else if unusable != nil {
+			e.app.Warnf("--cache %s cannot be used: %v", e.cache, unusable)
+		}
+		return cached != nil
+	}
+	bounded := ctx
+	if cached != nil {
+		var cancel context.CancelFunc
+		bounded, cancel = e.app.Bounded(ctx)
+		defer cancel()
+	}
+	s, err := e.read(bounded)
 	if err != nil {
+		why := cli.Message(err)
+		if bounded.Err() != nil {
+			why = fmt.Sprintf("no response within %v (--total-timeout)", e.app.TotalTimeout)
+		}
+		if ctx.Err() == nil && isOutage(err) && fallBack(why) {
+			return cached, nil
+		}
 		return nil, err
 	}
 	vars, err := newVariables(e.namePrefix, s.values)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", e.dir, err)
+		if err = fmt.Errorf("%s: %w", e.dir, err); fallBack(err.Error()) {
+			return cached, nil
+		}
+		return nil, err
+	}
+	if !s.found && !e.allowMissing && fallBack(s.missing().Error()) {
+		return cached, nil
 	}
 	if len(vars) == 0 {
 		e.app.Warnf("there are no keys below %s", e.dir)
