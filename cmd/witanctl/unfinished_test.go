@@ -22,6 +22,7 @@ import (
 type meddler struct {
 	member  *url.URL
 	batches atomic.Int32
+	hang    atomic.Bool
 	reached chan struct{}
 	release chan struct{}
 }
@@ -30,6 +31,10 @@ func (m *meddler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if (r.URL.Path == "/v2/batch" || strings.HasSuffix(r.URL.Path, "/Txn")) && m.batches.Add(-1) == 0 {
 		m.reached <- struct{}{}
 		<-m.release
+	}
+	if strings.HasPrefix(r.URL.Path, "/v2/keys") && m.hang.Swap(false) {
+		<-r.Context().Done()
+		return
 	}
 	var protocols http.Protocols
 	protocols.SetUnencryptedHTTP2(r.ProtoMajor == 2)
@@ -44,6 +49,7 @@ func (m *meddler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 //	hold N      makes the Nth batch or transaction from now wait
 //	held        waits for that batch
 //	release     lets it go on
+//	holdread    leaves the next request for keys without a response
 func TestUnfinishedChanges(t *testing.T) {
 	t.Parallel()
 	member, err := url.Parse(witantest.Start(t, "--event-history", "1000", "--keep-versions", "0").URL)
@@ -83,5 +89,6 @@ func TestUnfinishedChanges(t *testing.T) {
 		}
 	}
 	params.Cmds["release"] = func(*testscript.TestScript, bool, []string) { m.release <- struct{}{} }
+	params.Cmds["holdread"] = func(*testscript.TestScript, bool, []string) { m.hang.Store(true) }
 	testscript.Run(t, params)
 }

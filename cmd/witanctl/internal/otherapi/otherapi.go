@@ -77,11 +77,12 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	if result.switched.Load() {
 		return err
 	}
-	if err != nil {
+	// An error shows only its outermost hint, and a command that has found its keys may have a hint of its own.
+	if err != nil && hint != "" && (missing || subjects[0].kind != keys) {
 		return cli.WithHint(err, hint)
 	}
 	app.Hint(hint)
-	return nil
+	return err
 }
 
 // looksAlways reports whether a command looks in the other API even if it finds its subject. That is worth the requests

@@ -1,7 +1,9 @@
 package trees
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 func dumpCommand(app *cli.App) *cobra.Command {
@@ -30,8 +33,9 @@ and the seconds that the lease has left.`,
 			if err := at.Resolve(ctx, app, s, root); err != nil {
 				return err
 			}
+			kvclient.WarnOfSameSecond(ctx, app, s, root, at)
 			return cli.Interruptible(ctx, func() error {
-				return dump(ctx, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at.Number)
+				return dump(ctx, app, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at.Number)
 			})
 		}),
 	}
@@ -40,14 +44,25 @@ and the seconds that the lease has left.`,
 	return cmd
 }
 
-func dump(ctx context.Context, s kvclient.Client, w *treefile.DumpWriter, root string, at uint64) error {
+func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.DumpWriter, root string, at uint64) error {
 	ordered := treefile.ListOrder[treefile.Node]{Visit: w.Add}
 	found := false
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
+	var unknown []string
+	whole := func() error { // an incomplete dump could be loaded with --prune
+		if len(unknown) == 0 {
+			return nil
+		}
+		return cli.Failf(cli.ExitServer, "%d: the past of some keys is no longer known, at or below: %s; dump another directory, or see the known keys with: %s tree --at %d %s",
+			int(client.ErrHistoryCleared), cli.Printable(strings.Join(unknown, ", ")), app.Program(), at, cli.ShellQuote(root))
+	}
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown}, func(n treefile.Node) error {
+		if err := whole(); err != nil {
+			return err
+		}
 		found = found || !n.Dir
 		return ordered.Add(n.Key, n.Value, n)
 	})
-	if err == nil {
+	if err = cmp.Or(err, whole()); err == nil {
 		otherapi.Found(ctx, found)
 		err = ordered.Flush()
 	}

@@ -25,6 +25,7 @@ func historyCommand(app *cli.App) *cobra.Command {
 		Short: "List the retained versions of a key",
 		Long: `List the retained versions of a key, newest first: index, time, user, action and value.
 A note on standard error says how far back the list is complete.
+To name a version, use its index: a pipe gets times without their fractions.
 
 In v3 those are the revisions that are not compacted, each with revision, version,
 lease, action and value. A terminal, -o table and -o json also get the time.`,
@@ -64,27 +65,29 @@ func printHistory(ctx context.Context, app *cli.App, s kvclient.Client, key stri
 		if err != nil {
 			return err
 		}
-		if shown++; shown == limit {
-			return table.Flush()
-		}
 		oldest = v
+		if shown++; shown == limit {
+			break
+		}
 	}
+	cut := shown > 0 && shown == limit
 	if shown == 0 {
-		app.Warnf("The history has no change of %s.", s.Layout().Key(key))
+		app.Warnf("The history has no change of %s. For the keys below it, try: %s diff TIME now %s", s.Layout().Key(key), app.Program(), cli.ShellQuote(key))
 	}
-	if n := oldest.Replaced; n != nil && !n.Dir && app.Pretty() { // its own event is gone, but a rollback can bring it back
+	if n := oldest.Replaced; n != nil && !n.Dir && !cut && app.Pretty() { // its own event is gone, but a rollback can bring it back
 		table.Row(n.ModifiedIndex, "-", "-", "-", app.Preview(n.Value))
 	}
-	if err := table.Flush(); err != nil {
+	if err := table.Flush(); err != nil || cut && app.V3() {
 		return err
 	}
-	return printStart(ctx, app, s, key)
+	return printStart(ctx, app, s, key, oldest.Index, cut)
 }
 
 // printStart says how far back the history of a key is complete. A script hears of it only if changes may be missing.
-func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string) error {
+// oldest is the index of the last row, or 0. If --limit has cut the list, only changes after that row matter.
+func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string, oldest uint64, cut bool) error {
 	switch start, err := s.HistoryStart(ctx, key); {
-	case err != nil || start == nil:
+	case err != nil || start == nil || cut && oldest >= start.Index:
 		return err
 	case start.Index > 0:
 		since := fmt.Sprint(app.IndexName(), " ", start.Index)
@@ -92,6 +95,9 @@ func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string
 			since = formatTime(app, start.Time) + " (" + since + ")"
 		}
 		app.Warnf("The history is complete since %s.", since)
+		if 0 < oldest && oldest < start.Index && !app.V3() { // a compaction leaves no gaps
+			app.Warnf("Changes up to then may be missing, even changes that are newer than a listed row.")
+		}
 	case app.Pretty():
 		app.Warnf("The history is complete since the cluster began.")
 	}
@@ -154,6 +160,7 @@ func readAt(ctx context.Context, app *cli.App, s kvclient.Client, root string, a
 	if err := at.Resolve(ctx, app, s, s.Layout().Key(root)); err != nil {
 		return nil, err
 	}
+	kvclient.WarnOfSameSecond(ctx, app, s, s.Layout().Key(root), *at)
 	t, err := plan.Read(ctx, s, s.Layout().Key(root), at.Number)
 	if kvclient.IsFuture(err) {
 		return nil, cli.Usagef("the cluster has not reached %s %d; give a number from '%s history KEY'", app.IndexName(), at.Number, app.Program())

@@ -199,10 +199,13 @@ func (r *rollback) writeWithJournal(ctx context.Context, s kvclient.Client, chan
 	switch _, ended := errors.AsType[*kvclient.SkippedError](err); {
 	case err == nil:
 		return nil
-	case ended && j.hasTree():
-		return cli.WithHint(err, "if the skipped keys may stay as they are, remove "+j.dir+". To revert them too, run: "+j.Command)
 	case ended:
-		return cli.WithHint(err, "to revert the skipped keys too, run: "+j.Command)
+		hint := "the rest is rolled back, and the skipped keys stay as they were written."
+		if j.hasTree() {
+			hint += " If that is right, remove " + j.dir + "."
+		}
+		_ = r.cmd.Flags().Set("yes", "true") // a busy key would change again during the question
+		return cli.WithHint(err, hint+" To revert them too, with all that was written since, run: "+r.app.CommandLine(r.cmd, args...))
 	case first && done == 0 && !j.hasTree() && !worthRepeating(ctx, err):
 		return errors.Join(err, j.remove())
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
@@ -26,6 +27,11 @@ func (opts *readFlags) resolve(ctx context.Context, app *cli.App, c *client.Clie
 	err := opts.at.Resolve(ctx, app, c, key)
 	if opts.AtIndex = opts.at.Number; opts.at.Time != nil { // the read may go to a member that lags
 		opts.MinIndex = max(opts.MinIndex, opts.AtIndex)
+	}
+	if err == nil {
+		brief, cancel := context.WithTimeout(ctx, app.Connection.Timeout/2) // the read needs the rest of --total-timeout
+		defer cancel()
+		kvclient.WarnOfSameSecond(brief, app, kvclient.V2(c), key, opts.at)
 	}
 	return err
 }
