@@ -197,6 +197,7 @@ func TestSettingsLimits(t *testing.T) {
 	set(m, "/large/a/k", strings.Repeat("x", 1<<20))
 	set(m, "/large/b/k", strings.Repeat("x", 1<<20))
 	apitest.Expect(t, address, "GET /v2/settings/large", "", 413, "2 MiB")
+	apitest.Expect(t, address, "GET /v2/settings/large", "", 413, `"message":"Directory too large"`)
 	defer s.HoldMemory()()
 	apitest.Expect(t, address, "GET /v2/settings/large/a", "", 503, "holds as much")
 	apitest.Expect(t, address, "GET /v2/settings/many/0", "", 200, "")

@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"fmt"
+	"net/http"
 	"runtime"
 	"strings"
 	"testing"
@@ -29,10 +30,12 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 		beginPoll(t, address, key+"&maxStale=2s&timeout=5s")(204, "")
 
 		var told []func(int, string)
-		for _, target := range []string{settings, settings + "&timeout=1s", settings + "&maxStale=2s", key + "&maxStale=2s", events + "&maxStale=2s"} {
+		for _, target := range []string{settings + "&timeout=1s", settings + "&maxStale=2s", key + "&maxStale=2s", events + "&maxStale=2s"} {
 			told = append(told, beginPoll(t, address, target))
 		}
+		unasked := beginPoll(t, address, settings)
 		cutOff()
+		unasked(503, "has reached no quorum for 15s")
 		for _, expect := range told {
 			expect(503, "ask another member")
 		}
@@ -54,6 +57,33 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 		cutOff()
 		time.Sleep(3 * time.Second)
 		apitest.Expect(t, address, "GET /v2/settings/app?maxStale=1h", "", 503, "no quorum", apitest.Basic("root:pw"))
+	})
+}
+
+func TestCutOffMemberTellsItsV3Waiters(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		address := apitest.ServeMember(t, c, 0, httpapi.Config{})
+		const plain = "/v3/keys/k?wait=true"
+		const strict = plain + "&maxStale=2s"
+		served := func() bool {
+			resp, _ := apitest.Request(t, address, "GET", strict+"&timeout=3s", "")
+			return resp.StatusCode == http.StatusNoContent
+		}
+		poll.Until(t, "a wait outlasts maxStale", served)
+		stream := beginPoll(t, address, strict, apitest.AcceptEvents)
+		console := beginPoll(t, address, plain+"&timeout=25s", "Grpc-Metadata-hasleader: true")
+		simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+		if h, _ := apitest.Expect(t, address, "GET "+plain+"&maxStale=5s", "", 503, "within maxStale (5s)"); h.Get("Retry-After") != "" {
+			t.Error("a gateway would repeat a wait that has begun without a revision")
+		}
+		stream(200, "id: ") // and has ended
+		console(503, "no leader")
+		apitest.Expect(t, address, "GET "+strict+"&timeout=10ms", "", 503, "within maxStale (2s)")
+		apitest.Expect(t, address, "GET "+plain+"&timeout=10ms&maxStale=0", "", 204, "")
+		simtest.Of(t).Heal()
+		poll.Until(t, "the member serves waits again", served)
 	})
 }
 

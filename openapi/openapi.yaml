@@ -1147,7 +1147,7 @@ paths:
         - &maxTries
           name: maxTries
           in: query
-          description: A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
+          description: A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
@@ -1201,16 +1201,16 @@ paths:
     delete:
       tags: [queues]
       operationId: finishJob
-      summary: Finish a job, give it back, or set it aside
+      summary: Finish a job, give it back, or make it a dead letter
       description: Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
       parameters:
         - name: retry
           in: query
-          description: The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it is set aside as failed.
+          description: The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it becomes a dead letter.
           schema: { type: string }
         - name: fail
           in: query
-          description: Set the job aside as failed at once, for this reason of up to 1,024 bytes.
+          description: Make the job a dead letter at once, for this reason of up to 1,024 bytes.
           schema: { type: string }
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
@@ -2588,6 +2588,10 @@ paths:
         - name: heartbeat
           in: query
           description: The time after which idle server-sent events get a new id (15 s).
+          schema: { type: string }
+        - name: maxStale
+          in: query
+          description: With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
           schema: { type: string }
         - name: Last-Event-ID
           in: header
@@ -4520,7 +4524,7 @@ components:
         tries: { type: integer, description: How often the job was claimed. }
         age: { type: integer, format: int64, description: 'Seconds since the job was added, was delayed, became due or failed. It is missing if that is older than the history of events.' }
         due: { type: string, format: date-time, description: When a delayed job is due. }
-        reason: { type: string, description: The `fail` with which a worker has set the job aside. }
+        reason: { type: string, description: The `fail` with which a worker has made the job a dead letter. }
       example: &job { id: '00000000000000000012', value: welcome ada, state: failed, tries: 1, age: 42, reason: no such mailbox }
     JobState:
       type: object
@@ -4826,10 +4830,10 @@ components:
         upgrade: { $ref: '#/components/schemas/UpgradeStats' }
         origin:
           type: object
-          description: Where the cluster's history begins. A higher index or revision means newer data only within one `founding`.
+          description: Where the cluster's history begins. A higher index or revision means newer data only within one timeline.
           properties:
-            founding: { type: string, description: 'A random id that changes with every bootstrap, restore and recovery.' }
-            parent: { type: string, description: The founding that the cluster was recovered from. }
+            founding: { type: string, description: 'The random id of the timeline, which changes with every bootstrap, restore and recovery.' }
+            parent: { type: string, description: The timeline that the cluster was recovered from. }
             firstIndex: { type: integer, format: int64, description: The index at which a restored or recovered cluster began. }
     Usage:
       type: object

@@ -44,7 +44,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/grpcserver", "largerev memqueue relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
 	{"httpapi/internal/v3api", "loglimit sampling largerev keyrange wakeup pipe reauth admission backupslot access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "largerev v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "largerev keyrange v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
+	{"httpapi/internal/v3rest", "largerev keyrange v2api v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply route clientconn budget httpserver apierror", "it knows no service"},
 	{"httpapi/internal/admin", "v3kv v3auth unified loneauth keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},

@@ -1,6 +1,7 @@
 package reply
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 type V2Error struct {
 	Status     int
 	Code       apierror.V2Code
+	Message    string // "" means etcd's text for Code
 	Cause      string
 	Index      uint64
 	RetryAfter time.Duration // 0 omits the header
@@ -56,14 +58,16 @@ func (e *V2Error) AtOp(i int) *V2Error {
 }
 
 // Error returns the message and the cause.
-func (e *V2Error) Error() string { return e.Code.Message() + " (" + e.Cause + ")" }
+func (e *V2Error) Error() string { return e.message() + " (" + e.Cause + ")" }
+
+func (e *V2Error) message() string { return cmp.Or(e.Message, e.Code.Message()) }
 
 // Append appends e as JSON, and a newline.
 func (e *V2Error) Append(b []byte) []byte {
 	b = append(b, `{"errorCode":`...)
 	b = strconv.AppendInt(b, int64(e.Code), 10)
 	b = append(b, `,"message":`...)
-	b = AppendString(b, e.Code.Message())
+	b = AppendString(b, e.message())
 	if e.Cause != "" {
 		b = append(b, `,"cause":`...)
 		b = AppendString(b, e.Cause)

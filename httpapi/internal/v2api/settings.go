@@ -28,6 +28,8 @@ const maxSettingsWait = 10 * time.Minute
 
 var errStopping = apierror.New(apierror.Unavailable, "this member is stopping; ask another member").Retry(time.Second)
 
+var errCutOff = apierror.Newf(apierror.Unavailable, "this member has reached no quorum for %v; ask another member", waiterMaxStale).Retry(time.Second)
+
 // settingsRequest is a validated request to /v2/settings.
 type settingsRequest struct {
 	scope    store.Scope
@@ -161,6 +163,9 @@ func (s *Server) awaitSettings(ctx context.Context, dir *settingsDir, q *setting
 			return s.presentSettings(ctx, dir, q)
 		case <-recheck.C:
 			next, err := s.fresh.Require(ctx, maxStale)
+			if err != nil && q.maxStale == 0 {
+				err = errCutOff
+			}
 			if err != nil {
 				return nil, 0, err
 			}

@@ -89,8 +89,10 @@ func encodeSettings(tree *store.Tree, scope store.Scope) ([]byte, error) {
 		}
 		name, value := strings.TrimPrefix(e.Node.Key.String(), prefix), e.Node.Value
 		if size += len(name) + len(value) + e.Large; nodes > maxSettingsNodes || size > maxSettingsBytes {
-			return nil, tooLarge("%s has more than %d keys and directories, or more than %d MiB of names and values; "+
+			rejected := tooLarge("%s has more than %d keys and directories, or more than %d MiB of names and values; "+
 				"follow a smaller directory, or use /v2/events", scope.Key, maxSettingsNodes, maxSettingsBytes>>20)
+			rejected.Message = "Directory too large"
+			return nil, rejected
 		}
 		if e.Large > 0 {
 			if value, err = tree.Value(); err != nil {

@@ -68,6 +68,7 @@ var parameters = map[string]struct {
 	"wait":         {opWait, "a GET"},
 	"timeout":      {opWait, "a GET with wait=true"},
 	"heartbeat":    {opWait, "a GET with wait=true"},
+	"maxStale":     {opWait, "a GET with wait=true"},
 	"ttl":          {opPut, "a PUT"},
 	"lease":        {opPut, "a PUT"},
 	"all":          {opDelete, "a DELETE with prefix=true"},
@@ -92,8 +93,8 @@ type params struct {
 	withLeases bool
 	search     *search.Query
 
-	eventStream        bool
-	timeout, heartbeat time.Duration
+	eventStream                  bool
+	timeout, heartbeat, maxStale time.Duration
 
 	ttl, lease int64
 	condition  condition
@@ -117,7 +118,7 @@ func parseParams(r *http.Request) (params, error) {
 		key: []byte(key), prefix: q.bool("prefix"), serializable: q.bool("serializable"), keysOnly: q.bool("keysOnly"), all: q.bool("all"),
 		revision: q.number("revision", 1, math.MaxInt64), limit: int(q.number("limit", 1, maxLimit)), after: []byte(q.values["after"]),
 		delimiter: q.text("delimiter"), withLeases: q.bool("leases"), atTime: q.text("atTime"),
-		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"),
+		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"), maxStale: q.maxStale(),
 		ttl: q.seconds("ttl"), lease: q.number("lease", math.MinInt64, math.MaxInt64),
 	}
 	p.op = opOf(r.Method, p.prefix, q.bool("wait"), q.bool("count"))

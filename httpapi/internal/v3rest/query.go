@@ -129,6 +129,18 @@ func (q *query) duration(name string) time.Duration {
 	return d
 }
 
+// maxStale takes zero for none, as v2 does.
+func (q *query) maxStale() time.Duration {
+	if !q.has("maxStale") {
+		return 0
+	}
+	d, err := queryvalue.Duration(q.values["maxStale"])
+	if err != nil {
+		q.fail(`invalid value for "maxStale": use a %s`, queryvalue.DurationForms)
+	}
+	return d
+}
+
 // seconds rounds a duration up, so that a key never expires early.
 func (q *query) seconds(name string) int64 {
 	d := q.duration(name)

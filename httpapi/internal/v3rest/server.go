@@ -11,6 +11,7 @@
 //	times.go              the revision that atTime stands for
 //	write.go, lease.go    PUT and DELETE; the lease behind a TTL
 //	wait.go               long polls and server-sent events
+//	freshness.go          maxStale
 //	encode.go             keys as JSON and as headers
 //	whoami.go             /v3/auth/whoami, the other route that etcd lacks
 package v3rest
@@ -32,6 +33,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
@@ -51,12 +53,14 @@ type Server struct {
 	config   Config
 	kv       pb.KVServer
 	leases   pb.LeaseServer
+	fresh    v2api.Freshness
 }
 
 // New returns a Server for the keys of the services.
 func New(services *v3api.Services, c Config) *Server {
 	s := &Server{services: services, config: c}
 	services.Register(s)
+	s.fresh.Confirm = s.confirm
 	return s
 }
 

@@ -47,7 +47,7 @@ func (q *request) wait() error {
 	r := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	err := callStream(q, pb.Watch_Watch_FullMethodName, r, func(stream grpc.ServerStream, r *pb.WatchRequest) error {
 		t.stream = stream
-		err := t.follow(stream.Context(), r.GetCreateRequest())
+		err := t.followWhileFresh(stream.Context(), r.GetCreateRequest())
 		if errors.Is(err, v3kv.ErrWatchEnded) {
 			return rpctypes.ErrGRPCStopped
 		}
@@ -65,6 +65,11 @@ func (q *request) wait() error {
 		return t.endEventStream(err)
 	case t.begun:
 		panic(http.ErrAbortHandler) // so that the client cannot take some events for all
+	case q.maxStale > 0 && q.revision == 0 && t.watcher != nil:
+		e := ErrorOf(err)
+		e.RetryAfter = 0 // or a gateway would begin the wait anew, and skip the changes in between
+		e.Write(q.w)
+		return nil
 	}
 	return err
 }

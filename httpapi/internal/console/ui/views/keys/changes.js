@@ -25,6 +25,7 @@ import { entryOf, readPage } from "./pages.js";
 
 const POLL_SECONDS = 25; // below the idle time-outs of the usual proxies
 const MAX_STALE_SECONDS = 15; // a member that is cut off then fails, instead of reporting no changes
+const NEEDS_LEADER = { "Grpc-Metadata-hasleader": "true" }; // the same in v3, where an older member would reject maxStale
 const PAUSE = 200; // milliseconds between polls, so that a storm arrives in few batches
 const INDEX_CLEARED = 401;
 
@@ -76,7 +77,7 @@ async function poll(api, prefix, from, values, signal) {
   const wait = { wait: true, timeout: POLL_SECONDS };
   const call = api === "v2"
     ? { path: "v2/events", query: { prefix, since: from, hidden: true, limit: 10_000, encoding: "base64", maxStale: MAX_STALE_SECONDS, ...wait } }
-    : { path: keyPath(api, prefix), query: { prefix: true, revision: from, keysOnly: !values, ...wait } };
+    : { path: keyPath(api, prefix), query: { prefix: true, revision: from, keysOnly: !values, ...wait }, headers: NEEDS_LEADER };
   const request = new AbortController(); // a connection that is cut silently would hang for minutes
   const timer = setTimeout(() => request.abort(new ApiError("The server does not answer")), 2 * POLL_SECONDS * 1000);
   signal.addEventListener("abort", () => request.abort());
