@@ -15,7 +15,7 @@ import (
 // TestJobs has the routes of a queue's owner, priorities and batches.
 func TestJobs(t *testing.T) {
 	t.Parallel()
-	onUses(t, testListAndCancel, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
+	onUses(t, testListAndCancel, testShortJobIDs, testPurge, testRawClaim, testRepeatedEnds, testMaxDepth, testPriorities, testJobBatches,
 		testLastTryIsAlone, testCommaInAlso, testRacingBatches, testLargeJobs, testBadJobRequests, testJobPermissions)
 }
 
@@ -87,6 +87,14 @@ func testListAndCancel(u *usesCluster) {
 	u.m0.expect("GET "+jobs[3].url, 200, `"age":0}`)
 	u.m0.expect("POST "+q+"/failed/"+jobs[3].ID+"/retry", 200)
 	u.m0.expect("GET /v2/keys/queues/list/failed/_reasons/"+jobs[3].ID, 404)
+}
+
+func testShortJobIDs(u *usesCluster) {
+	for i, line := range []string{"GET %s/jobs/%s", "DELETE %s/jobs/%s", "POST %s/failed/%s/retry", "DELETE %s/failed/%s"} {
+		q := fmt.Sprint("/v2/queues/short", i)
+		jobs, _ := u.fillQueue(q)
+		u.m0.expect(fmt.Sprintf(line, q, strings.TrimLeft(jobs[3].ID, "0")), 200)
+	}
 }
 
 func testPurge(u *usesCluster) {

@@ -2,6 +2,7 @@ package coord
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"strconv"
@@ -24,6 +25,20 @@ func ParseID(name string) (index uint64, ok bool) {
 	}
 	index, err := strconv.ParseUint(name, 10, 64)
 	return index, err == nil
+}
+
+// IsMissingJob reports whether err says that an id names no job, or none in the state that is needed.
+func IsMissingJob(err error) bool { return errors.Is(err, ErrNoJob) || errors.Is(err, ErrNotFailed) }
+
+// WithJobID calls f with an id as it is typed, since a job can have any name. If there is no such job, it adds
+// the leading zeros. It returns the id that it has used last.
+func WithJobID[T any](ctx context.Context, id string, f func(context.Context, string) (T, error)) (string, T, error) {
+	result, err := f(ctx, id)
+	if index, invalid := strconv.ParseUint(id, 10, 64); IsMissingJob(err) && invalid == nil && ID(index) != id {
+		id = ID(index)
+		result, err = f(ctx, id)
+	}
+	return id, result, err
 }
 
 // isIssuedID reports whether a name begins with an ID, as that of each job which the rules have added.

@@ -112,7 +112,7 @@ func showJob(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	j, err := c.queue().Job(c.ctx, c.id)
+	_, j, err := coord.WithJobID(c.ctx, c.id, c.queue().Job)
 	if err != nil {
 		return orNoJob(err)
 	}
@@ -125,7 +125,7 @@ func cancelJob(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	was, err := q.Cancel(c.ctx, c.id)
+	_, was, err := coord.WithJobID(c.ctx, c.id, q.Cancel)
 	if err != nil {
 		return orNoJob(err)
 	}
@@ -133,6 +133,12 @@ func cancelJob(c *call) error {
 		jobState
 		Was coord.Outcome `json:"was,omitempty"`
 	}{jobState{c.id, "dropped"}, was})
+}
+
+// changeJob applies change to the job of the path. Responses keep the id as it was sent, so that a repeat gets the same.
+func (c *call) changeJob(change func(context.Context, string) error) error {
+	_, _, err := coord.WithJobID(c.ctx, c.id, func(ctx context.Context, id string) (struct{}, error) { return struct{}{}, change(ctx, id) })
+	return err
 }
 
 func orNoJob(err error) error {

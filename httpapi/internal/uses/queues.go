@@ -76,7 +76,7 @@ func retryFailed(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	if err := q.Retry(c.ctx, c.id); err != nil {
+	if err := c.changeJob(q.Retry); err != nil {
 		return err
 	}
 	return c.respond(http.StatusOK, jobState{c.id, coord.Ready})
@@ -86,7 +86,7 @@ func dropFailed(c *call) error {
 	if err := c.begin(); err != nil {
 		return err
 	}
-	if err := c.queue().Drop(c.ctx, c.id); err != nil {
+	if err := c.changeJob(c.queue().Drop); err != nil {
 		return err
 	}
 	return c.respond(http.StatusOK, jobState{c.id, "dropped"})

@@ -18,13 +18,13 @@ import (
 func failCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "fail NAME RECEIPT REASON",
-		Short:   "Set a claimed job aside",
+		Short:   "Set a claimed job aside as a dead letter",
 		Long:    "Set a job aside, whatever tries it has left. If its claim has expired, the job stays and the exit code is 76.",
 		Example: `  witanctl queue fail mail "$receipt" 'no such mailbox'`,
 		Args:    nameAnd(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return lost(newQueue(c, args[0]).SetAside(ctx, args[1], args[2]))
+				return lostClaim(newQueue(c, args[0]).SetAside(ctx, args[1], args[2]))
 			})
 		},
 	}
@@ -33,7 +33,7 @@ func failCommand(app *cli.App) *cobra.Command {
 func failedCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "failed NAME",
-		Short:   "List the jobs that are set aside",
+		Short:   "List the jobs that are set aside (dead letters)",
 		Long:    "Print id and value of each job in /queues/NAME/failed, and the reason if its worker gave one.",
 		Example: "  witanctl queue failed mail",
 		Args:    nameAnd(0, 0),
@@ -66,7 +66,7 @@ func retryCommand(app *cli.App) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "retry NAME {ID... | --all}",
-		Short: "Put jobs that are set aside back",
+		Short: "Put back jobs that are set aside (dead letters)",
 		Long:  "Put jobs that are set aside back into their old places, with all their tries, and print their ids.",
 		Example: `  witanctl queue retry mail 42
   witanctl queue retry mail --all`,
@@ -90,24 +90,37 @@ func retryCommand(app *cli.App) *cobra.Command {
 				}
 			}
 			retry := func(ctx context.Context, id string) (string, error) { return "", q.Retry(ctx, id) }
-			for _, id := range ids {
+			return eachJob(app, ids, func(id string) error {
 				// With --all, somebody else may have put a job back meanwhile.
 				if err := changeJob(ctx, app, q, id, retry); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
 					return err
 				}
-			}
-			return nil
+				return nil
+			})
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "put back all jobs that are set aside")
 	return cmd
 }
 
+// eachJob calls f for each id. It reports a missing job and goes on, but fails in the end. Other errors stop it.
+func eachJob(app *cli.App, ids []string, f func(id string) error) (failed error) {
+	for _, id := range ids {
+		if err := f(id); coord.IsMissingJob(err) {
+			app.Warnf("Error:  %s", err)
+			failed = cli.Exit(cli.ExitFailure)
+		} else if err != nil {
+			return err
+		}
+	}
+	return failed
+}
+
 // changeJob applies change to a job of q, and prints its id. change may return the state that the job had.
 func changeJob(ctx context.Context, app *cli.App, q recipe.Queue, id string, change func(context.Context, string) (string, error)) error {
 	ctx, cancel := app.Bounded(ctx)
 	defer cancel()
-	id, was, err := withJobID(ctx, id, change)
+	id, was, err := coord.WithJobID(ctx, id, change)
 	if err != nil {
 		return fmt.Errorf("job %s of %s: %w", cli.Printable(id), cli.Printable(q.Dir), err)
 	}

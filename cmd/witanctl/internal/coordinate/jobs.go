@@ -3,10 +3,8 @@ package coordinate
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -28,18 +26,6 @@ func jobJSON(job recipe.JobInfo) any {
 		shown.Bytes = []byte(job.Value)
 	}
 	return shown
-}
-
-// withJobID calls f with an id as it is typed, since a job can have any name. If there is no such job, it adds
-// the leading zeros. It returns the id that it has used last.
-func withJobID[T any](ctx context.Context, id string, f func(context.Context, string) (T, error)) (string, T, error) {
-	result, err := f(ctx, id)
-	missing := errors.Is(err, recipe.ErrNoJob) || errors.Is(err, recipe.ErrNotFailed)
-	if index, invalid := strconv.ParseUint(id, 10, 64); missing && invalid == nil && coord.ID(index) != id {
-		id = coord.ID(index)
-		result, err = f(ctx, id)
-	}
-	return id, result, err
 }
 
 func jobsCommand(app *cli.App) *cobra.Command {
@@ -79,7 +65,7 @@ func showJobCommand(app *cli.App) *cobra.Command {
 		Args:    nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				_, job, err := withJobID(ctx, args[1], newQueue(c, args[0]).Job)
+				_, job, err := coord.WithJobID(ctx, args[1], newQueue(c, args[0]).Job)
 				if err != nil {
 					return err
 				}
@@ -112,12 +98,7 @@ func cancelCommand(app *cli.App) *cobra.Command {
 				return err
 			}
 			q := newQueue(c, args[0])
-			for _, id := range args[1:] {
-				if err := changeJob(cmd.Context(), app, q, id, q.CancelWithState); err != nil {
-					return err
-				}
-			}
-			return nil
+			return eachJob(app, args[1:], func(id string) error { return changeJob(cmd.Context(), app, q, id, q.CancelWithState) })
 		},
 	}
 }

@@ -47,14 +47,18 @@ func pushLines(ctx context.Context, app *cli.App, q recipe.Queue, argument []str
 		defer close(lines.lines)
 		lines.err = sendLines(ctx, in, lines.lines)
 	}()
-	for {
+	for added := 0; ; {
 		batch, err := lines.next(ctx, min(cmp.Or(q.MaxDepth, recipe.MaxBatch), recipe.MaxBatch))
-		if batch == nil {
+		if batch != nil {
+			err = push(ctx, app, q, batch, delay, lines.countRest)
+		}
+		if err != nil && cli.ExitCode(err) == cli.ExitOK { // those with a code, as for a full queue, are complete
+			return fmt.Errorf("%w; jobs added before that: %d", err, added)
+		}
+		if err != nil || batch == nil {
 			return err
 		}
-		if err := push(ctx, app, q, batch, delay, lines.countRest); err != nil {
-			return err
-		}
+		added += len(batch)
 	}
 }
 

@@ -174,7 +174,7 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 	cmd.Flags().StringArrayVar(&also, "also", nil, "take from this queue if those before it are empty (may be repeated)")
 	cmd.Flags().Var(&count, "count", "claim up to this many jobs, at most 100")
 	h.bind(cmd, recipe.DefaultTTL)
-	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside after this many tries (default: never)")
+	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside as a dead letter after this many tries (default: never)")
 	cmd.Flags().Var(&retryDelay, "retry-delay", "after the command has failed, hand the job out again only after this time")
 	return cmd
 }
@@ -201,11 +201,22 @@ func (h *holder) work(ctx context.Context, job *recipe.Job, queue string, retryD
 			retryDelay = 0
 		}
 		h.release(ctx, failingJob{job, h.app, retryDelay})
-		return err
+		return mentionCancel(err)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), h.ttl.Duration)
 	defer cancel()
-	return lost(job.Ack(ctx))
+	return lostClaim(job.Ack(ctx))
+}
+
+// lostClaim is lost for the lease of a job.
+func lostClaim(err error) error { return mentionCancel(lost(err)) }
+
+// mentionCancel adds the other cause of a lost claim, which a worker cannot tell from an expiry.
+func mentionCancel(err error) error {
+	if errors.Is(err, recipe.ErrLost) {
+		return fmt.Errorf("%w; or the job was cancelled", err)
+	}
+	return err
 }
 
 // failingJob is the lease of a job whose command has failed.
@@ -238,13 +249,13 @@ func ackCommand(app *cli.App) *cobra.Command {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				q := newQueue(c, args[0])
 				if len(args) == 2 { // this also works with etcd
-					return lost(q.Ack(ctx, args[1]))
+					return lostClaim(q.Ack(ctx, args[1]))
 				}
 				gone, err := q.AckBatch(ctx, args[1:])
 				if len(gone) > 0 && err == nil {
 					err = fmt.Errorf("%w: %s", recipe.ErrLost, strings.Join(gone, " "))
 				}
-				return lost(err)
+				return lostClaim(err)
 			})
 		},
 	}
