@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // This file counts the instances of each service, including the services that have none left.
 //
-// In v2 a dead service leaves its directory, which an operator removes to retire it. In v3 it leaves nothing, and a
+// In v2 a dead service leaves its directory. In v3 it leaves nothing, and a
 // key written by a member would show in the ranges and watches of clients. A rule in Prometheus cannot notice the loss
 // either, since it may not learn the name. So each census takes over the services that have vanished since the last.
 // Keys without a lease are not missed, because somebody has deleted them on purpose.
@@ -24,7 +25,7 @@ const (
 	vanishedFor = 24 * time.Hour
 	maxVanished = 10_000
 
-	// retiredPrefix and a name make the v3 key by which an operator tells all members to forget a vanished service.
+	// retiredPrefix and a name make the v3 key that leaves out a service of either API while it has no instance.
 	retiredPrefix = v3Root + "_retired/"
 )
 
@@ -63,13 +64,12 @@ func (c census) next(ctx context.Context, p *Policy) (census, error) {
 			vanished[name] = tally{inV3: true, leasedAt: t.leasedAt}
 		}
 	}
-	err := vanished.dropRetired(ctx, p.source)
 	maps.Copy(q.census, vanished)
-	return q.census, err
+	return q.census, q.census.dropRetired(ctx, p.source)
 }
 
 func (c census) dropRetired(ctx context.Context, src Source) error {
-	if len(c) == 0 {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(c)), func(t tally) bool { return t.instances == 0 }) {
 		return nil
 	}
 	space, _, err := openV3(ctx, src, allOfV3)
@@ -79,7 +79,9 @@ func (c census) dropRetired(ctx context.Context, src Source) error {
 	r := &pb.RangeRequest{Serializable: true}
 	r.Key, r.RangeEnd = keyrange.Prefix(retiredPrefix).Request()
 	_, err = space.Walk(ctx, r, func(at v3kv.Cursor) bool {
-		delete(c, strings.TrimPrefix(at.Key(), retiredPrefix))
+		if name := strings.TrimPrefix(at.Key(), retiredPrefix); c[name].instances == 0 {
+			delete(c, name)
+		}
 		return true
 	})
 	return err

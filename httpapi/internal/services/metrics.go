@@ -85,7 +85,8 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	out <- prometheus.MustNewConstMetric(unnamedDesc, prometheus.GaugeValue, down, "down")
 }
 
-// update takes a census, and logs the services that have died since the last.
+// update takes a census, and logs the services that are down and were not in the last. So the log also names
+// those that died before the member started.
 func (m *Metrics) update() error {
 	ctx, cancel := context.WithTimeout(m.closing, censusTimeout)
 	defer cancel()
@@ -96,7 +97,10 @@ func (m *Metrics) update() error {
 	m.names = slices.SortedFunc(maps.Keys(next), func(a, b string) int {
 		return cmp.Or(cmp.Compare(next[a].instances, next[b].instances), cmp.Compare(a, b))
 	})
-	died := slices.DeleteFunc(slices.Clone(m.names), func(name string) bool { return next[name].instances > 0 || m.last[name].instances == 0 })
+	died := slices.DeleteFunc(slices.Clone(m.names), func(name string) bool {
+		last, known := m.last[name]
+		return next[name].instances > 0 || known && last.instances == 0
+	})
 	if len(died) > 0 {
 		m.log.Info().Int("count", len(died)).Strs("services", died[:min(len(died), maxLoggedNames)]).Msg("services have lost their last instance")
 	}

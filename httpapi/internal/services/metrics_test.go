@@ -60,6 +60,13 @@ func TestMetricsShowDeadServices(t *testing.T) {
 		f.put("/services/zoo/", "", 0)
 		expect("zoo=0", "down=1 up=0")
 
+		// A retired service may keep its settings, and counts while it has instances.
+		f.must(f.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/services/old/_config/port")}, 0))
+		f.put("/services/_retired/old", "yes", 0)
+		f.put("/services/db/a", "db1:1", 0)
+		expect("db=1 zoo=0", "down=1 up=1")
+		f.put("/services/db/a", "none", 0)
+
 		f.put("/services/\xff/", "", 0)
 		for i := range 510 {
 			f.put(fmt.Sprint("/services/s", i, "/a"), "a:1", 0)
