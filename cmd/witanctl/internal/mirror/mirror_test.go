@@ -169,7 +169,7 @@ func testOnce(p pair) {
 	}
 	p.run("mirror --verify -o json"+keys, 0, `"differences":[]`)
 	p.from.set("/once/00000000009000000000", "job", nil)
-	p.run("migrate"+keys, 0, "in-order keys will sort before")
+	p.run("migrate"+keys, 0, "Note: New in-order keys will sort before")
 }
 
 func testFollow(p pair) {

@@ -120,12 +120,20 @@ func (s *v2side) warnOfLimits(ctx context.Context, c *copier, source tree) error
 	if err != nil {
 		return err
 	}
-	for key := range source {
-		name := path.Base(key)
-		if number, err := strconv.ParseUint(name, 10, 64); err == nil && len(name) == inOrderDigits && number > index {
-			c.warnOncef("Warning: the destination is at index %d, so new in-order keys will sort before %q; "+
-				"see \"Indexes\" in docs/migrate.md.", index, s.absolute(key))
-		}
+	if ahead := inOrderAbove(source, index); ahead.n > 0 {
+		c.warnOncef("Warning: the destination is at index %d, so new in-order keys will sort before %q; "+
+			"see \"Indexes\" in docs/migrate.md.", index, s.absolute(ahead.first))
 	}
 	return nil
+}
+
+// inOrderAbove counts the in-order keys whose numbers are above index.
+func inOrderAbove(nodes tree, index uint64) (ahead tally) {
+	for key := range nodes {
+		name := path.Base(key)
+		if number, err := strconv.ParseUint(name, 10, 64); err == nil && len(name) == inOrderDigits && number > index {
+			ahead.add(key)
+		}
+	}
+	return ahead
 }

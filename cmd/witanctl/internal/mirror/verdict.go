@@ -132,6 +132,9 @@ func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) e
 		back = fmt.Sprintf(", and the %s goes back from %d to %d", c.unit(), result.index, index)
 	}
 	v.changef(kindRevisions, c.survey.copied, 0, "The copied keys have new %s and no history%s; restart the clients.", numbers, back)
+	if n := inOrderAbove(result.tree, index).n; n > 0 && !c.toV3 {
+		v.changef(kindRevisions, 2, n, "New in-order keys will sort before %s; see \"Indexes\" in docs/migrate.md before you switch.", cli.Count(n, "copied key"))
+	}
 	return err
 }
 
