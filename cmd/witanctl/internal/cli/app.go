@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return a.report(ctx, root, err)
 	}
 	a.rejectUnknownCommands(root)
+	a.warnOfRepeats(root)
 
 	parsed := false // errors before this point are mistakes in the command line
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -61,11 +63,14 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(normalizeArgs(root, args))
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
+		if cmd.Name() == "help" {
+			a.Hint(strings.TrimPrefix(serverHint(cmd), "; "))
+		}
 		return ExitOK
 	}
 	defer a.Hint(a.hintOfPassword(err))
 	if !parsed {
-		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), cmp.Or(serverHint(cmd), a.usageHint))
+		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), cmp.Or(serverHint(cmd), restoreHint(cmd, err), a.usageHint))
 	}
 	return a.report(ctx, cmd, err)
 }

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/internal/spelling"
 )
@@ -13,8 +15,8 @@ import (
 var readOnly = strings.Fields(`get ls watch tree find history diff dump list status doctor health cluster-health discover
 	version completion help member endpoint user role auth queue failed`)
 
-// synonyms maps what other tools call a command that only reads to its name here.
-var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "search": "find", "log": "history"}
+// synonyms maps what other tools call a command to its name here, or to its help if it writes.
+var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "search": "find", "log": "history", "undo": "rollback --help"}
 
 // suggest returns the subcommand that was probably meant, or "". It is the nearest one, and of
 // those one that only reads. Any other must be the only nearest, and differ by a single slip in a
@@ -54,8 +56,18 @@ func suggest(parent *cobra.Command, typed string) string {
 // serverHint returns the end of a message about a command that only witan has, or "".
 // The first operand is known even if a later flag could not be parsed.
 func serverHint(cmd *cobra.Command) string {
-	if word := cmd.Flags().Arg(0); !cmd.HasParent() && slices.Contains(spelling.ServerCommands, word) {
+	if word := cmd.Flags().Arg(0); (!cmd.HasParent() || cmd.Name() == "help") &&
+		slices.Contains(spelling.ServerCommands, word) && subcommand(cmd.Root(), word) == nil {
 		return "; the server program has 'witan " + word + "'"
+	}
+	return ""
+}
+
+// restoreHint returns the end of a message about a flag that only the server's restore has, or "".
+func restoreHint(cmd *cobra.Command, err error) string {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if ok && cmd.Name() == "restore" && slices.Contains(strings.Fields("from at before founding data-dir address index-bump"), unknown.GetSpecifiedName()) {
+		return "; the server program has 'witan restore', which makes a data directory, and 'witan replay', which makes a FILE from an archive"
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ import (
 type write struct {
 	client.SetOptions
 	app     *cli.App
-	ttl     int64 // seconds
+	ttl     cli.Seconds
 	inOrder bool
 }
 
@@ -84,7 +84,7 @@ func updatedirCommand(app *cli.App) *cobra.Command {
 }
 
 func (w *write) bind(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Int64Var(&w.ttl, "ttl", 0, "expire after this many `seconds`; 0 for never")
+	cmd.Flags().Var(&w.ttl, "ttl", "expire after this many `seconds`, or a time such as 2d; 0 for never")
 	cmd.PreRunE, cmd.RunE = requireKey, w.run
 	if !w.Dir {
 		cmd.Annotations = map[string]string{cli.TakesValue: ""}
@@ -106,7 +106,7 @@ func (w *write) run(cmd *cobra.Command, args []string) error {
 	defer cancel()
 
 	const maxTTL = int64(math.MaxInt64/time.Second) - 1 // no overflow; the server rejects it
-	w.TTL = time.Duration(min(max(w.ttl, 0), maxTTL)) * time.Second
+	w.TTL = time.Duration(min(max(int64(w.ttl), 0), maxTTL)) * time.Second
 	var r *client.Response
 	if w.inOrder {
 		r, err = c.CreateInOrder(ctx, args[0], value, w.TTL)
