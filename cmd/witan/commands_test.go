@@ -62,6 +62,14 @@ func TestCommandGrammar(t *testing.T) {
 		{"stauts", exitFailed, "witanctl status"},
 		{"--name a status", exitFailed, "witanctl status"},
 		{"--name a restore f", exitFailed, "comes before its flags"},
+		{"--endpoints X get /a", exitUsage, "witanctl get"},
+		{"snapshot save f", exitFailed, "witanctl snapshot save"},
+		{"recover --data-dir nowhere", exitFailed, "nowhere: cannot be used"},
+		{"help snapshot restore", exitOK, "usage: witan snapshot restore"},
+		{"health 127.0.0.1:1", exitUsage, "no further operand\nusage: witan health [--endpoints"},
+		{"export a b", exitUsage, "no further operand\n"},
+		{"restore /dev/null --at latest", exitFailed, "leave out --at"},
+		{"-v --print-config", exitOK, "witan version"},
 		{"frobnicate", exitFailed, "neither a command nor a flag"},
 	} {
 		var out strings.Builder

@@ -79,7 +79,7 @@ func (r *Reader) Open(ctx context.Context) error {
 	for _, f := range r.foundings {
 		if earlier, later := f.outOfOrder(); later != nil {
 			r.warnf("%s begins after %s ends, but lacks some of its changes. Either a clock was wrong, or the cluster was set back to older disks. "+
-				"After a set-back these are two histories: move the folders of the unwanted history out of the archive", later.Folder(), earlier.Folder())
+				"After a set-back these are two timelines: move the folders of the unwanted timeline out of the archive", later.Folder(), earlier.Folder())
 		}
 	}
 	return nil
@@ -106,13 +106,13 @@ func (r *Reader) chooseFounding(s Span) (founding, error) {
 		return f.extent().From.After(s.To) || f.extent().To.Before(s.From)
 	})
 	if len(found) == 0 && !s.From.Equal(Latest) {
-		return nil, fmt.Errorf("no history of the archive has that time. It has:%s", r.listFoundings(r.foundings))
+		return nil, fmt.Errorf("no timeline of the archive has that time. It has:%s", r.listFoundings(r.foundings))
 	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("the archive holds several histories. "+
-			"Each restore, recovery, start from older disks or start without data begins a history, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
+		return nil, fmt.Errorf("the archive holds several timelines. "+
+			"Each restore, recovery, start from older disks or start without data begins a timeline, so the newest may be empty. Add one of:%s", r.listFoundings(r.foundings))
 	}
-	r.warnf("the archive holds several histories, and only %s has files of that time:%s", found[0].id(), r.listFoundings(r.foundings))
+	r.warnf("the archive holds several timelines, and only %s has files of that time:%s", found[0].id(), r.listFoundings(r.foundings))
 	return found[0], nil
 }
 

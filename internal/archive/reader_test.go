@@ -174,9 +174,9 @@ func TestReaderChoosesFiles(t *testing.T) {
 		{"a f 1|B..,b e 1|    B.", "at latest", "FAILED …--founding c_f @4 to @12…--founding c_e @20 to @24…"},
 		{"a f 1|B..,b e 1|    B.", "at latest c_f", "a:4-12"},
 		{"a f 1|B..,b e 1|    B.", "at 22", "[…only c_e…] b:20-22"},
-		{"a f 1|B..,b e 1|    B.", "at 14", "FAILED no history of the archive has that time…@4 to @12…@20 to @24…"},
-		{"a f 1|B..,b e 1|    B.", "changes", "FAILED the archive holds several histories. Each…"},
-		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several histories…"},
+		{"a f 1|B..,b e 1|    B.", "at 14", "FAILED no timeline of the archive has that time…@4 to @12…@20 to @24…"},
+		{"a f 1|B..,b e 1|    B.", "changes", "FAILED the archive holds several timelines. Each…"},
+		{"a f 1|B..,b e 1|B..", "at 8", "FAILED …several timelines…"},
 		{"a f 1|Bx.,b e 1|B..", "at 8 f", "FAILED …damaged…"},
 		{"a f 1|B..", "at 8 d", `FAILED the archive has no founding "d"…`},
 
@@ -189,7 +189,7 @@ func TestReaderChoosesFiles(t *testing.T) {
 
 		// The later chain lies wholly below the earlier one: after a wrong clock, and after a set-back.
 		{"a f 1|>>>>>>>>B.,a f 2|  B.", "at latest", "[…a clock was wrong…] a:12-16"},
-		{"a f 2|>>>>>>>>B.,a f 1|  B.", "at latest", "FAILED …several histories…"},
+		{"a f 2|>>>>>>>>B.,a f 1|  B.", "at latest", "FAILED …several timelines…"},
 
 		// The cluster was set back to a snapshot of its disks, and has used the same indexes again.
 		{"a f 1|B.....,a f 2|>>>>>>>B.", "at latest", "FAILED …--founding c_f.01 @4 to @24…--founding c_f.02 @32 to @36…"},

@@ -170,7 +170,7 @@ func TestWrongFlags(t *testing.T) {
 }
 
 func TestHarmlessFlags(t *testing.T) {
-	for ttl, want := range map[string]time.Duration{"": defaultTTL, "0": defaultTTL, "7": 7 * time.Second, "1h": time.Hour} {
+	for ttl, want := range map[string]time.Duration{"": defaultTTL, "0": defaultTTL, "7": 7 * time.Second, "1h": time.Hour, "1d": 24 * time.Hour} {
 		c, err := Parse("simple,ttl=1m", ttl)
 		if idle := New(c).idle; err != nil || idle != want || !slices.Equal(c.Ignored, []string{"ttl"}) {
 			t.Errorf("%q: %v, ignoring %v: %v", ttl, idle, c.Ignored, err)

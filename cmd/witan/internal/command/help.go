@@ -16,7 +16,7 @@ func Help() Command {
 		Summary:     "describe a command",
 		Usage:       []string{"[COMMAND]"},
 		Text:        `Without COMMAND, it lists all commands and settings.`,
-		MaxOperands: 1,
+		MaxOperands: 2, // the help of snapshot covers "snapshot restore"
 		Define: NoFlags(func(_ context.Context, call *Call) error {
 			if len(call.Operands) == 0 {
 				call.WriteHelp()

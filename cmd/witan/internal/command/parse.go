@@ -44,10 +44,18 @@ func (c *Command) parse(call *Call, flags *flag.FlagSet, args []string) error {
 	case n < c.MinOperands:
 		return Usagef("an operand is missing")
 	case n > c.MaxOperands:
-		return Usagef("%q is not a flag; %s takes no further operand, and a value with a space needs quotes",
-			config.MaskPassword(call.Operands[c.MaxOperands]), c.Name)
+		extra, hint := call.Operands[c.MaxOperands], ""
+		if i := slices.Index(args, extra); followsFlag(args, i-1) || i > 0 && strings.Contains(args[i-1], "=") {
+			hint = ", and a value with a space needs quotes"
+		}
+		return Usagef("%q is not a flag; %s takes no further operand%s", config.MaskPassword(extra), c.Name, hint)
 	}
 	return nil
+}
+
+// followsFlag reports whether args[i] may be the value of the word before it.
+func followsFlag(args []string, i int) bool {
+	return i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.Contains(args[i-1], "=")
 }
 
 // split sorts the words into the command's own flags, call.ConfigArgs and call.Operands. They may come in any order,
@@ -95,6 +103,13 @@ func (c *Command) split(call *Call, flags *flag.FlagSet, args []string) (own []s
 
 // Explain improves an error of config.Parse for a word that seems to be meant as a command.
 func (p *Program) Explain(err error, args []string) error {
+	if _, malformed := errors.AsType[*config.UsageError](err); malformed { // as by a flag of witanctl
+		for i, word := range args {
+			if slices.Contains(spelling.ClientCommands, word) && !followsFlag(args, i) {
+				return fmt.Errorf("%w; the client program has witanctl %s", err, word)
+			}
+		}
+	}
 	stray, ok := errors.AsType[config.OperandError](err)
 	switch word := string(stray); {
 	case !ok:

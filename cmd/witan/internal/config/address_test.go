@@ -82,7 +82,7 @@ func TestVariablesOfAScript(t *testing.T) {
 		{"--cluster-key k", "WITAN_ADDRESS=http://a:2379", "without a scheme"},
 		{"--address http://a:2379", "", "without a scheme"},
 		{"", "WITAN_ADDRESS=a", "--address (WITAN_ADDRESS) serves https"},
-		{"", "WITAN_JOIN=b", "--join (WITAN_JOIN) needs --cluster-key"},
+		{"", "WITAN_JOIN=b", "--join (WITAN_JOIN) needs --cluster-key; if the variable is your script's own, unset it for witan"},
 	} {
 		c, warnings, err := Parse(strings.Fields(tt.args), strings.Fields(tt.env))
 		if got := fmt.Sprint(cmp.Or(err, c.Validate()), warnings); !strings.Contains(got, tt.want) {

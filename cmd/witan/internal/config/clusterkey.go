@@ -49,7 +49,11 @@ func (c *Config) clusterKeyErrors() (errs []error) {
 	if c.ClusterKey == "" {
 		failIf(c.Address != "" && !c.IsGateway() && !peer.IsSet() && hasHTTPS(c.ListenPeer),
 			"--address ("+c.source("address")+") serves https; set --cluster-key to the file that witan init has written")
-		failIf(len(c.Join) > 0 && !c.IsGateway(), "--join ("+c.source("join")+") needs --cluster-key")
+		needsKey := "--join (" + c.source("join") + ") needs --cluster-key"
+		if c.source("join") == "WITAN_JOIN" {
+			needsKey += "; if the variable is your script's own, unset it for witan"
+		}
+		failIf(len(c.Join) > 0 && !c.IsGateway(), needsKey)
 		failIf(len(c.TLSSAN) > 0, "--tls-san needs --cluster-key")
 		return errs
 	}

@@ -115,11 +115,11 @@ func readInterval(into *time.Duration) func(string) bool {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= int64(time.Millisecond) {
 			text += "ns"
 		}
-		d, err := time.ParseDuration(text)
-		if err != nil || d < 0 {
+		var d duration
+		if d.Set(text) != nil || d < 0 {
 			return false
 		}
-		*into = d
+		*into = time.Duration(d)
 		return true
 	}
 }

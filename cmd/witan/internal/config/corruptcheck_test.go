@@ -20,6 +20,8 @@ func TestCorruptCheck(t *testing.T) {
 		{"--experimental-corrupt-check-time=1h", "ETCD_CORRUPT_CHECK_TIME=1s", CorruptCheck{time.Hour, false}, 0},
 		{"", "WITAN_CORRUPT_CHECK_TIME=1h", CorruptCheck{time.Hour, false}, 0},
 		{"--config-file witan.yml", "", CorruptCheck{7 * time.Second, true}, 0},
+		{"--corrupt-check-time=1d", "", CorruptCheck{24 * time.Hour, false}, 0},
+		{"--corrupt-check-time=5", "", CorruptCheck{}, 1},
 		{"--corrupt-check-time=0 --experimental-compact-hash-check-enabled", "", CorruptCheck{time.Minute, false}, 0},
 		{"--corrupt-check-time=1h --compact-hash-check-time=5s", "", CorruptCheck{time.Hour, false}, 0},
 		{"--corrupt-check-time=1h --compact-hash-check-time=5s --feature-gates=A=true,CompactHashCheck=true", "", CorruptCheck{5 * time.Second, false}, 1},

@@ -300,7 +300,8 @@ func ignoredFlags() []ignoredGroup {
 		{"initial-election-", "a single member campaigns at once, and others wait for --election-timeout"},
 		{"wait-cluster-", "clients are told at once what a starting member waits for"},
 		{"cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts " +
-			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv", obsolete},
+			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot vv", obsolete},
+		{"v", obsolete + "; witan version prints the version"},
 		{"quota- watch- warning- memory- max- compact- distributed- enable- experimental-", ""},
 	}
 }

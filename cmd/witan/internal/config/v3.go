@@ -30,7 +30,11 @@ func (f *V3) parseRetention() error {
 	text := f.CompactionRetention
 	number, notNumber := strconv.ParseInt(text, 10, 64)
 	age, notTime := time.ParseDuration(text)
-	switch byRevision := f.CompactionMode == "revision"; {
+	byRevision := f.CompactionMode == "revision"
+	if !byRevision {
+		notTime = (*duration)(&age).Set(text)
+	}
+	switch {
 	case text == "":
 	case notNumber == nil && number == 0 || notTime == nil && age == 0:
 		f.Retention.All = true

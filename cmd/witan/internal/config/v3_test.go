@@ -25,6 +25,9 @@ func TestRetention(t *testing.T) {
 		{mode: "revision", text: "-1", bad: true},
 		{mode: "periodic", text: "-1h", bad: true},
 		{mode: "periodic", text: "9999999999", want: cluster.Retention{Age: 2562047 * time.Hour}},
+		{mode: "periodic", text: "2d", want: cluster.Retention{Age: 48 * time.Hour}},
+		{mode: "periodic", text: "1.5", bad: true},
+		{mode: "revision", text: "2d", bad: true},
 		{mode: "periodic", text: "often", bad: true},
 	} {
 		f := V3{CompactionMode: tc.mode, CompactionRetention: tc.text}

@@ -49,7 +49,7 @@ type archiveSource struct {
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
-	set.StringVar(&a.founding, "founding", "", "the history to take if witan verify lists several")
+	set.StringVar(&a.founding, "founding", "", "the timeline to take if witan verify lists several")
 	set.Func("identity", identityHelp, appendTo(&a.identityFiles))
 }
 
@@ -142,7 +142,7 @@ func (a *archiveSource) newerBackup(ctx context.Context, target archive.Target, 
 	case sameFounding:
 		return []string{"a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: " + shell.Quote(target.Path(name))}
 	case name != "" && a.founding == "":
-		return []string{"a backup of another history is newer than the archive; see what it holds with: witan verify " + shell.Quote(target.Path(name))}
+		return []string{"a backup of another timeline is newer than the archive; see what it holds with: witan verify " + shell.Quote(target.Path(name))}
 	}
 	return nil
 }

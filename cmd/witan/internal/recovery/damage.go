@@ -12,8 +12,8 @@ import (
 // for that would keep earlier releases from reading the file.
 const salvagedPrefix = "salvage by "
 
-const usersLostWarning = "users and roles may be missing or outdated, so auth may be DISABLED although it was enabled; " +
-	"let the cluster listen only on loopback until you have checked its users and enabled auth"
+const usersLostWarning = "users and roles may be missing or outdated, so check them. With a cluster key, the start enables auth, and you may have to reset root's password. " +
+	"Without a key, auth may be DISABLED although it was enabled: listen only on loopback until you have enabled it"
 
 // printDamage says what is wrong with a data directory, if anything.
 func printDamage(w io.Writer, indent string, d *offline.Damage) {

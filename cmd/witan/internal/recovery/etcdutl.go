@@ -66,7 +66,7 @@ func Etcdutl(ctx context.Context, name, version string, args []string, stdout, s
 	root.PersistentFlags().Duration("timeout", 0, "has no effect")
 	snapshot := &cobra.Command{Use: "snapshot", RunE: func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return fmt.Errorf("snapshot has the commands restore and status, not %q; etcdctl saves a snapshot", args[0])
+			return fmt.Errorf("snapshot has the commands restore and status, not %q; etcdctl saves a snapshot, and so does witanctl snapshot save", args[0])
 		}
 		return cmd.Help()
 	}}

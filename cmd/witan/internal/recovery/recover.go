@@ -36,9 +36,10 @@ says which to keep and what would be lost. Run --apply as root or as the member'
 func defineRecover(flags *flag.FlagSet) command.Run {
 	var dirs []string // not a Source, of which only the last --from counts
 	flags.Func("from", "another way to give a DIR; may be repeated", appendTo(&dirs))
+	flags.Func("data-dir", "the same as --from", appendTo(&dirs))
 	apply := flags.Bool("apply", false, "make the member of DIR the only member; this cannot be undone")
 	keep := flags.Bool("keep-uncommitted", false, "with --apply: also do the writes that are not known to be committed")
-	salvage := flags.Bool("salvage", false, "with --apply: take what can be read of a damaged DIR; if users are lost, auth may be disabled")
+	salvage := flags.Bool("salvage", false, "with --apply: take what can be read of a damaged DIR; without a cluster key, lost users may disable auth")
 	return func(ctx context.Context, call *command.Call) error {
 		switch dirs = append(dirs, call.Operands...); {
 		case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1:

@@ -34,6 +34,9 @@ func (r *restoration) open(ctx context.Context, cfg *offline.Config, report, std
 // openMoment replays the archive into a file on the disk of the data directory. The file has no name,
 // because that directory may be the only writable place, and must be empty for the restore.
 func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, report, stderr io.Writer) (io.ReadCloser, error) {
+	if info, err := os.Stat(r.from); err == nil && !info.IsDir() {
+		return nil, fmt.Errorf("%s is a file, and a backup holds one moment; leave out --at and --before, or name the directory of an archive", r.from)
+	}
 	several := len(cfg.InitialCluster) > 1
 	at, err := r.moment.parse(time.Now())
 	if err != nil {
