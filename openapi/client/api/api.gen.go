@@ -795,15 +795,15 @@ type GroupStats struct {
 		Voters *[]string `json:"voters,omitempty"`
 	} `json:"meta"`
 
-	// Origin Where the cluster's history begins. A higher index or revision means newer data only within one `founding`.
+	// Origin Where the cluster's history begins. A higher index or revision means newer data only within one timeline.
 	Origin *struct {
 		// FirstIndex The index at which a restored or recovered cluster began.
 		FirstIndex *int64 `json:"firstIndex,omitempty"`
 
-		// Founding A random id that changes with every bootstrap, restore and recovery.
+		// Founding The random id of the timeline, which changes with every bootstrap, restore and recovery.
 		Founding *string `json:"founding,omitempty"`
 
-		// Parent The founding that the cluster was recovered from.
+		// Parent The timeline that the cluster was recovered from.
 		Parent *string `json:"parent,omitempty"`
 	} `json:"origin,omitempty"`
 

@@ -454,7 +454,7 @@ type Job struct {
 	Due *time.Time `json:"due,omitempty"`
 	ID  string     `json:"id"`
 
-	// Reason The `fail` with which a worker has set the job aside.
+	// Reason The `fail` with which a worker has made the job a dead letter.
 	Reason *string `json:"reason,omitempty"`
 
 	// State `ready`, `claimed`, `delayed` or `failed`.
@@ -1173,7 +1173,7 @@ type ClaimJobsParams struct {
 	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
-	// MaxTries A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
+	// MaxTries A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
 	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
@@ -1244,7 +1244,7 @@ type ClaimJobParams struct {
 	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
-	// MaxTries A job that is not done after this many claims is set aside as failed. By default it is tried for ever.
+	// MaxTries A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
 	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
@@ -1264,10 +1264,10 @@ type ClaimJobParams struct {
 type FinishJobParams struct {
 	_ [0]func()
 
-	// Retry The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it is set aside as failed.
+	// Retry The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it becomes a dead letter.
 	Retry *string `form:"retry,omitempty" json:"retry,omitempty"`
 
-	// Fail Set the job aside as failed at once, for this reason of up to 1,024 bytes.
+	// Fail Make the job a dead letter at once, for this reason of up to 1,024 bytes.
 	Fail *string `form:"fail,omitempty" json:"fail,omitempty"`
 
 	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
@@ -2619,7 +2619,7 @@ func (c *Client) ClaimJob(ctx context.Context, name string, params *ClaimJobPara
 	return c.Client.Do(req)
 }
 
-// FinishJob Finish a job, give it back, or set it aside
+// FinishJob Finish a job, give it back, or make it a dead letter
 //
 // Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
 //
@@ -13915,7 +13915,7 @@ func (c *ClientWithResponses) ClaimJobWithResponse(ctx context.Context, name str
 	return ParseClaimJobResponse(rsp)
 }
 
-// FinishJobWithResponse Finish a job, give it back, or set it aside
+// FinishJobWithResponse Finish a job, give it back, or make it a dead letter
 //
 // Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
 //

@@ -380,6 +380,9 @@ type GetFlatKeysParams struct {
 	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
+	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
 	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 
@@ -464,6 +467,9 @@ type GetFlatKeyParams struct {
 	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
+	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
 	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
@@ -535,6 +541,9 @@ type HeadFlatKeyParams struct {
 
 	// Heartbeat The time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
+
+	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
@@ -1139,6 +1148,18 @@ func NewGetFlatKeysRequest(server string, params *GetFlatKeysParams) (*http.Requ
 
 		}
 
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Key != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -1517,6 +1538,18 @@ func NewGetFlatKeyRequest(server string, key string, params *GetFlatKeyParams) (
 
 		}
 
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -1798,6 +1831,18 @@ func NewHeadFlatKeyRequest(server string, key string, params *HeadFlatKeyParams)
 		if params.Heartbeat != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "heartbeat", *params.Heartbeat, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
