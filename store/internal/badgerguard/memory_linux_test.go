@@ -31,18 +31,23 @@ func TestPagesAreReleased(t *testing.T) {
 	for n := range values {
 		d.set(numbered(n), large("v"))
 	}
-	must(t, d.VerifyValues())
-	before := residentKB(t, d.dir)
-	for range releaseEvery - 1 {
-		must(t, d.Poll())
+	const all = values * 60 // kB
+	expect := func(when string, polls int, released bool) {
+		t.Helper()
+		must(t, d.VerifyValues())
+		for range polls {
+			d.poll.faults = 0 // as in a busy process
+			must(t, d.Poll())
+		}
+		if kb := residentKB(t, d.dir); kb < all/2 != released {
+			t.Errorf("%s, %d kB of %d are resident", when, kb, all)
+		}
 	}
-	if kept := residentKB(t, d.dir); kept < before/2 {
-		t.Errorf("only %d kB of %d were kept for the next reads", kept, before)
-	}
-	must(t, d.Poll())
-	if after := residentKB(t, d.dir); after > before/3 || before == 0 {
-		t.Errorf("%d kB of %d are still resident", after, before)
-	}
+	expect("after a fill", 1, true)
+	expect("between two releases", releaseEvery-2, false)
+	expect("at the next release", 1, true)
+	d.resting.Store(true)
+	expect("with few writes", recordEvery, true)
 	must(t, d.VerifyValues())
 }
 

@@ -22,6 +22,9 @@ const (
 	scrubEvery   = 200 // one table and scrubValueBytes are verified
 )
 
+// releaseLogs is the number of new value logs after which pages are released before releaseEvery.
+const releaseLogs = 4
+
 // scrubValueBytes is how much of the entries one step of the scrub reads in order to verify their values.
 const scrubValueBytes = 4 << 20
 
@@ -36,6 +39,7 @@ type pollState struct {
 	unverified   []byte // key at which VerifyValues has stopped, or nil
 	faults       uint64 // of the process, when pages were last released
 	activeLog    uint32 // the active value log, when readahead was last restored
+	releasedLog  uint32 // the active value log, when pages were last released
 }
 
 // Poll does the periodic checks: it records new tables in the high-water mark, and every 20
@@ -60,7 +64,10 @@ func (d *DB) Poll() (err error) {
 		return nil
 	}
 	d.restoreReadaheadLocked()
-	if p.calls%releaseEvery == 0 || due && p.unverified != nil { // verifying reads all logs
+	// Overwrites touch the same pages again and again, and so keep them. A fill, a backup and a verification touch
+	// each page once, and would make the whole store resident.
+	if p.calls%releaseEvery == 0 || p.activeLog >= p.releasedLog+releaseLogs || due && (d.resting.Load() || p.unverified != nil) {
+		p.releasedLog = p.activeLog
 		d.releasePagesLocked()
 	}
 	if p.unverified != nil {
