@@ -44,7 +44,7 @@ func ParseRegistration(id, body string) (value string, renewal Change, err error
 	if err != nil {
 		return "", Change{}, err
 	}
-	switch text := trimValue(body); {
+	switch text := TrimValue(body); {
 	case !utf8.ValidString(text):
 		err = errNotUTF8
 	case strings.HasPrefix(text, "{"):
@@ -101,7 +101,7 @@ func ParsePatch(body string) (Change, error) {
 		return Change{}, ErrTooLong
 	case !utf8.ValidString(body):
 		return Change{}, errNotUTF8
-	case json.Unmarshal([]byte(trimValue(body)), &patch.fields) != nil || patch.fields == nil:
+	case json.Unmarshal([]byte(TrimValue(body)), &patch.fields) != nil || patch.fields == nil:
 		return Change{}, errors.New(`the body must be a JSON object with the fields to change, such as {"weight":0}`)
 	}
 	in, err := patch.applyTo(Instance{})

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// parseEndpoint is Parse, but also understands the JSON of etcd's package naming/endpoints, such as
+// ParseEndpoint is Parse, but also understands the JSON of etcd's package naming/endpoints, such as
 // {"Op":0,"Addr":"10.0.0.5:8080","Metadata":null}. Like that package, it ignores Op and unknown fields.
-func parseEndpoint(id, value string) (Instance, error) {
+func ParseEndpoint(id, value string) (Instance, error) {
 	var fields map[string]json.RawMessage
 	if len(value) > MaxValueBytes || !strings.Contains(value, `"Addr"`) || json.Unmarshal([]byte(value), &fields) != nil || fields["Addr"] == nil {
 		return Parse(id, value)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestParseV3(t *testing.T) {
+func TestParseEndpoint(t *testing.T) {
 	for value, want := range map[string]string{
 		`{"Op":0,"Addr":"h:1","Metadata":null}`:                     "h 1 1 [] map[]",
 		`{"Op":1,"Addr":"h:1","Later":true}`:                        "h 1 1 [] map[]",
@@ -19,7 +19,7 @@ func TestParseV3(t *testing.T) {
 		`{"Addr":"","Metadata":1}`:                                  `"Addr" must be a string that is not empty`,
 		`{"Addr":5}`:                                                `"Addr" must be a string that is not empty`,
 	} {
-		in, err := ParseV3("id", value, true)
+		in, err := ParseEndpoint("id", value)
 		got := fmt.Sprintf("%s %d %d %v %v", in.Host, in.Port, in.Weight, in.Tags, in.Meta)
 		if err != nil {
 			got = err.Error()

@@ -6,6 +6,7 @@
 package service
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,6 +110,13 @@ func (l Listing) HidesV3() bool {
 func (s Skipped) IsOpen() bool {
 	return s.Reason == OpenV2 || s.Reason == OpenV3 || s.Reason == OpenToGuests
 }
+
+// ErrSetting is why a v3 key is no instance. It quotes nothing of the value, which may be a secret.
+var ErrSetting = errors.New("it has no lease, and its value is not plainly an address; if it is an instance, attach a lease or write HOST:PORT")
+
+// ErrDoubtful is like ErrSetting, for a key that may well be meant as an instance.
+var ErrDoubtful = errors.New("it has no lease, and may be a host name or a setting; if it is an instance, attach a lease or write HOST:PORT; " +
+	"if it is a setting, move it below /services/NAME/_config/")
 
 // IsSetting reports whether the key is taken for a setting, which is usually no mistake.
 func (s Skipped) IsSetting() bool { return s.Reason == ErrSetting.Error() }

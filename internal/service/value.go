@@ -34,7 +34,7 @@ func Parse(id, value string) (Instance, error) {
 		return Instance{}, ErrTooLong
 	}
 	in := Instance{ID: id, Weight: DefaultWeight}
-	if value = trimValue(value); !strings.HasPrefix(value, "{") {
+	if value = TrimValue(value); !strings.HasPrefix(value, "{") {
 		if strings.Contains(value, "\n{") { // as a comment above it makes; it would pass for an address
 			return Instance{}, errors.New("the value has other text before its JSON")
 		}
@@ -46,7 +46,8 @@ func Parse(id, value string) (Instance, error) {
 	return in, nil
 }
 
-func trimValue(value string) string { return strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")) }
+// TrimValue removes the byte order mark and the space that editors and echo add.
+func TrimValue(value string) string { return strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")) }
 
 // complete sets the fields that a value has left out, and those that follow from the address.
 func (in *Instance) complete() {

@@ -29,7 +29,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "usage sampling cmd/witanctl/... openapi/client/... apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "v3instance usage sampling cmd/witanctl/... openapi/client/... apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
 
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
@@ -38,7 +38,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/uses", "coord v2api access queryvalue rawvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
 	{"httpapi/internal/services", "largerev coord v2api access queryvalue reply route clientconn budget httpserver observe " +
-		"cluster auth store watch apierror internal/service keyrange v3auth v3kv wakeup", "it only reads keys, and writes those of instances"},
+		"cluster auth store watch apierror internal/service v3instance keyrange v3auth v3kv wakeup", "it only reads keys, and writes those of instances"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/relay", "memqueue reply route clientconn budget httpserver apierror", "it passes requests on, and serves none"},
 	{"httpapi/internal/grpcserver", "largerev memqueue relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
@@ -135,6 +135,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/largerev", "", "it only declares how a large revision is read"},
 	{"internal/v3auth", "keyrange strictjson", "it is a deterministic table"},
 	{"internal/servicelist", "internal/service", "it only fetches lists"},
+	{"internal/service/v3instance", "internal/service", "it only judges a value"},
 	{"internal/service", "", "it is only a format"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/storefiles", "durable", "it opens no database"},

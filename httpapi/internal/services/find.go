@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/v3instance"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
@@ -83,7 +84,7 @@ func (k v3Key) check() error {
 	if !shown || id == "" || service.CheckName(name) != nil || isV3Dir(k.key, k.value) {
 		return errNoInstanceKey
 	}
-	_, err := service.ParseV3(id, string(k.value), k.leased)
+	_, err := v3instance.Parse(id, string(k.value), k.leased)
 	return err
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/v3instance"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -112,7 +113,7 @@ func (c *collector) addV3Key(at v3kv.Cursor, name, id string) error {
 		return c.skip(key, errNoInstanceKey.Error())
 	}
 	text, leased := string(value), at.KeyValue().Lease != 0
-	in, err := service.ParseV3(id, text, leased)
+	in, err := v3instance.Parse(id, text, leased)
 	if !isDir && (errors.Is(err, service.ErrSetting) || errors.Is(err, service.ErrDoubtful)) { // settings alone make no service
 		return c.skip(key, err.Error())
 	}

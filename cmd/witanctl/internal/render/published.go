@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/v3instance"
 	"github.com/witan-kv/witan/internal/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -90,7 +91,7 @@ func (s *snapshot) published(ctx context.Context, dir string, own []service.Inst
 	if ok && s.registry.app.V3() {
 		own = slices.DeleteFunc(own, func(in service.Instance) bool {
 			key := dir + "/" + in.ID
-			_, err := service.ParseV3(in.ID, s.values[key], s.leased[key])
+			_, err := v3instance.Parse(in.ID, s.values[key], s.leased[key])
 			return err != nil
 		})
 	}

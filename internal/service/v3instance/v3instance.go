@@ -1,29 +1,24 @@
-package service
+// Package v3instance tells v3's instances from the settings and secrets that programs for etcd also keep below /services/.
+// DNS has no passwords, so a doubtful value is left out.
+//
+// A host name without a port is the hard case: "1 = pg1.example.edu" is an instance, and "smtp = mx.example.edu" is
+// a setting that must get none of the service's traffic. Releases have served both and neither, so only the ID can
+// keep the programs of all releases working. Where the ID does not tell, the operator gets a warning.
+//
+// It is apart from package service, so that the Go client does not depend on the list of public suffixes.
+package v3instance
 
 import (
 	"encoding/json"
-	"errors"
 	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/publicsuffix"
+
+	"github.com/witan-kv/witan/internal/service"
 )
-
-// This file tells v3's instances from the settings and secrets that programs for etcd also keep below /services/.
-// DNS has no passwords, so a doubtful value is left out.
-//
-// A host name without a port is the hard case: "1 = pg1.example.edu" is an instance, and "smtp = mx.example.edu" is
-// a setting that must get none of the service's traffic. Releases have served both and neither, so only the ID can
-// keep the programs of all releases working. Where the ID does not tell, the operator gets a warning.
-
-// ErrSetting is why a v3 key is no instance. It quotes nothing of the value, which may be a secret.
-var ErrSetting = errors.New("it has no lease, and its value is not plainly an address; if it is an instance, attach a lease or write HOST:PORT")
-
-// ErrDoubtful is like ErrSetting, for a key that may well be meant as an instance.
-var ErrDoubtful = errors.New("it has no lease, and may be a host name or a setting; if it is an instance, attach a lease or write HOST:PORT; " +
-	"if it is a setting, move it below /services/NAME/_config/")
 
 // privateDomains end the names of many private networks, and are on no public list.
 var privateDomains = []string{"corp", "home", "intra", "intranet", "localdomain", "private"}
@@ -31,10 +26,10 @@ var privateDomains = []string{"corp", "home", "intra", "intranet", "localdomain"
 // topLevelDomains end the names that pass for a host under any ID. To accept any ending would let in app.log and john.doe.
 var topLevelDomains = []string{"com", "net", "org", "io", "internal", "local", "localhost", "lan", "svc", "consul", "example", "test"}
 
-// ParseV3 is Parse for a key of v3, whose value may also be an endpoint of etcd. Without a lease, the value must
+// Parse is service.Parse for a key of v3, whose value may also be an endpoint of etcd. Without a lease, the value must
 // plainly be an address or an instance's JSON.
-func ParseV3(id, value string, leased bool) (Instance, error) {
-	in, err := parseEndpoint(id, value)
+func Parse(id, value string, leased bool) (service.Instance, error) {
+	in, err := service.ParseEndpoint(id, value)
 	switch {
 	case leased:
 		return in, err
@@ -42,22 +37,22 @@ func ParseV3(id, value string, leased bool) (Instance, error) {
 		if err != nil || isSocket(in.Address) || in.Host != "" && !mayHoldSecret(in.Address) {
 			return in, err
 		}
-	case err != nil || strings.HasPrefix(trimValue(value), "{"):
-	case in.hasPlainAddress():
+	case err != nil || strings.HasPrefix(service.TrimValue(value), "{"):
+	case hasPlainAddress(in):
 		return in, nil
-	case in.Address != in.Host || in.HostKind() != NameHost || strings.Contains(id, "/"):
+	case in.Address != in.Host || in.HostKind() != service.NameHost || strings.Contains(id, "/"):
 	case isOtherDomain(in.Host) && (id == in.Host || isSerial(id)):
 		return in, nil
 	case isOtherDomain(in.Host) || strings.Trim(id, decimalDigits) == "":
-		return Instance{}, ErrDoubtful
+		return service.Instance{}, service.ErrDoubtful
 	}
-	return Instance{}, ErrSetting
+	return service.Instance{}, service.ErrSetting
 }
 
 // isInstanceJSON reports whether value is an object with some fields of an instance or an endpoint, and no others.
 func isInstanceJSON(value string) bool {
 	var fields map[string]json.RawMessage
-	if len(value) > MaxValueBytes || json.Unmarshal([]byte(trimValue(value)), &fields) != nil {
+	if len(value) > service.MaxValueBytes || json.Unmarshal([]byte(service.TrimValue(value)), &fields) != nil {
 		return false
 	}
 	for name := range fields {
@@ -69,7 +64,7 @@ func isInstanceJSON(value string) bool {
 }
 
 // hasPlainAddress reports whether the address can hardly be anything else.
-func (in Instance) hasPlainAddress() bool {
+func hasPlainAddress(in service.Instance) bool {
 	switch ip, err := netip.ParseAddr(in.Host); {
 	case in.Host == "":
 		return isSocket(in.Address)

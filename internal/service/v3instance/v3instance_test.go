@@ -1,15 +1,17 @@
-package service
+package v3instance
 
 import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/service"
 )
 
 func TestV3KeyWithoutALease(t *testing.T) {
 	expect := func(id, value string, want error) {
 		t.Helper()
-		if _, err := ParseV3(id, value, false); !errors.Is(err, want) {
+		if _, err := Parse(id, value, false); !errors.Is(err, want) {
 			t.Errorf("%s = %s: got %v, want %v", id, value, err, want)
 		}
 	}
@@ -23,7 +25,7 @@ func TestV3KeyWithoutALease(t *testing.T) {
 		https://a.example/#token=t http://db/app;password=x
 		{} [1] {broken {"password":"x"} {"host":"db","port":5432} {"Addr":"db:6379","Password":"x"}
 		{"address":"a@example.com"} {"address":"redis://:pw@db:6379"}`) {
-		expect("a", value, ErrSetting)
+		expect("a", value, service.ErrSetting)
 	}
 	expect("10.0.0.5:80", "", nil)
 	for host := range strings.FieldsSeq("pg1.example.edu pg2.acme.cloud db.corp nas.home.arpa.") {
@@ -31,17 +33,17 @@ func TestV3KeyWithoutALease(t *testing.T) {
 		expect("pg1", host, nil)
 		expect("a", host, nil)
 		expect(host, "", nil)
-		expect("smtp_host", host, ErrDoubtful)
-		expect("config/1", host, ErrSetting)
+		expect("smtp_host", host, service.ErrDoubtful)
+		expect("config/1", host, service.ErrSetting)
 	}
-	expect("1", "web1", ErrDoubtful)
-	expect("file1", "data.zip", ErrSetting)
-	expect("http2", "true", ErrSetting)
-	expect("enabled", "", ErrSetting)
+	expect("1", "web1", service.ErrDoubtful)
+	expect("file1", "data.zip", service.ErrSetting)
+	expect("http2", "true", service.ErrSetting)
+	expect("enabled", "", service.ErrSetting)
 	expect("eu/a", "web1:80", nil)
-	expect("config/smtp_host", "smtp.example.com", ErrSetting)
-	expect("certificate", strings.Repeat("x", MaxValueBytes+1), ErrSetting)
-	if _, err := ParseV3("a", `{"address":"a:1","weight":256}`, false); err == nil || errors.Is(err, ErrSetting) {
+	expect("config/smtp_host", "smtp.example.com", service.ErrSetting)
+	expect("certificate", strings.Repeat("x", service.MaxValueBytes+1), service.ErrSetting)
+	if _, err := Parse("a", `{"address":"a:1","weight":256}`, false); err == nil || errors.Is(err, service.ErrSetting) {
 		t.Errorf("a mistake in an instance: %v", err)
 	}
 }
