@@ -43,7 +43,7 @@ func TestE2ESnapshotWaitsForRoom(t *testing.T) {
 // only without its old store.
 func TestE2EOutdatedStoreGivesWay(t *testing.T) {
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), smallDisk(t)}
-	flags := []string{"--snapshot-count", "20", "--event-history", "10"}
+	flags := []string{"--snapshot-count", "20", "--event-history", "10", "--keep-versions", "0"} // or old values fill the snapshot
 	members := startMembers(t, settings, dirs, flags...)
 	for i := range 500 {
 		putWhenAccepted(t, members[2], fmt.Sprint("/k", i), incompressible())
