@@ -82,5 +82,5 @@ retry 'witanctl set /shop/db/host db3'
 loops_printed db1 db2 db1 db3
 await_log cached 'uses db3:5432'
 for loop in curl python node; do
-  assert "$loop has paused after each error" "[ \$(grep -vc '^{' $loop.log) -le $SECONDS ]"
+  assert "$loop has paused after each error" "[ \$(grep -c '^[^{]' $loop.log) -le $SECONDS ]"
 done
