@@ -52,9 +52,10 @@ func TestRequestsOfSuccessfulCommands(t *testing.T) {
 	}{
 		{"put /d/k 3", 1}, {"set /d/k 2", 1}, {"get /d/k", 1}, {"v3 get /d/k", 1}, {"update /d/k 4", 1}, {"mk /d/new 1", 1},
 		{"mkdir /e", 1}, {"updatedir /e --ttl 9000", 1}, {"rmdir /e", 1}, {"setdir /e", 1},
-		{"ls /d", 1}, {"tree /d", 1}, {"dump /d", 1}, {"find k /d", 1}, {"history /d/k", 1}, {"cp /d/k /d/c", 3}, {"mv /d/c /d/m", 3},
+		{"ls /d", 1}, {"tree /d", 1}, {"dump /d", 1}, {"find k /d", 1}, {"cp /d/k /d/c", 3}, {"mv /d/c /d/m", 3},
 		{"env /d", 1}, {"v3 env /d", 2}, {"template k.tmpl --prefix /d", 1}, {"watch /d/new --after-index 1", 1},
 		{"queue push q job", 1}, {"member list", 2}, {"rm /d/k", 1}, {"del /d/k", 1},
+		{"history /d/k", 2}, // the second asks how far back it is complete
 	} {
 		cmd := exec.CommandContext(t.Context(), witantest.Binary(t, "witanctl"), strings.Fields(tt.line)...)
 		cmd.Dir, cmd.Env = dir, append(testEnv(counter.URL), "WITANCTL_NO_SYNC=true", "PATH="+os.Getenv("PATH"))
