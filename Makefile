@@ -114,8 +114,9 @@ compile:
 	$(QUICK) $(LEAN) go list -export $(PKG) >/dev/null
 
 # The race detector needs cgo. With that Pebble compiles zstd, which it never uses here, so C is not optimised.
-RACE_GO := $(LEAN) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0 go
-RACE    := -race '-gcflags=all=-dwarf=false -c=1'
+RACE_ENV := $(LEAN) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0
+RACE_GO  := $(RACE_ENV) scripts/race.sh go
+RACE     := -race '-gcflags=all=-dwarf=false -c=1'
 
 # Without -short these packages mostly repeat their work on more data, which takes four times as long under the
 # race detector. So make race-short runs their short form with it, and make test-large their whole form without.
@@ -136,7 +137,7 @@ race-short: ## run the short tests of the store with the race detector
 
 .PHONY: compile-race
 compile-race:
-	$(RACE_GO) list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
+	$(RACE_ENV) go list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
 
 .PHONY: test-large
 test-large: bin/test/etcd-3.7 ## run all tests of the store and of the programs under scripts, which open each release's samples
@@ -211,8 +212,8 @@ lint: $(LINT) ## run golangci-lint
 	$(QUICK) $(LEAN) $(LINT) run
 
 .PHONY: shellcheck
-shellcheck: ## check the shell scripts of the examples, make install and make tags
-	shellcheck scripts/examples/*.sh scripts/install.sh scripts/tags.sh
+shellcheck: ## check the shell scripts of the examples, make install, make race and make tags
+	shellcheck scripts/examples/*.sh scripts/install.sh scripts/race.sh scripts/tags.sh
 
 .PHONY: actionlint
 actionlint: bin/tools/actionlint ## check the workflows in .github
