@@ -3,7 +3,6 @@
 #
 # In Go 1.26 all timers of a synctest bubble share one context of the detector, although several threads can fire
 # them at once. On rare occasions the detector ends such a test binary without a verdict (https://go.dev/issue/78156).
-# The second run takes the packages that have passed from Go's cache.
 set -uo pipefail
 log=$(mktemp) || exit
 trap 'rm "$log"' EXIT
