@@ -87,6 +87,27 @@ func TestCutOffMemberTellsItsV3Waiters(t *testing.T) {
 	})
 }
 
+// Retry-After makes a gateway repeat a request, and a repeated wait without a revision skips changes.
+func TestOnlyAV3WaitWithARevisionMayBeRepeated(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		address := apitest.ServeMember(t, c, 0, httpapi.Config{})
+		for query, want := range map[string]string{"": "", "&revision=100": "1"} {
+			poll.Until(t, "the member has a leader", func() bool {
+				resp, _ := apitest.Request(t, address, "PUT", "/v3/keys/other", "value=v")
+				return resp.StatusCode < http.StatusMultipleChoices
+			})
+			simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+			h, _ := apitest.Expect(t, address, "GET /v3/keys/k?wait=true"+query, "", 503, "no leader", "Grpc-Metadata-hasleader: true")
+			if got := h.Get("Retry-After"); got != want {
+				t.Errorf("%q: Retry-After is %q, want %q", query, got, want)
+			}
+			simtest.Of(t).Heal()
+		}
+	})
+}
+
 // yielder holds up the hub that wakes it, while other goroutines run.
 type yielder struct{}
 

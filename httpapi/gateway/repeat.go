@@ -47,7 +47,8 @@ func waitsFromNow(r *http.Request) bool {
 	case httpserver.AcceptsEventStream(r):
 		return false
 	case rt.Pattern == route.Keys:
-		return query("maxStale") != "" && !httpserver.BoolParameter(r, "stream") && strings.Trim(query("waitIndex"), "0") == ""
+		plain := query("maxStale") == "" && query("timeout") == ""
+		return !plain && !httpserver.BoolParameter(r, "stream") && strings.Trim(query("waitIndex"), "0") == ""
 	case rt.Label == route.Topics:
 		return query("after") == "now"
 	case rt.Label == route.Elections:

@@ -65,7 +65,7 @@ func (q *request) wait() error {
 		return t.endEventStream(err)
 	case t.begun:
 		panic(http.ErrAbortHandler) // so that the client cannot take some events for all
-	case q.maxStale > 0 && q.revision == 0 && t.watcher != nil:
+	case q.revision == 0 && t.watcher != nil:
 		e := ErrorOf(err)
 		e.RetryAfter = 0 // or a gateway would begin the wait anew, and skip the changes in between
 		e.Write(q.w)
