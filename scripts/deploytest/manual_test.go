@@ -111,7 +111,6 @@ func (s *site) comeFromEtcd(t *testing.T) {
 	s.follow(t, "migrate.md", "v3 by snapshot")
 	wantText(t, first.shell(t, "ETCDCTL_USER=client:typed-password etcdctl get origin"), "origin\netcd")
 	s.follow(t, "migrate.md", "Indexes")
-	first.shell(t, `witan health --wait 10m --endpoints "$WITANCTL_ENDPOINTS"`)
 	live := strings.ReplaceAll(section(t, "migrate.md", "From a running etcd"), "--follow", "--follow --until-quiet 100ms")
 	wantText(t, s.do(t, instructions(live)...), "Safe to switch")
 	s.login = trust(t, first.root+"/root", "")
