@@ -68,7 +68,7 @@ func (c *copier) flushOrigin(ctx context.Context) {
 // event is still on its way, may have outdated it.
 func (c *copier) stopped(ctx context.Context) error {
 	recheck := c.safe || c.app.APIChosen && c.reported != nil && c.state.Index > 0
-	if !c.safe {
+	if recheck && !c.safe {
 		c.reported = nil // namedAPIDone needs a fresh verdict
 	}
 	if recheck {
@@ -83,7 +83,11 @@ func (c *copier) stopped(ctx context.Context) error {
 	case c.state.Index == 0:
 		return cli.Failf(cli.ExitInterrupted, "stopped before the copy was complete; run it again")
 	case c.migrate && !c.safe && !c.namedAPIDone():
-		return cli.Failf(cli.ExitInterrupted, "stopped at source %s %d, before the switch was safe; run it again", c.unit(), c.state.Index)
+		advice := "run it again"
+		if c.hasLosses() {
+			advice += " once the destination has what is named above, or with --accept " + c.reported.lostKinds()
+		}
+		return cli.Failf(cli.ExitInterrupted, "stopped at source %s %d, before the switch was safe; %s", c.unit(), c.state.Index, advice)
 	}
 	return c.report("stopped", "Stopped at source %s %d.", c.unit(), c.state.Index)
 }

@@ -25,6 +25,11 @@ func TestVerdict(t *testing.T) {
 	if code := stop(); code != cli.ExitInterrupted {
 		t.Errorf("exit code %d after a write to the other API", code)
 	}
+	out, stop = p.start("migrate --follow")
+	out.await(t, "Lost: ")
+	if code := stop(); code != cli.ExitInterrupted || !strings.Contains(out.String(), "--accept other-api") {
+		t.Errorf("exit code %d after a loss, which another run alone does not mend:\n%s", code, out)
+	}
 	p.source.txn(clientv3.OpDelete("late"))
 
 	// The destination's changes make no event at the source.
