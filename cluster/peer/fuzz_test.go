@@ -11,6 +11,18 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
+// resettingListener accepts connections that close with a reset. An orderly close keeps a port in TIME_WAIT for a
+// minute, in which the fuzzer would use up all ports.
+type resettingListener struct{ net.Listener }
+
+func (l resettingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err == nil {
+		_ = conn.(*net.TCPConn).SetLinger(0)
+	}
+	return conn, err
+}
+
 // FuzzConnection sends arbitrary bytes to a member: before the handshake, after it, and inside
 // valid frames. The member must keep running, and pass only valid messages to raft.
 func FuzzConnection(f *testing.F) {
@@ -23,7 +35,9 @@ func FuzzConnection(f *testing.F) {
 	f.Add(byte(2), pb.MustMarshal(&batch))
 	f.Add(byte(3), pb.MustMarshal(&chunk))
 	f.Fuzz(func(t *testing.T, how byte, data []byte) {
-		_, b := pair(t)
+		where := make(map[uint64]string)
+		startMember(t, alice, where)
+		b := startMemberOn(t, resettingListener{listenOnLoopback(t)}, bob, where)
 		c := upgradeAs(t, b, testCluster, alice, bob, Origin{instanceOf(alice), 1})
 		conn := c.conn
 		switch how % 4 {

@@ -50,10 +50,19 @@ func (anyReplica) Behind(uint64, uint64, uint64)                      {}
 // startMember listens as self; where says how to reach the others.
 func startMember(t *testing.T, self uint64, where map[uint64]string) *testMember {
 	t.Helper()
+	return startMemberOn(t, listenOnLoopback(t), self, where)
+}
+
+func listenOnLoopback(t *testing.T) net.Listener {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return l
+}
+
+func startMemberOn(t *testing.T, l net.Listener, self uint64, where map[uint64]string) *testMember {
 	s := &testMember{addr: l.Addr().String(), messages: make(chan pb.MessageBatch, 100), chunks: make(chan pb.Chunk, 100)}
 	where[self] = "http://" + s.addr
 	s.Transport = New(Config{Cluster: testCluster, Self: self, Logger: zerolog.Nop(), Addresses: func(id uint64) []string {
