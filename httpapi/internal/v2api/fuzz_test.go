@@ -3,7 +3,9 @@ package v2api
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,13 +49,18 @@ func FuzzKeyRequest(f *testing.F) {
 }
 
 // FuzzCleanPath checks that cleaning a path twice changes nothing, and that no
-// key leads out of the key space.
+// key leads out of the key space. A v3 key is any bytes, so a path that names such a key only
+// after cleaning must not reach the keys.
 func FuzzCleanPath(f *testing.F) {
-	for _, seed := range []string{"", "/v2/keys/a", "../auth/users", "//v2/./keys/a/", "/v2/x/../keys/..", "a/\x00/\xc0\xae/..."} {
+	for _, seed := range []string{"", "/v2/keys/a", "../auth/users", "//v2/./keys/a/", "/v2/x/../keys/..", "a/\x00/\xc0\xae/...", "v3/keys/", "/v3beta/keys/a", "//v2/locks/a/"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if clean := route.Path(text); route.Path(clean) != clean {
+		if clean := route.Path(text); strings.HasPrefix(clean, route.V3Keys+"/") {
+			if route.Of(&http.Request{Method: http.MethodGet, URL: &url.URL{Path: text}}).Pattern == route.V3Keys {
+				t.Fatalf("%q reaches the keys of v3 as %q", text, clean)
+			}
+		} else if route.Path(clean) != clean {
 			t.Fatalf("%q is routed as %q, and that as %q", text, clean, route.Path(clean))
 		}
 		target := route.Keys + "/" + text
