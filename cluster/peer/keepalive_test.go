@@ -17,10 +17,7 @@ type blackholeProxy struct {
 
 func startBlackholeProxy(t *testing.T, target string) *blackholeProxy {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := listenOnLoopback(t)
 	f := &blackholeProxy{Listener: l}
 	t.Cleanup(func() { l.Close() })
 	go func() {

@@ -285,10 +285,7 @@ func TestRejectedStoreProvesNothing(t *testing.T) {
 
 // Probe can be cancelled while it waits for a silent server.
 func TestProbeEndsWithItsContext(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := listenOnLoopback(t)
 	defer l.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
