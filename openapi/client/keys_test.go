@@ -133,7 +133,12 @@ func testV2(t *testing.T, member *witantest.Member) {
 		wantEqual(t, must(c.Members(ctx)), []client.Member{leader})
 		e, _ := errors.AsType[*client.Error](errorOf(c.AddMember(ctx, leader.PeerURLs)))
 		wantEqual(t, e.Status, http.StatusConflict)
+		// etcd 3.4 answers a membership change, also a refused one, before its raft counts the entry as
+		// applied, and drops a change that comes in between. A write is answered only after that moment.
+		settle := func() { must(c.Set(ctx, "settled", "", nil)) }
+		settle()
 		wantEqual(t, c.RemoveMember(ctx, "123").Error(), "No such member: 123")
+		settle()
 		wantEqual(t, c.UpdateMember(ctx, "123", []string{"http://127.0.0.1:1"}).Error(), "No such member: 123")
 	})
 	t.Run("watch", func(t *testing.T) {

@@ -57,16 +57,34 @@ func (p *pair) settleMembers() {
 // machine this happens in spite of memberPause.
 const lostChange = 6 * time.Second
 
+func wasLost(a response, sent time.Time) bool {
+	return a.status == 500 && time.Since(sent) > lostChange
+}
+
 // changeMembers sends a membership change to both servers, and to etcd once
 // more if it was lost there.
 func (p *pair) changeMembers(reqs [2]request) [2]response {
 	p.settleMembers()
 	begun := time.Now()
 	responses := p.both(reqs)
-	if responses[left].status == 500 && time.Since(begun) > lostChange {
+	if wasLost(responses[left], begun) {
 		responses[left] = p.sides[left].do(reqs[left])
 	}
 	return responses
+}
+
+// repair sends each server the requests that make the two equal again. A request may be a membership
+// change, so etcd gets it once more if it was lost there.
+func (p *pair) repair(reqs [2][]request) {
+	p.settleMembers()
+	for i, s := range p.sides {
+		for _, r := range reqs[i] {
+			begun := time.Now()
+			if a := s.do(r); i == left && wasLost(a, begun) {
+				s.do(r)
+			}
+		}
+	}
 }
 
 // members compares responses of /v2/members. IDs differ between the servers, so they are replaced by

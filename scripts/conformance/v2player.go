@@ -82,12 +82,7 @@ func (pl v2player) amend(x *exchange, c *comparer) (_ *comparer, skip bool) {
 			break
 		}
 		if a.skip {
-			pl.pair.settleMembers()
-			for i, reqs := range a.repair {
-				for _, r := range reqs {
-					pl.pair.sides[i].do(r)
-				}
-			}
+			pl.pair.repair(a.repair)
 			return c, true
 		}
 		x.reqs[a.side] = a.req
