@@ -36,8 +36,21 @@ func readForm(r *http.Request) (f form) {
 // escapeSemicolons escapes the semicolons of a form, which net/http would reject.
 func escapeSemicolons(text string) string { return strings.ReplaceAll(text, ";", "%3B") }
 
-// checkForm compares parseForm with net/http, except for semicolons and for bodies that
-// are unsafe to ignore.
+// misspells reports whether the query of a parsed request sets a value or a condition under another
+// spelling only.
+func misspells(r *http.Request) bool {
+	for name, values := range r.URL.Query() {
+		for _, meant := range []string{"value", "prevValue", "prevIndex", "prevExist"} {
+			if strings.EqualFold(foldText(name), meant) && !r.Form.Has(meant) && strings.Join(values, "") != "" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkForm compares parseForm with net/http, except for semicolons and for input that
+// is unsafe to ignore.
 func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType, body string) {
 	want := formRequest(method, escapeSemicolons(query), contentType, escapeSemicolons(body))
 	wantErr := want.ParseForm()
@@ -45,7 +58,8 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	if got.err != nil && got.err.Code == apierror.V2InvalidField && wantErr == nil {
 		delete(want.PostForm, "value")
 		delete(want.PostForm, "ttl")
-		if body == "" || contentType == formType && method != http.MethodDelete && len(want.PostForm) == 0 {
+		bodyIsRead := body == "" || contentType == formType && method != http.MethodDelete && len(want.PostForm) == 0
+		if bodyIsRead && !misspells(want) {
 			t.Fatalf("%s ?%s %q: error %v", method, query, body, got.err)
 		}
 		return
@@ -110,12 +124,22 @@ func TestFormIsWhatNetHTTPReads(t *testing.T) {
 
 func FuzzForm(f *testing.F) {
 	f.Add("prevIndex=1;wait=x", "value=a%2Fb&ttl=+")
+	f.Add("prevInDeX=0", "")
+	f.Add("value\x00=7", "ttl=5")
+	f.Add("raw=1", "100%")
+	f.Add("", "raw=1")
 	f.Fuzz(func(t *testing.T, query, body string) {
 		if strings.Count(query, "&")+strings.Count(body, "&") > 1000 {
 			t.Skip("the standard library limits the number of parameters; we need not, we keep none we do not know")
 		}
-		checkForm(t, http.MethodPut, query, formType, body)
-		checkSameMeaning(t, body)
+		// With raw=true in the query, the body is the value and not a form.
+		isRaw := func(query string) bool { return hasRawBody(formRequest(http.MethodPut, query, "", "")) }
+		if !isRaw(query) {
+			checkForm(t, http.MethodPut, query, formType, body)
+		}
+		if !isRaw(body) {
+			checkSameMeaning(t, body)
+		}
 	})
 }
 
