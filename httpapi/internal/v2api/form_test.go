@@ -36,11 +36,16 @@ func readForm(r *http.Request) (f form) {
 // escapeSemicolons escapes the semicolons of a form, which net/http would reject.
 func escapeSemicolons(text string) string { return strings.ReplaceAll(text, ";", "%3B") }
 
-// misspells reports whether the query of a parsed request sets a value or a condition under another
-// spelling only.
+// misspells reports whether the query of a parsed request sets a value or a condition of its method
+// under another spelling only.
 func misspells(r *http.Request) bool {
+	taken := conditionsOf(r.Method)
+	if r.Method == http.MethodPut || r.Method == http.MethodPost {
+		taken = append(taken, paramValue)
+	}
 	for name, values := range r.URL.Query() {
-		for _, meant := range []string{"value", "prevValue", "prevIndex", "prevExist"} {
+		for _, p := range taken {
+			meant := paramNames[p]
 			if strings.EqualFold(foldText(name), meant) && !r.Form.Has(meant) && strings.Join(values, "") != "" {
 				return true
 			}
