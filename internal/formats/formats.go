@@ -19,9 +19,11 @@ const (
 	ClusterContinuity = 3
 	// ClusterRetention keeps the past versions of v2's keys, and lets the group clocks advance in long steps.
 	ClusterRetention = 4
+	// ClusterForget has the command that ends the earlier values of a key, and the other formats of 0.7.0.
+	ClusterForget = 5
 
 	// Cluster is the newest version that this build supports.
-	Cluster = ClusterRetention
+	Cluster = ClusterForget
 )
 
 // CheckCluster returns an error if a cluster version is newer than this build.
@@ -120,12 +122,13 @@ type Format struct {
 
 // The values of Format.Release. scripts/releases.txt lists the releases.
 const (
-	first  = "0.1.0"
-	second = "0.2.0"
-	third  = "0.3.0"
-	fourth = "0.4.0"
-	fifth  = "0.5.0"
-	sixth  = "0.6.0"
+	first   = "0.1.0"
+	second  = "0.2.0"
+	third   = "0.3.0"
+	fourth  = "0.4.0"
+	fifth   = "0.5.0"
+	sixth   = "0.6.0"
+	seventh = "0.7.0"
 )
 
 // All lists the formats in the order in which they came.
@@ -169,6 +172,8 @@ var All = []Format{
 	{"cluster version", ClusterRetention, sixth, ClusterRetention, "a value in the identity and the meta group that earlier releases refuse; long advances of the clock in both key spaces"},
 	{"lasting versions", LastingVersions, sixth, ClusterRetention, "the replaced versions of v2's keys, as a journal in the tree's database and snapshots"},
 	{"env cache", EnvCache, sixth, ClusterRetention, "the last variables of witanctl env; a client writes it at any cluster version"},
+
+	{"cluster version", ClusterForget, seventh, ClusterForget, "a value in the identity and the meta group that earlier releases refuse"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
