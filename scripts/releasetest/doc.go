@@ -7,4 +7,7 @@
 //	go test ./scripts/releasetest -run TestRecord -record COMMIT
 //
 // A release is compiled from git's history, unless its programs are in $WITANTEST_BIN/COMMIT.
+// If $WITANTEST_RELEASE names a commit, the tests that need the programs of another release are skipped.
+//
+// differences_test.go lists all that a build may do differently from a release.
 package releasetest

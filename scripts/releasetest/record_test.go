@@ -72,6 +72,10 @@ func TestRecord(t *testing.T) {
 	if r.has("keyed") {
 		recordKeyed(t, r, bin)
 	}
+	if r.has("lasting") {
+		recordLasting(t, r, bin)
+		recordClientFiles(t, r, bin)
+	}
 }
 
 func save(t *testing.T, file, content string) {

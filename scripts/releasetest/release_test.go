@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -27,6 +28,16 @@ type release struct {
 func (r release) has(promise string) bool { return slices.Contains(r.promises, promise) }
 
 func (r release) file(name string) string { return filepath.Join("testdata", r.commit, name) }
+
+// clusterVersion returns the newest cluster version that the release supports.
+func (r release) clusterVersion() (version int) {
+	for _, f := range formats.All {
+		if f.Release == r.name {
+			version = f.Cluster
+		}
+	}
+	return version
+}
 
 // releases returns those that make a promise. There is at least one.
 func releases(t *testing.T, promise string) (found []release) {
@@ -50,6 +61,9 @@ var building sync.Map
 // build compiles the programs of the release from git's history, and returns their directory.
 func (r release) build(t *testing.T) string {
 	t.Helper()
+	if only := os.Getenv("WITANTEST_RELEASE"); only != "" && only != r.commit {
+		t.Skipf("only the release %s is built; make e2e builds all", only)
+	}
 	if dir := os.Getenv("WITANTEST_BIN"); dir != "" {
 		if _, err := os.Stat(filepath.Join(dir, r.commit)); err == nil {
 			return filepath.Join(dir, r.commit)
@@ -130,7 +144,6 @@ func request(t *testing.T, m *procs.Member, user, method, target, body string) (
 	req, err := http.NewRequestWithContext(t.Context(), method, m.Client+target, strings.NewReader(body))
 	must(t, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	req.Header.Set("X-Witan-Auth-Table", "v2") // the samples show each table as it is stored
 	if strings.HasPrefix(body, "{") {
 		req.Header.Set("Content-Type", "application/json")
 	}

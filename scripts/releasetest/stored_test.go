@@ -21,7 +21,13 @@ func expect(t *testing.T, file, got string) {
 	t.Helper()
 	want, err := os.ReadFile(file)
 	must(t, err)
-	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
+	lines := strings.Split(string(want), "\n")
+	for _, d := range differences {
+		if file == filepath.Join("testdata", d.release, d.file) {
+			lines[d.line-1] = d.now
+		}
+	}
+	if diff := cmp.Diff(lines, strings.Split(got, "\n")); diff != "" {
 		t.Errorf("the answers differ from %s (-release +this build):\n%s", file, diff)
 	}
 }

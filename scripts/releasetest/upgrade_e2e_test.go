@@ -82,16 +82,6 @@ func TestE2ERollingUpgrade(t *testing.T) {
 	})
 }
 
-// clusterVersion returns the newest cluster version that the release supports.
-func (r release) clusterVersion() (version int) {
-	for _, f := range formats.All {
-		if f.Release == r.name {
-			version = f.Cluster
-		}
-	}
-	return version
-}
-
 // upgrade is a cluster under load whose members run different binaries.
 type upgrade struct {
 	*procs.Cluster

@@ -1,0 +1,46 @@
+package releasetest
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// difference is one line of a release's samples or scripts that has another result today.
+type difference struct {
+	release string // its commit
+	file    string // below testdata/COMMIT for a sample, or below the release's cmd/witanctl for a script
+	line    int
+	now     string // the whole line of a sample, or a part of the script's failure
+	decision
+}
+
+// decision says why a difference is accepted. A wrong result may be corrected; a line in the changelog alone excuses nothing.
+type decision struct {
+	reason    string
+	changelog string // a part of the line that tells users
+}
+
+var usersInForce = decision{
+	"With a cluster key, 0.5.0 showed and changed a table that guarded nothing, so a deleted user could still log in.",
+	"`/v2/auth` acts on the users in force",
+}
+
+// differences is the whole list. A row that no longer applies fails the test of its file.
+var differences = []difference{
+	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
+	{"b35bae42", "keyed.txt", 11, `root GET /v2/auth/users: 200 {"users":[{"user":"app","roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}}]},` +
+		`{"user":"root","roles":[{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}]}`, usersInForce},
+	{"b35bae42", "keyed.txt", 12, `root GET /v2/auth/roles: 200 {"roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}},` +
+		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
+}
+
+func TestDifferencesAreExplained(t *testing.T) {
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	must(t, err)
+	for _, d := range differences {
+		if d.now == "" || d.reason == "" || d.changelog == "" || !strings.Contains(string(changelog), d.changelog) {
+			t.Errorf("%s:%d of %s needs a result, a reason, and a line in the changelog with %q", d.file, d.line, d.release, d.changelog)
+		}
+	}
+}
