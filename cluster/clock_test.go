@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/store"
 )
 
 // setTTLs gives a key of each API a TTL, and returns the lease.
@@ -72,6 +73,54 @@ func TestTTLsAreExactWhileTheClockRests(t *testing.T) {
 					t.Errorf("round %d: after %v, a key with a TTL of 2 s exists: %t in v2, %t in v3", i, age, v2, v3)
 				}
 			}
+		}
+	})
+}
+
+func TestTTLsKeepTimeOnSlowDisks(t *testing.T) {
+	t.Parallel()
+	for _, members := range []int{1, 3} {
+		t.Run(fmt.Sprint(members), func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T) {
+				const ttl, sync = 15 * time.Second, 1200 * time.Millisecond
+				c := clustertest.Prepare(t, clustertest.Options{Members: members})
+				for i := range members {
+					c.Config(i).ElectionTimeout = 2 * time.Second
+				}
+				c.Restart([]int{0, 1, 2}[:members]...)
+				nodetest.AwaitVersion(t, c, formats.Cluster)
+				letLeadAll(t, c.Nodes[0])
+				space, sent := nodetest.Space(t, c.Nodes[0]), time.Now()
+				setTTLs(t, c.Nodes[0], "/k", int64(ttl.Seconds()))
+				for i := range members {
+					c.Host(i).SlowDisk(sync + time.Duration(i)*7*time.Millisecond)
+				}
+				for _, age := range []time.Duration{ttl, ttl + 6*sync} { // the expiry itself takes up to four syncs
+					time.Sleep(time.Until(sent.Add(age)))
+					_, missing := c.Nodes[0].Get(t.Context(), cluster.Read{Key: store.ParseKey("/k")})
+					r, err := space.Range(t.Context(), &pb.RangeRequest{Key: []byte("/k"), Serializable: true}, nil)
+					if v2, v3 := missing == nil, r.GetCount() > 0; err != nil || v2 != v3 || v2 != (age == ttl) {
+						t.Errorf("after %v the key exists: %t in v2, %t in v3 (%v)", age, v2, v3, err)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestStalledDiskStopsTheClock(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		mustDo(t, c.Nodes[0], withTTL("/k", 15, false))
+		for range 2 {
+			time.Sleep(time.Second)
+			resume := c.Host(0).StallDisk()
+			time.Sleep(30 * time.Second)
+			resume()
+		}
+		if time.Sleep(time.Second); !exists(t, c.Nodes[0], "/k") {
+			t.Error("a key has expired while nobody could renew it")
 		}
 	})
 }

@@ -19,9 +19,9 @@ const (
 	// advances wait for the previous one, which leaves time for other writes.
 	overdueEvery = advanceEvery / 5
 
-	// advanceTimeout is the time after which an advance in flight counts as lost. Raft reports no error
-	// for a proposal to a leader that steps down.
-	advanceTimeout = 2 * time.Second
+	// An advance in flight counts as lost after twice the time that the last commit took, within these limits.
+	// Raft reports no error for a proposal to a leader that steps down.
+	minAdvanceTimeout, maxAdvanceTimeout = 2 * time.Second, 20 * time.Second
 
 	// maxRest is the time after which a rest ends at the next beat. A leader that fails loses that time.
 	maxRest = time.Second - advanceEvery/2
@@ -59,6 +59,9 @@ type driver struct {
 	sent   []advance // in flight, oldest first
 	streak int       // advances that have succeeded in a row
 	passed bool      // an entry was submitted behind the last advance
+
+	late   []advance     // were in flight at base when they timed out; see confirm
+	commit time.Duration // how long the last applied advances were in flight
 }
 
 type advance struct {
@@ -82,6 +85,11 @@ func (d *driver) tip() int64 {
 // clock need not run, the term has changed, or an advance has failed.
 func (d *driver) step(now time.Time, s state) {
 	if !d.confirm(now, s) || !d.canWait(now, s) && d.propose(now, s, d.send) != nil {
+		if !s.run || s.term != d.term || s.clock != d.base {
+			d.late = nil
+		} else if len(d.late) == 0 {
+			d.late = slices.Clone(d.sent)
+		}
 		d.term, d.last, d.base, d.sent, d.streak = s.term, now, s.clock, d.sent[:0], 0
 	}
 }
@@ -149,18 +157,30 @@ func (d *driver) propose(now time.Time, s state, send func(envelope.Envelope) er
 
 // confirm removes the applied advances from d.sent, and reports whether counting can go on. It cannot if none
 // of them explains the clock, if the oldest remaining one has failed, or if the local clock went back.
+//
+// A timeout cannot tell a lost advance from a slow commit. After a slow commit it is the new advances that the
+// store ignores, because they start from the old clock. Starting again once more would repeat that for as long
+// as the disks are slow. So the driver goes on behind the late advances when they are applied after all, and allows
+// later advances more time. The time in between is lost, and so is all but the timeout of a stalled disk, during which
+// no client could renew. No choice here can make a key early: each advance covers only the time just before it.
 func (d *driver) confirm(now time.Time, s state) bool {
 	if !s.run || s.term != d.term || now.Before(d.last) {
 		return false
 	}
-	if i := slices.IndexFunc(d.sent, func(a advance) bool { return a.to == s.clock }); i >= 0 {
+	applied := func(a advance) bool { return a.to == s.clock }
+	if slices.ContainsFunc(d.late, applied) {
+		d.sent = d.late
+	}
+	if i := slices.IndexFunc(d.sent, applied); i >= 0 {
+		d.late, d.commit = nil, now.Sub(d.sent[0].at)
 		d.sent = d.sent[:copy(d.sent, d.sent[i+1:])]
 		d.base, d.streak = s.clock, min(d.streak+i+1, restAfter)
 	}
-	return s.clock == d.base && (len(d.sent) == 0 || !d.sent[0].failed(now, s.index))
+	timeout := min(max(2*d.commit, minAdvanceTimeout), maxAdvanceTimeout)
+	return s.clock == d.base && (len(d.sent) == 0 || !d.sent[0].failed(now, timeout, s.index))
 }
 
 // failed reports whether an advance has timed out, or another entry has taken the place that it needs.
-func (a advance) failed(now time.Time, applied uint64) bool {
-	return now.Sub(a.at) >= advanceTimeout || a.after != 0 && a.after != applied
+func (a advance) failed(now time.Time, timeout time.Duration, applied uint64) bool {
+	return now.Sub(a.at) >= timeout || a.after != 0 && a.after != applied
 }

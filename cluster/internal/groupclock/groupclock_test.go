@@ -103,3 +103,17 @@ func TestClockStepsBack(t *testing.T) {
 		t.Errorf("the clock is at %v", time.Duration(s.clock))
 	}
 }
+
+func TestSlowCommitsLoseLittleTime(t *testing.T) {
+	for seed := range uint64(20) {
+		c := steady(rand.New(rand.NewPCG(seed, 1)))
+		c.commit = time.Duration(2+seed%4) * 1200 * ms
+		if g := simulate(seed, c, 5*time.Minute); g.lag() > g.now/10 || g.gain > envelope.Tick {
+			t.Fatalf("seed %d, %+v: the clock lags by %v, and has gained %v after a write", seed, c, g.lag(), g.gain)
+		}
+		c.loss, c.bypass, c.pause, c.vote, c.deposed = 200, 10, 100, 300, true
+		if g := simulate(seed, c, time.Minute); g.gain > envelope.Tick {
+			t.Fatalf("seed %d, %+v: the clock has gained %v after a write", seed, c, g.gain)
+		}
+	}
+}
