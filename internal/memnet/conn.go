@@ -20,6 +20,7 @@ const (
 // pipe is one direction of a connection. Network.mu guards it.
 type pipe struct {
 	way      *way
+	dialed   *way      // on which the connection was opened
 	segments []segment // in the order of their writing, which a change of the delay does not alter
 	unread   int
 	ended    bool // the last segment is empty, and stands for the end
@@ -34,6 +35,8 @@ type segment struct {
 	arrives time.Time
 	heals   int // of the way, when it was written
 }
+
+func (p *pipe) cut() bool { return p.way.Cut || p.dialed.Firewall == DropAll }
 
 func (p *pipe) add(data []byte) {
 	p.segments = append(p.segments, segment{bytes.Clone(data), p.way.arrival(len(data)), p.way.heals})
@@ -50,7 +53,7 @@ func (p *pipe) end() {
 
 // take moves the data that has arrived into b. next is when the following segment arrives, if there is any.
 func (p *pipe) take(b []byte) (n int, next time.Time, ended bool) {
-	for now := time.Now(); !p.way.Cut && len(p.segments) > 0 && n < len(b); {
+	for now := time.Now(); !p.cut() && len(p.segments) > 0 && n < len(b); {
 		s := &p.segments[0]
 		if s.heals != p.way.heals {
 			s.arrives = now
@@ -118,7 +121,7 @@ func (c *conn) Write(b []byte) (n int, _ error) {
 			return n, opError("write", c.remote, os.ErrDeadlineExceeded)
 		case n == len(b):
 			return n, nil
-		case p.deserted && !p.way.Cut && !c.in.way.Cut:
+		case p.deserted && !p.cut() && !c.in.cut():
 			return n, opError("write", c.remote, os.NewSyscallError("write", syscall.EPIPE))
 		case room > 0:
 			p.add(b[n : n+room])

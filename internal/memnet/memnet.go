@@ -23,7 +23,18 @@ type Link struct {
 	Delay          time.Duration
 	BytesPerSecond int  // shared by all connections; 0 means no limit
 	Cut            bool // data and new connections wait, as TCP's do, and nobody is told
+	Firewall       Firewall
 }
+
+// Firewall says which of the connections that one host opens to another are cut, in both their directions.
+// The connections that the other host opens pass.
+type Firewall int
+
+// The firewalls. The zero Firewall cuts nothing.
+const (
+	DropNew Firewall = iota + 1 // open connections go on, as with ufw or a security group
+	DropAll
+)
 
 // way is a Link in use.
 type way struct {
@@ -127,7 +138,7 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	for ctx.Err() == nil && !passed(answered) {
 		n.waitLocked(ctx.Done(), answered)
 	}
-	for ctx.Err() == nil && (out.Cut || back.Cut) {
+	for ctx.Err() == nil && (out.Cut || back.Cut || out.Firewall != 0) {
 		n.waitLocked(ctx.Done())
 	}
 	if err := ctx.Err(); err != nil {
@@ -137,7 +148,7 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	if l == nil {
 		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	}
-	local, up, down := n.freeAddressLocked(from), &pipe{way: out}, &pipe{way: back}
+	local, up, down := n.freeAddressLocked(from), &pipe{way: out, dialed: out}, &pipe{way: back, dialed: out}
 	l.backlog = append(l.backlog, &conn{network: n, local: to, remote: local, in: up, out: down})
 	l.changed.raise()
 	return &conn{network: n, local: local, remote: to, in: down, out: up}, nil

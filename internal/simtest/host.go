@@ -11,8 +11,14 @@ import (
 	"github.com/witan-kv/witan/internal/memnet"
 )
 
-// Link is the state of the way from one host to another: its Delay, its BytesPerSecond, and whether it is Cut.
+// Link is the state of the way from one host to another: its Delay, its BytesPerSecond, its Firewall, and whether it is Cut.
 type Link = memnet.Link
+
+// The values of Link.Firewall.
+const (
+	DropNew = memnet.DropNew
+	DropAll = memnet.DropAll
+)
 
 // Host is a simulated machine, with an address and a disk. It is safe for concurrent use.
 type Host struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-var onlyAilment = flag.String("ailment", "", "the only ailment of TestMajority")
+var onlyAilment = flag.String("ailment", "", "the only ailments of TestMajority, separated by commas")
 
 const (
 	// sickTime exceeds the time for which a healthy member may fail.
@@ -27,10 +28,11 @@ const (
 	floodBytes  = 448 << 20 // more than a small disk has to spare
 )
 
-// ailments are the faults that strike one member and nothing else.
+// ailments are the faults that strike one member or one link, and nothing else.
 var ailments = []string{
 	"nearly full disk", slowSnapshot, "stall disk", "freeze", "slow disk", "throttle", "delay",
 	"isolate", "cut outgoing", "cut incoming", "stop", "vanish",
+	"link cut", "link cut one way", "port closed", newConnections,
 }
 
 // slowSnapshot lets a member fall behind the log, and return on a narrow link while clients keep writing.
@@ -38,13 +40,14 @@ const slowSnapshot = "slow snapshot"
 
 // TestMajority checks that while a majority of the voters is healthy and connected, it serves and keeps its history,
 // whatever the others suffer. It also checks the converse: without that majority's disks nothing is acknowledged.
+// And any member that keeps reporting ready must take writes.
 func TestMajority(t *testing.T) {
-	forSeeds(t, "majority", func(n *nemesis) {
+	forShapes(t, "majority", majorityShape, func(n *nemesis) {
 		ctx, deck, bytes := n.t.Context(), slices.Clone(ailments), int64(storeBytes)
 		rest := deck[2:] // the first two are in every run that can afford them
 		n.rng.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 		if *onlyAilment != "" {
-			deck = []string{*onlyAilment}
+			deck = strings.Split(*onlyAilment, ",")
 		} else if *length < floodRun {
 			deck = slices.Delete(deck, 1, 2)
 		}
@@ -57,7 +60,12 @@ func TestMajority(t *testing.T) {
 			if i > 0 && n.run.Now() > min(*length, longestMajorityRun) {
 				break
 			}
-			if n.sicken(ctx, clients, ailment, deck); n.run.Report.Violated() {
+			if _, ofLink := brokenLinks[ailment]; ofLink {
+				n.breakLink(ctx, clients, ailment)
+			} else {
+				n.sicken(ctx, clients, ailment, deck)
+			}
+			if n.run.Report.Violated() {
 				return
 			}
 		}
@@ -67,6 +75,17 @@ func TestMajority(t *testing.T) {
 		}
 		requireCounts(n.run, []string{"visits of healthy members", "old revisions read", "keys compared with acknowledgements"})
 	})
+}
+
+// majorityShape gives every third seed four voters. A cluster of three has as many while a member is replaced.
+func majorityShape(seed uint64) harness.Shape {
+	s := harness.DrawShape(seed)
+	if seed%3 == 0 {
+		for s.Voters = 4; len(s.Machines) < s.Voters; {
+			s.Machines = append(s.Machines, harness.Machine{DiskBytes: harness.AmpleDisk})
+		}
+	}
+	return s
 }
 
 // minority draws members that the quorum can do without, and at least one if there is any. Half of the draws begin
@@ -115,7 +134,8 @@ func (n *nemesis) sicken(ctx context.Context, clients *workload.Majority, ailmen
 				ailment = "delay"
 			}
 			n.inject(faultNamed(ailment), m)
-			if other := deck[n.rng.IntN(len(deck))]; other != slowSnapshot {
+			other := deck[n.rng.IntN(len(deck))]
+			if _, ofLink := brokenLinks[other]; !ofLink && other != slowSnapshot {
 				ailment = other
 			}
 		}

@@ -55,10 +55,14 @@ func TestPromises(t *testing.T) { forSeeds(t, "simulation", simulate) }
 // forSeeds runs a test on the cluster of each seed. The members' logs, and the history of a round that fails, are
 // its artifacts.
 func forSeeds(t *testing.T, name string, test func(*nemesis)) {
+	forShapes(t, name, harness.DrawShape, test)
+}
+
+func forShapes(t *testing.T, name string, shapeOf func(seed uint64) harness.Shape, test func(*nemesis)) {
 	for i := range *seeds {
 		seed := *firstSeed + i
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			dir, shape := t.ArtifactDir(), harness.DrawShape(seed)
+			dir, shape := t.ArtifactDir(), shapeOf(seed)
 			t.Log(shape)
 			simtest.Run(t, func(t *testing.T) {
 				var journal strings.Builder

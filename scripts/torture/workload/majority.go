@@ -167,18 +167,26 @@ func (m *Majority) inEachGroup(done *sync.WaitGroup, member int, visit func(c *v
 }
 
 // Visit writes and reads in every group through every member, until stop is called. A healthy member may fail
-// at that only for harness.HealTimeout on end.
-func (m *Majority) Visit(ctx context.Context, healthy []int) (stop func()) {
+// at that only for harness.HealTimeout on end, and so may any member at writes while it reports ready. Of the
+// two ends of a broken link, one must be ready after that time.
+func (m *Majority) Visit(ctx context.Context, healthy []int, ends ...int) (stop func()) {
 	d, w := m.driver, new(workers)
 	ctx, w.cancel = context.WithCancel(ctx)
 	visit := func(c *visitor, member, group int) {
-		for served := d.Now(); harness.Sleep(ctx, visitPause) == nil; {
+		for served, honest := d.Now(), d.Now(); harness.Sleep(ctx, visitPause) == nil; {
 			err := c.write(ctx, group)
+			if err == nil || !c.tree.Healthy(ctx) {
+				honest = d.Now()
+			}
 			if err == nil {
 				err = c.read(ctx, group)
 			}
 			switch {
-			case ctx.Err() != nil || !slices.Contains(healthy, member):
+			case ctx.Err() != nil:
+			case d.Now()-honest > harness.HealTimeout:
+				d.Report.Violatef("majority-ready", "m%d reports ready, and has taken no write in group %d from %v to %v: %v", member, group, honest, d.Now(), err)
+				return
+			case !slices.Contains(healthy, member):
 			case err == nil:
 				served = d.Now()
 				d.Report.Count("visits of healthy members", 1)
@@ -191,7 +199,26 @@ func (m *Majority) Visit(ctx context.Context, healthy []int) (stop func()) {
 	for member := range d.Config.Members {
 		m.inEachGroup(&w.done, member, visit)
 	}
+	if len(ends) > 0 {
+		w.done.Go(func() { m.watchEnds(ctx, ends[0], ends[1]) })
+	}
 	return w.Stop
+}
+
+// watchEnds requires that one of two members is ready, until ctx ends.
+func (m *Majority) watchEnds(ctx context.Context, a, b int) {
+	d, first, second := m.driver, m.newVisitor(a), m.newVisitor(b)
+	defer first.close()
+	defer second.close()
+	for ready := d.Now(); harness.Sleep(ctx, visitPause) == nil; {
+		asked := d.Now()
+		if first.tree.Healthy(ctx) || second.tree.Healthy(ctx) {
+			ready = d.Now()
+		} else if ctx.Err() == nil && asked-ready > harness.HealTimeout {
+			d.Report.Violatef("majority-serves", "one broken link has kept both m%d and m%d unready from %v to %v", a, b, ready, d.Now())
+			return
+		}
+	}
 }
 
 // CheckUnsaved writes in every group through a member, while no quorum can sync. None may succeed.

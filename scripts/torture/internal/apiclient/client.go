@@ -101,6 +101,22 @@ func (c *Client) Conn() int { return int(c.conns.Load()) }
 // Close ends the connection.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
+// Healthy reports whether the member passes /health.
+func (c *Client) Healthy(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+"/health", nil)
+	if err != nil {
+		return false
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	return resp.StatusCode == http.StatusOK
+}
+
 // Request is one call of the key API.
 type Request struct {
 	Method string

@@ -33,6 +33,7 @@ type V3 struct {
 	pb.WatchClient
 	pb.MaintenanceClient
 	pb.AuthClient
+	pb.ClusterClient
 
 	base, token string
 	conn        *grpc.ClientConn
@@ -66,7 +67,7 @@ func (d Dialer) DialV3(ctx context.Context, base, token string) (*V3, error) {
 		}
 	}
 	return &V3{
-		pb.NewKVClient(conn), pb.NewLeaseClient(conn), pb.NewWatchClient(conn), pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn),
+		pb.NewKVClient(conn), pb.NewLeaseClient(conn), pb.NewWatchClient(conn), pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn), pb.NewClusterClient(conn),
 		base, token, conn, d.NewClient(base, dialTimeout).http,
 	}, nil
 }
