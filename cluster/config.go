@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/lastaddr"
 	"github.com/witan-kv/witan/internal/leadrank"
 )
 
@@ -214,7 +215,11 @@ func (c *Config) startup() *startup.Config {
 		Config: bootstrap.Config{
 			Name: c.Name, PeerURLs: c.AdvertisePeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups,
 			DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ElectionTimeout: c.ElectionTimeout,
-			Dialer: peer.Dialer{TLS: c.PeerTLS, Network: c.PeerNetwork, Ranks: leadrank.New(c.LeaderPriority)}, Listen: c.listenOnPeerPorts,
+			Dialer: peer.Dialer{
+				TLS: c.PeerTLS, Network: c.PeerNetwork, Ranks: leadrank.New(c.LeaderPriority),
+				LastAddresses: lastaddr.New(c.Logger.With().Str("component", "peer").Logger()),
+			},
+			Listen:  c.listenOnPeerPorts,
 			Waiting: c.reportWaiting, Log: c.Logger.With().Str("component", "cluster").Logger(),
 		},
 		Offline: c.Offline(),

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/witan-kv/witan/internal/lastaddr"
 	"github.com/witan-kv/witan/internal/leadrank"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
@@ -44,16 +45,21 @@ type Dialer struct {
 	// Ranks gets what other members report about themselves as leaders, and supplies a Transport's own
 	// report. It may be nil.
 	Ranks *leadrank.Table
+	// LastAddresses stands in for DNS during an outage. It may be nil.
+	LastAddresses *lastaddr.Cache
 }
 
-func (d Dialer) connect(ctx context.Context, u *url.URL) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
-	network, address := unixsocket.Address(u)
-	if d.Network != nil && !unixsocket.Is(u) {
-		return d.Network.Dial(ctx, address)
+func (d Dialer) connect(ctx context.Context, network, address string) (net.Conn, error) {
+	system := func(ctx context.Context, address string) (net.Conn, error) {
+		return (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext(ctx, network, address)
 	}
-	return (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext(ctx, network, address)
+	switch {
+	case network == "unix":
+		return system(ctx, address)
+	case d.Network != nil:
+		return d.LastAddresses.Dial(ctx, address, d.Network.Dial)
+	}
+	return d.LastAddresses.Dial(ctx, address, system)
 }
 
 func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
@@ -61,7 +67,10 @@ func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
 	if secure && d.TLS == nil {
 		return nil, ErrNoTLS
 	}
-	conn, err := d.connect(ctx, u)
+	connecting, stop := context.WithTimeout(ctx, dialTimeout)
+	defer stop()
+	network, address := unixsocket.Address(u)
+	conn, err := d.connect(connecting, network, address)
 	if err != nil || !secure {
 		return conn, err
 	}
@@ -82,11 +91,8 @@ func hostOf(u *url.URL) string {
 	return u.Host
 }
 
-// directClient ignores HTTP_PROXY, as raft's connections do, so both agree on whether a member can be reached.
-var directClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-
 // do sends a request, with a body of JSON or none, to the peer port at a URL. Only with http does it follow a
-// redirect, which could lead to http.
+// redirect, which could lead to http. It ignores HTTP_PROXY, as raft's connections do.
 func (d Dialer) do(ctx context.Context, method, peerURL, path string, body io.Reader) (*http.Response, error) {
 	u, err := url.Parse(peerURL)
 	if err != nil {
@@ -100,7 +106,8 @@ func (d Dialer) do(ctx context.Context, method, peerURL, path string, body io.Re
 		req.Header.Set("Content-Type", "application/json")
 	}
 	if u.Scheme == "http" && d.Network == nil {
-		return directClient.Do(req)
+		client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: d.connect}}
+		return client.Do(req)
 	}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, u) }
 	once := &http.Transport{DisableKeepAlives: true, DialContext: dial} // dial adds TLS

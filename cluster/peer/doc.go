@@ -6,6 +6,8 @@
 // raft data is read before the sender is authenticated (handshake.go). Frames have a size limit and
 // a checksum (frame.go).
 //
+// The connections between two members stay open, and their state says whether a member can be reached (links.go).
+//
 // Raft messages do not pass unchanged: in both directions they go through the rules that
 // cluster/internal/raftfilter/README.md lists.
 package peer

@@ -16,6 +16,9 @@ const (
 	frameChunk    byte = 2 // a raftpb.Chunk of a snapshot
 	framePost     byte = 3 // a shard as a uvarint, and a post
 	frameLead     byte = 4 // a shard and the term in which the sender leads it, 64 bits each
+	framePing     byte = 5 // nothing; it only asks for a keepalive
+	framePoll     byte = 6 // a pollMessage as JSON
+	frameAnswer   byte = 7 // the same
 
 	frameHeader = 9
 
@@ -43,6 +46,12 @@ func putFrameHeader(b []byte, kind byte) {
 	b[0] = kind
 	binary.BigEndian.PutUint32(b[1:], uint32(len(payload)))
 	binary.BigEndian.PutUint32(b[5:], crc32.Checksum(payload, castagnoli))
+}
+
+func newFrame(kind byte, payload []byte) []byte {
+	frame := append(make([]byte, frameHeader, frameHeader+len(payload)), payload...)
+	putFrameHeader(frame, kind)
+	return frame
 }
 
 // readFrame reads one frame. It allocates memory as the bytes arrive, so a header alone costs

@@ -62,6 +62,7 @@ type Claim struct {
 	transcript transcript
 	own, other string
 	rank       string
+	polls      bool // it takes polls and pings on a lane
 }
 
 // RunsFrom reports whether the other side has proved that instance is its own number.
@@ -110,7 +111,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	founding, _ := parseTarget(h.Get(headerBootstrapID)) // 0 if it is missing
 	return &Claim{
 		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "", URLs: h.Get(headerURLs), Votes: h.Get(headerVotes) != "",
-		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank),
+		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther), rank: h.Get(headerRank), polls: h.Get(headerPolls) != "",
 	}, nil
 }
 
@@ -186,6 +187,7 @@ func (t *Transport) describeSelf(h http.Header) {
 		release = t.cfg.Release()
 	}
 	h.Set(headerRelease, release.encode())
+	h.Set(headerPolls, "1")
 	if ranks := t.cfg.Dialer.Ranks; ranks != nil {
 		h.Set(headerRank, ranks.Report())
 	}

@@ -6,13 +6,13 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/raftfilter"
 )
 
-// Heartbeats sends heartbeats to one member beside Dragonboat's, on a connection of its own. It is for one
+// Heartbeats sends heartbeats to one member beside Dragonboat's, on a lane without entries. It is for one
 // goroutine at a time.
 type Heartbeats struct{ conn messageConn }
 
 // HeartbeatsTo returns the Heartbeats for a member. The caller closes them.
 func (t *Transport) HeartbeatsTo(member uint64) *Heartbeats {
-	return &Heartbeats{messageConn{ctx: t.ctx, t: t, to: member}}
+	return &Heartbeats{messageConn{ctx: t.ctx, t: t, to: t.remote(member)}}
 }
 
 // Send sends a heartbeat for each shard of terms, or drops them if the member cannot be reached. This
@@ -29,10 +29,10 @@ func (h *Heartbeats) send(terms map[uint64]uint64, message func(shard, from, to,
 	cfg := &h.conn.t.cfg
 	batch := newBatch(cfg.Cluster, cfg.Self)
 	for shard, term := range terms {
-		batch.Requests = append(batch.Requests, message(shard, cfg.Self, h.conn.to, term))
+		batch.Requests = append(batch.Requests, message(shard, cfg.Self, h.conn.to.id, term))
 	}
-	h.conn.sendBatch(batch)
+	h.conn.sendBatch(urgentLane, batch)
 }
 
-// Close closes the connection.
+// Close releases the connection, which stays open.
 func (h *Heartbeats) Close() { h.conn.Close() }

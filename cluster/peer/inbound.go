@@ -8,12 +8,15 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // inbound is a raft connection from another member.
@@ -53,11 +56,18 @@ func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer t.untrack(in)
-	if o, ok := t.cfg.Replicas.(observer); ok {
-		o.Connected(in.from, 1)
-		defer o.Connected(in.from, -1)
-	}
+	t.suggestAddress(in)
+	t.remote(in.from).greeted()
 	t.serve(in, rw)
+}
+
+// suggestAddress lets a member that has started during an outage of DNS connect to those that connect to it.
+func (t *Transport) suggestAddress(in *inbound) {
+	for _, raw := range t.cfg.Addresses(in.from) {
+		if u, err := url.Parse(raw); err == nil && !unixsocket.Is(u) {
+			t.cfg.Dialer.LastAddresses.Suggest(u.Host, in.conn.RemoteAddr())
+		}
+	}
 }
 
 // authenticate checks an upgrade request. It returns nil without an error if it has sent the
@@ -110,7 +120,7 @@ func (t *Transport) track(in *inbound) bool {
 	return true
 }
 
-// maxInbound limits the raft connections from one member. A member uses at most one per group and
+// maxInbound limits the raft connections from one member. A member uses one per lane and
 // one per snapshot, but connections that it has abandoned stay open here for a while.
 const maxInbound = 256
 
@@ -174,14 +184,14 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 	for {
 		kind, payload, err := readFrame(frames, &t.budget)
 		if err == nil {
-			t.traffic.add(in.from, Traffic{ReceivedBytes: uint64(frameHeader + len(payload))})
+			t.traffic.received(in.from, kind, payload)
 			err = t.handle(in, kind, payload)
 		}
 		if err != nil {
 			t.logEnd(in, err)
 			return
 		}
-		if kind != framePost && kind != frameLead { // a member whose raft stands still posts too
+		if kind == frameMessages || kind == frameChunk { // a member whose raft stands still sends the others too
 			t.recordContact(in.from)
 		}
 	}
@@ -244,6 +254,10 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		return t.receivePost(in, payload)
 	case frameLead:
 		return t.receiveLead(in, payload)
+	case framePing:
+		return nil
+	case framePoll, frameAnswer:
+		return t.receivePoll(in.from, kind, payload)
 	default:
 		return fmt.Errorf("peer: unknown frame kind %d", kind)
 	}

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -15,8 +16,8 @@ import (
 // sender that gets none reconnects. Any byte counts as data, because a large frame may take long.
 const (
 	headerKeepalive   = "X-Witan-Pulse" // asked for by the sender and confirmed by the receiver
-	keepaliveInterval = 500 * time.Millisecond
-	keepaliveTimeout  = 3 * time.Second // above the round trip of any network on which raft can work
+	keepaliveInterval = time.Second
+	keepaliveTimeout  = keepaliveInterval + 2500*time.Millisecond // the rest is above the round trip of any network on which raft can work
 )
 
 // keepaliveConn is the receiver's end of a connection. It sends a keepalive shortly after data
@@ -52,19 +53,26 @@ type link struct {
 	writing bool // a frame is on its way, so more keepalives are due
 }
 
-func newLink(conn net.Conn, keepalives bool) *link {
+// newLink starts a link. Its observers get nil for each keepalive, and at last the error that ends the link.
+func newLink(conn net.Conn, keepalives bool, observers ...func(error)) *link {
 	l := &link{Conn: conn, keepalives: keepalives, gone: make(chan struct{})}
-	go l.listen()
+	go l.listen(observers)
 	return l
 }
 
-func (l *link) listen() {
+func (l *link) listen(observers []func(error)) {
 	defer close(l.gone)
 	defer l.Conn.Close()
 	var b [64]byte
 	for {
 		_, err := l.Read(b[:]) // returns when either side closes
-		if err != nil || !l.keepalives {
+		if err == nil && !l.keepalives {
+			err = errors.New("peer: unexpected data from the receiver")
+		}
+		for _, observe := range observers {
+			observe(err)
+		}
+		if err != nil {
 			return
 		}
 		l.gotKeepalive()

@@ -46,7 +46,7 @@ func (b *backlogs) answer(from remoteReplica, stamp time.Duration) {
 }
 
 // announce reports whether a replica should get an announcement now: if no heartbeat has followed the last entries
-// to it, or to open the connection for posts and keep it open, because a full link would delay its handshake.
+// to it, or to keep the outbox and its lane in use.
 func (b *backlogs) announce(to remoteReplica, now time.Duration) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -63,9 +63,12 @@ func (t *Transport) AnnounceLead(member, shard, term uint64) {
 	if !t.backlogs.announce(remoteReplica{member, shard}, time.Since(t.epoch)) {
 		return
 	}
-	frame := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, frameHeader), shard), term)
-	putFrameHeader(frame, frameLead)
-	t.enqueue(route{member: member}, frame)
+	t.enqueue(route{member, urgentLane}, leadFrame(shard, term))
+}
+
+// leadFrame returns an announcement. Its receiver ignores term 0.
+func leadFrame(shard, term uint64) []byte {
+	return newFrame(frameLead, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, shard), term))
 }
 
 // receiveLead passes an announcement on, if a heartbeat with its term would be valid.

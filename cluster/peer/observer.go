@@ -4,8 +4,6 @@ import pb "github.com/lni/dragonboat/v4/raftpb"
 
 // observer is an optional interface of Config.Replicas. A leader learns from it for whom to keep its log.
 type observer interface {
-	// Connected is called with 1 when a raft connection from a member begins, and with -1 when it ends.
-	Connected(member uint64, change int64)
 	// BeginSnapshot is called for each snapshot to or from a member. abort ends a snapshot that is being sent. Both results may be nil.
 	BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool))
 	// PausesSnapshots is that of raftfilter.Config.

@@ -52,7 +52,7 @@ func (t *Transport) dial(ctx context.Context, member uint64, keepalives bool) (*
 }
 
 // Probe opens a raft connection to a member and closes it again. It returns nil if the member is
-// reachable and both sides admit each other.
+// reachable and both sides admit each other. To learn only whether a member responds, use Check.
 func (t *Transport) Probe(ctx context.Context, member uint64) error {
 	_, err := t.Ask(ctx, member)
 	return err
@@ -61,6 +61,7 @@ func (t *Transport) Probe(ctx context.Context, member uint64) error {
 // outbound is a raft connection to another member. keepalives says whether that member sends them.
 type outbound struct {
 	net.Conn
+	url        string
 	keepalives bool
 	claim      *Claim
 	room       int64       // see headerRoom
@@ -88,7 +89,7 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
 	release := context.AfterFunc(ctx, func() { c.conn.Close() })
-	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header), release}, c.conn.SetDeadline(time.Time{})
+	return &outbound{c.conn, raw, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header), release}, c.conn.SetDeadline(time.Time{})
 }
 
 // checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
@@ -130,27 +131,22 @@ func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled
 	return expelled
 }
 
-// messageConn sends message batches to one member. Dragonboat calls it from
-// one goroutine.
+// messageConn sends frames to one member, on lanes that outlast it. It is for one goroutine.
 type messageConn struct {
-	ctx    context.Context // ends its dials and writes
-	t      *Transport
-	to     uint64
-	posts  bool  // it carries posts, and no raft messages
-	link   *link // nil when not connected
-	buf    []byte
-	nextAt time.Time // earliest time of the next dial
+	ctx   context.Context // ends its waits and writes
+	t     *Transport
+	to    *remote
+	posts bool // it carries posts, and no raft messages
+	buf   []byte
 
-	claim   *Claim // of the member at the other end of link
-	checked uint64 // Transport.rechecks when it was last admitted
+	link    *link       // that it last wrote to, or nil; the end of ctx closes it, which interrupts a write
+	release func() bool // keeps ctx from closing link
 }
 
-// Close implements raftio.IConnection.
-func (c *messageConn) Close() { c.drop() }
-
-func (c *messageConn) drop() {
+// Close implements raftio.IConnection. Dragonboat calls it after an idle minute, so the lane stays open.
+func (c *messageConn) Close() {
 	if c.link != nil {
-		c.link.close()
+		c.release()
 		c.link = nil
 	}
 }
@@ -163,7 +159,7 @@ func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 	for rest := batch.Requests; len(rest) > 0; {
 		n := fillFrame(rest)
 		batch.Requests, rest = rest[:n], rest[n:]
-		c.sendBatch(batch)
+		c.sendBatch(lane(batch.Requests[0].ShardID%raftLanes), batch)
 	}
 	return nil
 }
@@ -180,11 +176,11 @@ func fillFrame(messages []pb.Message) (n int) {
 	return n
 }
 
-func (c *messageConn) sendBatch(batch pb.MessageBatch) {
+func (c *messageConn) sendBatch(l lane, batch pb.MessageBatch) {
 	now := time.Since(c.t.epoch)
-	c.t.filter.Send(batch.Requests, c.link != nil, now)
+	c.t.filter.Send(batch.Requests, c.link != nil && c.link.alive(), now)
 	c.t.reportElections(batch.Requests)
-	c.t.backlogs.sending(c.to, batch.Requests, now)
+	c.t.backlogs.sending(c.to.id, batch.Requests, now)
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
 		c.buf = make([]byte, need)
@@ -192,70 +188,31 @@ func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	n := len(pb.MustMarshalTo(&batch, c.buf[frameHeader:need]))
 	frame := c.buf[:frameHeader+n]
 	putFrameHeader(frame, frameMessages)
-	c.t.appends.sending(c.to, &batch)
-	sent := c.sendOrRedial(frame)
-	c.t.appends.sent(c.to, &batch, sent)
-	c.t.traffic.sent(c.to, frame, len(batch.Requests), sent)
+	c.t.appends.sending(c.to.id, &batch)
+	sent := c.sendOrRedial(l, frame)
+	c.t.appends.sent(c.to.id, &batch, sent)
+	c.t.traffic.sent(c.to.id, frame, len(batch.Requests), sent)
 	if cap(c.buf) > 1<<20 {
 		c.buf = nil // a burst is over; do not hold its memory
 	}
 }
 
 // sendOrRedial sends a frame, on a new connection if the present one turns out to be broken.
-func (c *messageConn) sendOrRedial(frame []byte) bool {
-	if c.send(frame) {
-		return true
+func (c *messageConn) sendOrRedial(l lane, frame []byte) bool {
+	for range 2 {
+		conn, err := c.to.connect(c.ctx, l)
+		if err != nil || c.posts && !conn.claim.Posts { // it may have gone back to an earlier release
+			return false
+		}
+		if c.link != conn.link {
+			c.Close()
+			c.link, c.release = conn.link, context.AfterFunc(c.ctx, conn.close)
+		}
+		if conn.write(c.ctx, frame) {
+			return true
+		}
 	}
-	return c.send(frame)
-}
-
-// send tries once to get a frame to the member.
-func (c *messageConn) send(frame []byte) bool {
-	if c.link != nil && (!c.link.alive() || !c.admitted()) {
-		c.drop()
-	}
-	if c.link == nil && !c.connect() {
-		return false
-	}
-	if err := c.link.send(frame); err != nil {
-		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("connection to peer broke")
-		c.drop()
-		return false
-	}
-	return true
-}
-
-// admitted repeats the check of the handshake if Recheck was called since. A member that was removed
-// passes, because it may still wait for the entry that says so.
-func (c *messageConn) admitted() bool {
-	rechecks := c.t.rechecks.Load()
-	if rechecks == c.checked {
-		return true
-	}
-	c.checked = rechecks
-	err := c.t.admit(c.to, c.claim)
-	return err == nil || errors.Is(err, ErrExpelled)
-}
-
-func (c *messageConn) connect() bool {
-	if time.Now().Before(c.nextAt) {
-		return false
-	}
-	conn, err := c.t.dial(c.ctx, c.to, true)
-	if c.t.cfg.Dialed != nil {
-		c.t.cfg.Dialed(c.to, err)
-	}
-	if err != nil {
-		c.nextAt = time.Now().Add(redialPause)
-		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("cannot connect to peer")
-		return false
-	}
-	if c.posts && !conn.claim.Posts { // it has gone back to an earlier release
-		conn.Close()
-		return false
-	}
-	c.link, c.claim = newLink(conn, conn.keepalives), conn.claim
-	return true
+	return false
 }
 
 // snapshotConn streams the chunks of one snapshot.

@@ -10,7 +10,7 @@ import (
 
 // A frame can take minutes on a slow link. So timeouts limit the time without progress, never that of a frame.
 const (
-	// idleTimeout is above the one minute after which Dragonboat closes an idle connection itself.
+	// idleTimeout ends a connection that its sender no longer keeps. It is well above pingAllInterval.
 	idleTimeout = 3 * time.Minute
 	// stallTimeout is the time for one piece of a write. The kernel takes the next only when a third of its
 	// buffer is free, which can be more than a megabyte.

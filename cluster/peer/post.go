@@ -15,13 +15,13 @@ const (
 	headerPosts = "X-Witan-Posts"
 
 	maxUnsentPosts = 64 << 20    // bytes in one outbox; further posts are dropped
-	outboxIdle     = time.Minute // after which an outbox closes its connection
+	outboxIdle     = time.Minute // after which the goroutine of an outbox ends; its lane stays open
 )
 
-// route names an outbox. Each has a connection of its own, so bulk delays no other post on a slow link.
+// route names an outbox. Each has a lane of its own, so bulk delays no other post on a slow link.
 type route struct {
 	member uint64
-	bulk   bool
+	lane   lane
 }
 
 // outbox holds the posts for one route until its goroutine has sent them.
@@ -33,12 +33,12 @@ type outbox struct {
 // Post sends the parts, joined, to Config.Receive of another member. It does not block. It returns
 // false if that member is not known to take posts.
 func (t *Transport) Post(member, shard uint64, parts ...[]byte) bool {
-	return t.enqueue(route{member: member}, postFrame(shard, parts))
+	return t.enqueue(route{member, urgentLane}, postFrame(shard, parts))
 }
 
 // PostBulk is Post for what may come in amounts that fill the link. Other posts pass it.
 func (t *Transport) PostBulk(member, shard uint64, parts ...[]byte) bool {
-	return t.enqueue(route{member: member, bulk: true}, postFrame(shard, parts))
+	return t.enqueue(route{member, bulkLane}, postFrame(shard, parts))
 }
 
 func postFrame(shard uint64, parts [][]byte) []byte {
@@ -74,7 +74,7 @@ func (t *Transport) enqueue(to route, frame []byte) bool {
 
 // sendPosts empties an outbox until it is idle or the transport closes.
 func (t *Transport) sendPosts(to route, box *outbox) {
-	conn := messageConn{ctx: t.ctx, t: t, to: to.member, posts: true}
+	conn := messageConn{ctx: t.ctx, t: t, to: t.remote(to.member), posts: true}
 	defer conn.Close()
 	idle := time.NewTimer(outboxIdle)
 	defer idle.Stop()
@@ -96,7 +96,7 @@ func (t *Transport) sendPosts(to route, box *outbox) {
 		}
 		t.mu.Unlock()
 		if frames != nil {
-			t.traffic.sent(to.member, frames, 1, conn.sendOrRedial(frames))
+			t.traffic.sent(to.member, frames, 1, conn.sendOrRedial(to.lane, frames))
 		}
 		idle.Reset(outboxIdle)
 	}

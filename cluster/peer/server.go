@@ -54,6 +54,7 @@ type Server struct {
 // NewServer returns a server that passes raft connections to t and responds to other requests from
 // info.
 func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
+	t.info.Store(&info)
 	mux := http.NewServeMux()
 	mux.Handle(raftPath, t)
 	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {

@@ -33,6 +33,13 @@ func (t *traffic) sent(member uint64, frame []byte, messages int, ok bool) {
 	}
 }
 
+// received counts a frame. Neither side counts pings and polls.
+func (t *traffic) received(member uint64, kind byte, payload []byte) {
+	if kind != framePing && kind != framePoll && kind != frameAnswer {
+		t.add(member, Traffic{ReceivedBytes: uint64(frameHeader + len(payload))})
+	}
+}
+
 // TrafficWith returns the traffic with a member since the start.
 func (t *Transport) TrafficWith(member uint64) Traffic {
 	t.traffic.mu.Lock()

@@ -118,7 +118,10 @@ type Transport struct {
 	appends  appends
 	traffic  traffic
 	backlogs *backlogs
-	streams  sync.Map // the snapshotConn that is sending, by remoteReplica
+	streams  sync.Map             // the snapshotConn that is sending, by remoteReplica
+	remotes  sync.Map             // the *remote of each member, by id
+	polls    sync.Map             // the channel for each awaited answer, by pollID
+	info     atomic.Pointer[Info] // answers polls; nil until NewServer
 
 	rechecks atomic.Uint64 // calls of Recheck
 	batches  atomic.Uint64 // see RaftBatches
@@ -197,7 +200,7 @@ func (t *Transport) Close() error {
 	return nil
 }
 
-// GetConnection implements raftio.ITransport. It does not dial until the first message is sent. An
+// GetConnection implements raftio.ITransport. It does not wait for a connection. An
 // error here would open Dragonboat's circuit breaker, which avoids the target for up to a minute
 // even if it is back.
 func (t *Transport) GetConnection(ctx context.Context, target string) (raftio.IConnection, error) {
@@ -205,7 +208,7 @@ func (t *Transport) GetConnection(ctx context.Context, target string) (raftio.IC
 	if err != nil {
 		return nil, fmt.Errorf("peer: target %q: %w", target, err)
 	}
-	return &messageConn{ctx: ctx, t: t, to: id}, nil
+	return &messageConn{ctx: ctx, t: t, to: t.remote(id)}, nil
 }
 
 // GetSnapshotConnection implements raftio.ITransport.
@@ -223,7 +226,7 @@ func (t *Transport) GetSnapshotConnection(ctx context.Context, target string) (r
 
 // Alive reports whether raft traffic from a member has arrived within Config.Silence, and since
 // when it has been uninterrupted. A leader has traffic from all its replicas, but two followers
-// have none between them.
+// have none between them. So it tells whether a member's raft works, and Link whether the network does.
 func (t *Transport) Alive(member uint64) (since time.Time, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -246,12 +249,18 @@ func (t *Transport) recordContact(member uint64) {
 // interruptContactLocked ends the contact with a member that has no connection left. A restart can be
 // shorter than Config.Silence, and a member in a crash loop must not look steady.
 func (t *Transport) interruptContactLocked(member uint64) {
+	if !t.hasInboundLocked(member) {
+		t.contacts[member] = contact{last: t.contacts[member].last}
+	}
+}
+
+func (t *Transport) hasInboundLocked(member uint64) bool {
 	for in := range t.open {
 		if in.from == member {
-			return
+			return true
 		}
 	}
-	t.contacts[member] = contact{last: t.contacts[member].last}
+	return false
 }
 
 // logInterval is the shortest time between two warnings about one member.

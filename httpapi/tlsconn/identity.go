@@ -63,14 +63,13 @@ func coversAddress(ctx context.Context, cert *x509.Certificate, ip net.IP) bool 
 	if slices.ContainsFunc(cert.IPAddresses, ip.Equal) {
 		return true
 	}
-	// A name that cannot be looked up does not match.
-	return slices.ContainsFunc(cert.DNSNames, func(name string) bool {
+	return peerMatches.find(ctx, cert.DNSNames, ip, func(ctx context.Context, name string) (bool, error) {
 		if strings.HasPrefix(name, "*.") {
-			names, _ := net.DefaultResolver.LookupAddr(ctx, ip.String())
-			return coversAny(cert, names)
+			names, err := net.DefaultResolver.LookupAddr(ctx, ip.String())
+			return coversAny(cert, names), err
 		}
-		ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", name)
-		return slices.ContainsFunc(ips, ip.Equal)
+		ips, err := net.DefaultResolver.LookupIP(ctx, "ip", name)
+		return slices.ContainsFunc(ips, ip.Equal), err
 	})
 }
 

@@ -2,7 +2,6 @@ package groupset
 
 import (
 	"io"
-	"sync/atomic"
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
@@ -10,16 +9,10 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 )
 
-// Connections returns the counter of the open raft connections from a member.
-func (s *Set) Connections(member uint64) *atomic.Int64 {
-	n, _ := s.connections.LoadOrStore(member, new(atomic.Int64))
-	return n.(*atomic.Int64)
-}
-
 func (s *Set) peerIn(g *Group, member uint64) catchup.Peer {
 	_, heard := s.Members.Transport.Alive(member)
 	return catchup.Peer{
-		ID: member, Acknowledged: s.Members.Transport.Acknowledged(member, g.Shard), Heard: heard, Connected: s.Connections(member).Load() > 0,
+		ID: member, Acknowledged: s.Members.Transport.Acknowledged(member, g.Shard), Heard: heard, Connected: s.Members.Transport.Link(member).Inbound,
 	}
 }
 

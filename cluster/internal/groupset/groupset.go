@@ -68,8 +68,7 @@ type Set struct {
 	Disk *datadir.DiskSpace // nil before OpenStores
 	Host *raftlog.Host      // nil before OpenLog
 
-	Transfers   catchup.Transfers
-	connections sync.Map // see Connections
+	Transfers catchup.Transfers
 
 	v3        atomic.Pointer[v3group.Group] // nil until its replica runs
 	diskSize  uint64                        // at the start

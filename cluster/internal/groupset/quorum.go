@@ -82,11 +82,11 @@ func (s *Set) reachesMajority(ctx context.Context) bool {
 	return len(voters) == 0 || int(reached.Load()) > len(voters)/2
 }
 
-// responds probes a member. A full link may be too slow for a new connection, so messages on the old ones count too.
+// responds asks a member. A full link may be too slow for its answer, so its other messages count too.
 func (s *Set) responds(ctx context.Context, member uint64) bool {
 	transport := s.Members.Transport
 	before := transport.TrafficWith(member).ReceivedBytes
-	err := transport.Probe(ctx, member)
+	err := transport.Check(ctx, member)
 	timeout, ok := errors.AsType[net.Error](err)
 	return err == nil || ok && timeout.Timeout() && transport.TrafficWith(member).ReceivedBytes > before
 }

@@ -30,7 +30,6 @@ type Monitor struct {
 	Meta            *replica.Replica
 	Replicas        func() []*replica.Replica // of all groups, the meta group first
 	Transport       *peer.Transport
-	FailedDials     FailedDials
 	Life            *lifecycle.State
 	Started         time.Time // when the member began to start
 	ElectionTimeout time.Duration
@@ -40,8 +39,6 @@ type Monitor struct {
 	Directory       *membership.Directory
 	Flags           Flags
 	Restored        bool // the member holds a backup from which no cluster has run yet
-
-	contacts contacts
 }
 
 // Run logs until ctx ends.
@@ -49,7 +46,6 @@ func (m *Monitor) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { m.watchLeaders(ctx) })
 	wg.Go(func() { m.watchPeers(ctx) })
-	wg.Go(func() { m.watchContacts(ctx) })
 	wg.Go(func() { m.watchFlags(ctx) })
 	wg.Wait()
 }

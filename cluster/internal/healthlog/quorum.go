@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
 const (
@@ -155,7 +156,7 @@ func waitsFor(enough bool, missing []string, help string) string {
 	return "it waits until the members have a leader"
 }
 
-// absence is a member that does not accept a raft connection, with the reason.
+// absence is a member that does not respond, with the reason.
 type absence struct {
 	member peer.Member
 	reason error
@@ -168,10 +169,31 @@ func (a absence) String() string {
 
 // ShortReason reduces a connection error to its cause, without the address.
 func ShortReason(err error) string {
+	whole := err
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		whole = request.Err
+	}
+	return cmp.Or(networkReason(err), whole.Error())
+}
+
+// PublicReason is ShortReason for a label of a metric. It has few values, and never quotes the server at a peer URL.
+func PublicReason(err error) string {
+	if _, refused := errors.AsType[*tlserror.RefusedError](err); refused {
+		return "a certificate is refused"
+	}
+	for _, reason := range []error{peer.ErrExpelled, peer.ErrForeignData, peer.ErrOtherCluster, peer.ErrOtherFounding, peer.ErrTooOld} {
+		if errors.Is(err, reason) {
+			return reason.Error()
+		}
+	}
+	return cmp.Or(networkReason(err), "the handshake fails")
+}
+
+// networkReason returns "" unless err means that no member is found at an address.
+func networkReason(err error) string {
 	var number syscall.Errno
 	var lookup *net.DNSError
 	var timeout net.Error
-	var request *url.Error
 	switch {
 	case errors.Is(err, peer.ErrScheme): // the errors of other URLs may be joined to it
 		_, text, _ := strings.Cut(err.Error(), peer.ErrScheme.Error()+": ")
@@ -185,10 +207,8 @@ func ShortReason(err error) string {
 		return number.Error()
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return "no answer"
-	case errors.As(err, &request):
-		return request.Err.Error()
 	}
-	return err.Error()
+	return ""
 }
 
 // absent probes members concurrently and returns the unreachable ones, sorted by name.
@@ -196,7 +216,12 @@ func (m *Monitor) absent(ctx context.Context, others []peer.Member) []absence {
 	reasons := make([]error, len(others))
 	var wg sync.WaitGroup
 	for i, other := range others {
-		wg.Go(func() { reasons[i] = m.Transport.Probe(ctx, other.ID) })
+		wg.Go(func() {
+			// A member that gets the question and cannot send its answer is not the missing one.
+			if err := m.Transport.Check(ctx, other.ID); m.Transport.Link(other.ID).Err != nil {
+				reasons[i] = err
+			}
+		})
 	}
 	wg.Wait()
 	var out []absence

@@ -61,7 +61,9 @@ func (m *Mover) Move(ctx context.Context, target uint64) error {
 		return err
 	}
 	// A leader takes no writes while it tries to transfer, so it does not try in vain.
-	if r, _ := m.Members.State.Record(target); !r.Started() || r.IsLearner || r.Leaving || m.Members.Transport.Probe(ctx, target) != nil {
+	checking, stop := context.WithTimeout(ctx, 2*max(time.Second, main.ElectionTimeout))
+	defer stop()
+	if r, _ := m.Members.State.Record(target); !r.Started() || r.IsLearner || r.Leaving || m.Members.Transport.Check(checking, target) != nil {
 		return ErrBadTransferee
 	}
 	if !m.Members.KeepsUp(ctx, target, ledOf(m.Replicas()), m.Members.MetaGroup.Timeout/2) {
@@ -89,7 +91,7 @@ func (m *Mover) hold(target, term uint64) {
 	m.Members.Dialer.Ranks.SetHold(leadrank.Hold{Member: target, Term: term, Until: time.Now().Add(holdTime)})
 	ctx, cancel := context.WithTimeout(context.Background(), m.Members.MetaGroup.ElectionTimeout)
 	defer cancel()
-	_ = m.Members.Transport.Probe(ctx, target) // any later handshake tells it too
+	_ = m.Members.Transport.Check(ctx, target) // any later handshake tells it too
 }
 
 // HandOver transfers the groups of a member that stops, so that clients need not wait for an election.

@@ -39,16 +39,14 @@ func (m *Manager) Successor(ctx context.Context, candidates []uint64, groups ...
 		fitness fitness
 	}
 	verdicts := make(chan verdict)
-	var pending []uint64 // a member once for each of its URLs
+	var pending []uint64
 	for _, id := range candidates {
 		record, _ := m.State.Record(id)
 		if _, alive := m.Transport.Alive(id); !alive || record.Leaving {
 			continue
 		}
-		for _, u := range m.Directory.Addresses(id) {
-			pending = append(pending, id)
-			go func() { verdicts <- verdict{id, m.examine(ctx, id, u, groups)} }()
-		}
+		pending = append(pending, id)
+		go func() { verdicts <- verdict{id, m.examine(ctx, id, groups)} }()
 	}
 	var best verdict
 	outranksBest := func(id uint64) bool { return m.RankOf(id).Above(m.RankOf(best.member)) }
@@ -71,15 +69,15 @@ func (m *Manager) RankOf(id uint64) leadrank.Rank {
 	return m.Dialer.Ranks.Of(id, m.Directory.OtherVoterIDs())
 }
 
-// examine asks a member at one of its peer URLs. Transport.Alive is not enough: it lags seconds behind a stop.
-func (m *Manager) examine(ctx context.Context, id uint64, peerURL string, groups []*replica.Replica) fitness {
-	d, err := m.Dialer.Describe(ctx, peerURL)
+// examine asks a member. Transport.Alive is not enough: it lags seconds behind a stop.
+func (m *Manager) examine(ctx context.Context, id uint64, groups []*replica.Replica) fitness {
+	inSync, resting, err := m.Transport.Examine(ctx, id)
 	switch {
-	case err != nil || d.Member != id && d.Member != 0:
+	case err != nil:
 		return unreachable
 	case !m.votesIn(id, groups) || !m.KeepsUp(ctx, id, groups, m.MetaGroup.Tick):
 		return lagging
-	case !d.InSync || d.Resting:
+	case !inSync || resting:
 		return busy
 	}
 	return fit

@@ -2,12 +2,14 @@
 package metrics
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster/internal/catchup"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
@@ -146,6 +148,10 @@ func (m *Source) collectMembers(s samples) {
 		s := s.with("peer", other.Name).with("peer_id", peer.Target(other.ID))
 		appends, traffic := m.Transport.AppendsTo(other.ID), m.Transport.TrafficWith(other.ID)
 		s.flag("witan_peer_up", "Whether this member hears from the peer.", m.Reaches(other.ID))
+		if link := m.Transport.Link(other.ID); link.DialErr != nil {
+			s.with("reason", healthlog.PublicReason(link.DialErr)).with("connected", strconv.FormatBool(link.Err == nil)).
+				flag("witan_peer_connect_error", "1 while new connections to the peer fail. The label connected says whether open connections still work.", true)
+		}
 		s.flag("witan_peer_data_differs", "Whether the last comparison found different data on the peer.", m.Differs(other.ID))
 		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)
 		s.counter("witan_peer_appends_failed_total", "Messages with log entries that could not be sent to the peer.", appends.Failed)

@@ -2,9 +2,6 @@ package peerhandler
 
 import "github.com/witan-kv/witan/cluster/internal/catchup"
 
-// Connected implements the transport's observer.
-func (h *Handler) Connected(member uint64, change int64) { h.Groups.Connections(member).Add(change) }
-
 // BeginSnapshot implements the transport's observer. Snapshots of the meta group are too small to follow.
 func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool)) {
 	g := h.Groups.ByShard(shard)

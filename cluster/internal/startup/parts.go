@@ -97,8 +97,9 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { s.watchForRival(ctx) })
 	s.wg.Go(func() { s.Peers.Hashes.Run(ctx) })
 	s.wg.Go(func() { s.runUpgrader(ctx) })
+	s.wg.Go(func() { s.keepConnected(ctx) })
 	s.Monitor = &healthlog.Monitor{
-		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport, FailedDials: s.failedDials,
+		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport,
 		Life: s.Life, Started: s.Started, ElectionTimeout: s.cfg.ElectionTimeout,
 		Waiting: s.waitingUnlessHeld, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
 		Flags: s.cfg.memberFlags(), Restored: s.id.Lineage != "" && !s.id.Published,

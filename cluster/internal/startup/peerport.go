@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -14,7 +15,7 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 	id, h := s.id, s.Peers
 	return peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Groups: id.Groups, Founding: directory.BootstrapID, Dialer: s.cfg.Dialer,
-		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce, Dialed: s.failedDials.Record,
+		URLs: s.cfg.PeerURLs, Addresses: directory.Addresses, Announce: directory.Announce,
 		Release: h.Release, RoundTrip: latency.ObserveRoundTrip, Receive: h.ReceivePost, Heartbeat: h.HearLeader, Leads: h.HearAnnouncement, Election: h.HearElection,
 		SnapshotRoom: func() int64 { return s.Groups.Disk.SnapshotRoom() }, NoRoom: s.makeRoom, TooLarge: h.FitSnapshot,
 		Applied: h.Applied, MaxUnapplied: s.cfg.GroupSet.MaxUnappliedBytes(),
@@ -23,6 +24,19 @@ func (s *starter) newTransport(directory *membership.Directory, latency metrics.
 		Instance: directory.Instance, Votes: directory.Votes, Admit: s.admit, Refused: s.refused, Replicas: h,
 		Logger: s.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
+}
+
+// keepConnected keeps the connections to all members open, from the end of the start until ctx ends. Before that
+// the table may be old, and so may what this member says about itself in a handshake.
+func (s *starter) keepConnected(ctx context.Context) {
+	select {
+	case <-s.Life.Entered(lifecycle.Serving):
+		s.Members.Transport.KeepConnected(ctx, func() ([]uint64, <-chan struct{}) {
+			changed := s.Members.State.Changed()
+			return s.Members.Directory.OtherIDs(), changed
+		})
+	case <-ctx.Done():
+	}
 }
 
 // silenceTicks is how long a leader may send no heartbeat before it counts as silent.

@@ -87,7 +87,6 @@ type starter struct {
 	cfg          *Config
 	id           *datadir.Identity // that of dir
 	processNonce uint64            // random; tells this process from others with the same boot count
-	failedDials  healthlog.FailedDials
 	rejections   *bootstrap.RejectionHandler
 	dispute      dispute
 
@@ -115,7 +114,7 @@ func Run(ctx context.Context, cfg *Config) (*Parts, error) {
 func attempt(ctx context.Context, cfg *Config, replaceOutdated bool) (*Parts, error) {
 	s := &starter{
 		Parts: &Parts{Started: time.Now(), Life: lifecycle.New(), dir: datadir.Claimed{Path: cfg.DataDir}, stop: func() {}},
-		cfg:   cfg, processNonce: rand.Uint64(), failedDials: healthlog.NewFailedDials(),
+		cfg:   cfg, processNonce: rand.Uint64(),
 		noRoom: make(chan struct{}), replaceOutdated: replaceOutdated, dispute: dispute{news: wakeup.New(), strangers: make(chan stranger, 1)},
 	}
 	err := s.start(ctx)
