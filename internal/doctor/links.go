@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+// checkLinks finds the members that run, and that m cannot connect to. checkState reports those that do not run.
+func (f *Findings) checkLinks(m *Member, members []*Member) {
+	for _, to := range members {
+		if heard, _ := peersOn(to, members); to == m || !to.Responded() && heard == nil {
+			continue
+		}
+		up, known := seriesOnPeer(m, "witan_peer_up", to)
+		failure, fails := seriesOnPeer(m, "witan_peer_connect_error", to)
+		_, failsBack := seriesOnPeer(to, "witan_peer_connect_error", m)
+		switch {
+		case fails:
+			risk := "Until then the loss of another member can stop the cluster."
+			if failure.labels["connected"] == "true" {
+				risk = "The open connections still work, so do that before you restart either member."
+			}
+			f.add(Warning, fmt.Sprintf("%s cannot connect to %s at %s: %s",
+				m.label(), to.label(), shell.Printable(strings.Join(to.PeerURLs, ",")), shell.Printable(failure.labels["reason"])),
+				fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %[1]s to that peer URL, and the peer flags of %[2]s. The log of %[1]s has the whole error. %[3]s",
+					m.label(), to.label(), risk))
+		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // releases up to 0.6.0 say no more
+			f.add(Warning, fmt.Sprintf("%s has no contact with %s", m.label(), to.label()),
+				"If that lasts, check the firewalls, routes and DNS between their peer URLs, in both directions. Until then the loss of another member can stop the cluster.")
+		}
+	}
+}
+
+// seriesOnPeer returns the series of a metric in which m speaks of a peer.
+func seriesOnPeer(m *Member, name string, peer *Member) (series, bool) {
+	all := seriesOf(m.metricsText, name)
+	if i := slices.IndexFunc(all, func(s series) bool { return s.labels["peer_id"] == peer.ID }); i >= 0 {
+		return all[i], true
+	}
+	return series{}, false
+}
