@@ -149,8 +149,12 @@ func (s *Set) MainReplica() *replica.Replica {
 }
 
 // BalancedReplicas returns the groups whose leaders are spread over the members. The v3 group is none of
-// them: v3's clients see its leader, and expect it to move only when they ask or a member fails.
+// them: v3's clients see its leader, and expect it to move only when they ask or a member fails. Nor is a
+// single key group.
 func (s *Set) BalancedReplicas() []*replica.Replica {
+	if len(s.Keys.Groups) == 1 {
+		return nil
+	}
 	return slices.DeleteFunc(s.storeReplicas(), func(r *replica.Replica) bool { return r.Kind == groupid.V3Kind })
 }
 

@@ -28,8 +28,9 @@ const (
 // transferSyncs is for how many of the leader's own syncs a transfer can wait. That time is not the target's fault.
 const transferSyncs = 6
 
-// Balancer keeps the leaders on the voters of the highest rank, and spreads them evenly among those. Each
-// member runs a Balancer, which only gives groups away. All exported fields are required.
+// Balancer keeps the leaders on the voters of the highest rank, and spreads them evenly among those. The groups
+// that are not spread stay together (together.go). Each member runs a Balancer, which only gives groups away.
+// All exported fields are required.
 type Balancer struct {
 	Main            func() *replica.Replica   // see Mover
 	Groups          func() []*replica.Replica // all groups
@@ -39,9 +40,10 @@ type Balancer struct {
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
 
-	failed time.Time          // when a transfer last failed
-	saved  membership.LogEnds // this member's, one round ago
-	held   bool               // as last logged
+	failed       time.Time          // when a transfer last failed
+	failedTarget uint64             // of that transfer, until a transfer succeeds
+	saved        membership.LogEnds // this member's, one round ago
+	held         bool               // as last logged
 }
 
 // Run balances until ctx ends.
@@ -51,13 +53,15 @@ func (b *Balancer) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-beat.Next(balanceEvery * b.ElectionTimeout):
-			if !b.onHold() && time.Since(b.failed) >= retryAfter*b.ElectionTimeout && !b.stepAside(ctx) {
+			if !b.escape(ctx) && !b.onHold() && !b.pausing() && !b.stepAside(ctx) && !b.gather(ctx) {
 				b.spread(ctx)
 			}
 			b.saved = membership.LogEndsOf(b.Groups()...)
 		}
 	}
 }
+
+func (b *Balancer) pausing() bool { return time.Since(b.failed) < retryAfter*b.ElectionTimeout }
 
 // onHold reports whether an operator has chosen this member, which then gives nothing away. It logs changes.
 func (b *Balancer) onHold() bool {
@@ -89,9 +93,11 @@ func (b *Balancer) stepAside(ctx context.Context) bool {
 	if own.Slow = faster != nil; own.Slow {
 		peers = faster
 	}
-	target, ready := b.successor(ctx, slices.DeleteFunc(peers, func(id uint64) bool {
-		return !b.settled(id) || !b.Members.RankOf(id).Above(own)
-	}), led...)
+	peers = slices.DeleteFunc(peers, func(id uint64) bool { return !b.settled(id) || !b.Members.RankOf(id).Above(own) })
+	if !own.Slow {
+		peers = b.wellConnected(ctx, peers)
+	}
+	target, ready := b.successor(ctx, peers, led...)
 	if !ready || b.onHold() { // a hold may have begun meanwhile
 		return false
 	}
@@ -129,8 +135,10 @@ func (b *Balancer) give(ctx context.Context, target uint64, groups ...*replica.R
 	defer cancel()
 	err := transferAll(attempt, groups, target)
 	if errors.Is(err, context.DeadlineExceeded) {
-		b.failed = time.Now()
+		b.failed, b.failedTarget = time.Now(), target
 		b.Members.CountFailure(target, "transfer")
+	} else if err == nil {
+		b.failedTarget = 0
 	}
 	return err == nil
 }
@@ -141,14 +149,14 @@ func (b *Balancer) settled(id uint64) bool {
 	return alive && time.Since(since) >= minUptime*b.ElectionTimeout && !b.Members.RankOf(id).Failing
 }
 
-// refreshRanks gets a new report from each voter, by a handshake.
+// refreshRanks gets a new report from each voter.
 func (b *Balancer) refreshRanks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, id := range b.Members.Directory.OtherVoterIDs() {
 		if _, alive := b.Members.Transport.Alive(id); alive {
-			wg.Go(func() { _ = b.Members.Transport.Probe(ctx, id) }) // a silent member's sync times expire
+			wg.Go(func() { _ = b.Members.Transport.Check(ctx, id) }) // a silent member's sync times expire
 		}
 	}
 	wg.Wait()
@@ -172,7 +180,7 @@ func (b *Balancer) spread(ctx context.Context) {
 	candidates := slices.DeleteFunc(r.Voters(), func(id uint64) bool {
 		return led[r.Self] < led[id]+2 || !b.settled(id) || b.Members.RankOf(id).Priority < b.Ranks.Priority()
 	})
-	if target, ready := b.successor(ctx, candidates, r); ready && !b.Members.RankOf(target).Slow && !b.onHold() {
+	if target, ready := b.successor(ctx, b.wellConnected(ctx, candidates), r); ready && !b.Members.RankOf(target).Slow && !b.onHold() {
 		moved := b.give(ctx, target, r)
 		b.Log.Info().Any("group", r.Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
 			Msg("leadership given away to spread the load")
