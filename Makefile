@@ -97,10 +97,18 @@ build: ## build static binaries into bin/
 install: build ## put witan and witanctl on the PATH (BINDIR=/opt/bin for another directory)
 	@scripts/install.sh "$(patsubst ~/%,$(HOME)/%,$(BINDIR))"
 
+# The packages of $(1) that are not in $(2).
+EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
+
 # The tests of the product. Those of the programs under scripts are left to make test-large.
 # The short packages of internal come last, so that no core is idle at the end.
 PRODUCT := ./scripts/torture/simulation $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal)
-test compile: PKG := ./scripts/repotest $(PRODUCT)
+
+# These packages are left to make check. The tests of the first line import the server, which Go compiles again for each
+# package. Those of the second line test libraries and rare settings, and each links most of the server.
+COSTLY := $(addprefix ./httpapi/internal/,nameserver services v3api) ./cluster/offline ./cluster/internal/v3group \
+  $(addprefix ./cluster/,discovery internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard ./cmd/witan/internal/s3
+test compile: PKG = $(call EXCEPT,./scripts/repotest $(PRODUCT),$(COSTLY))
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
 # the largest inputs and most tests with real processes; make check runs it all.
@@ -122,12 +130,9 @@ RACE     := -race '-gcflags=all=-dwarf=false -c=1'
 # race detector. So make race-short runs their short form with it, and make test-large their whole form without.
 LARGE := ./store/... ./cmd/witanctl/internal/plan
 
-# The packages of $(1) that are not in $(2).
-EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
-
 # The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
-race: PKG = $(call EXCEPT,./cluster ./cmd/witan ./httpapi $(PRODUCT),$(LARGE))
+race test-whole: PKG = $(call EXCEPT,./cluster ./cmd/witan ./httpapi $(PRODUCT),$(LARGE))
 race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; those of the store only with PKG=./store/...
 	$(RACE_GO) test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
 
@@ -135,29 +140,38 @@ race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; 
 race-short: ## run the short tests of the store with the race detector
 	$(RACE_GO) test $(RACE) -vet=off -p 3 -short $(LARGE) $(ARGS)
 
-.PHONY: compile-race
-compile-race:
-	$(RACE_ENV) go list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
+.PHONY: test-whole
+test-whole: bin/test/etcd-3.7 ## run the tests of the product without -short; those of the store are in make test-large
+	$(QUICK) $(LEAN) go test -timeout 20m -p 3 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 .PHONY: test-large
 test-large: bin/test/etcd-3.7 ## run all tests of the store and of the programs under scripts, which open each release's samples
-	$(QUICK) $(REUSE_MEMORY) go test -vet=off $(call EXCEPT,$(LARGE) ./scripts/...,./scripts/torture/simulation) $(ARGS)
+	$(QUICK) $(REUSE_MEMORY) go test -vet=off $(call EXCEPT,$(LARGE) ./scripts/...,./scripts/torture/simulation ./scripts/bench/...) $(ARGS)
+
+.PHONY: test-bench
+test-bench: bin/test/etcd-3.7 ## run the tests of the benchmark
+	$(QUICK) $(REUSE_MEMORY) go test -vet=off ./scripts/bench/... $(ARGS)
 
 # The arguments of go test for the tests with the tag e2e whose names begin with $(1).
 TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
   $$(grep -rl --include='*_test.go' '^func $(1)' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u) $(ARGS)
 
 .PHONY: e2e
-e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
+e2e: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/install lists those)
 	BUILD_FLAGS= $(QUICK) go test -timeout 20m $(call TAGGED,TestE2E)
+
+.PHONY: e2e-main
+e2e-main: bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## the same without the tests in scripts/long-tests.txt, and with only the last release
+	WITANTEST_RELEASE=$(RELEASE) BUILD_FLAGS= $(QUICK) go test -timeout 20m \
+	  -skip "$$(sed -n 's/^Test.*/^&$$/p' scripts/long-tests.txt | paste -sd '|' -)" $(call TAGGED,TestE2E)
 
 .PHONY: deadclients
 deadclients: ## check that waiters whose machines have died are dropped, in half a minute of real time
-	BUILD_FLAGS= $(QUICK) go test -tags e2e -vet=off -run '^TestDeadClients$$' ./httpapi $(ARGS)
+	BUILD_FLAGS= $(QUICK) go test -tags e2e -vet=off -v -run '^TestDeadClients$$' ./httpapi $(ARGS)
 
 .PHONY: firefox
 firefox: ## run the tests of the console in Firefox (Debian's firefox-esr)
-	BUILD_FLAGS= $(QUICK) go test -timeout 20m -tags e2e -vet=off -run '^TestE2E' -parallel 1 ./httpapi/internal/console -firefox $(ARGS)
+	BUILD_FLAGS= $(QUICK) go test -timeout 20m -tags e2e -vet=off -v -run '^TestE2E' -parallel 1 ./httpapi/internal/console -firefox $(ARGS)
 
 SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
 
@@ -180,20 +194,36 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: generated check-source check-processes check-torture race-short race ## run all checks that a change must pass, beside make test
+check: generated check-source check-processes check-tests ## run all checks that a change must pass, beside make test
 
 # These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
-check-source: fmt shellcheck console lint lint-modules spec compile-race
+check-source:
+	@BASE=$(RELEASE) scripts/parts.sh fmt shellcheck console lint lint-modules spec
 
 # The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
 .PHONY: check-processes check-torture
 check-processes check-torture: export BUILD_FLAGS := $(QUICK_GCFLAGS)
-check-processes: e2e test-large conformance v3test
+check-processes:
+	@scripts/parts.sh e2e-main conformance v3test torture
 check-torture: torture
 
+# These keep all cores busy.
+.PHONY: check-tests
+check-tests:
+	@scripts/parts.sh test-whole test-large
+
+# The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
+PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest firefox deadclients simulate mutants fuzz \
+  $$(bin/torture list | awk '{ print "torture-" $$1 }')
+
 .PHONY: long
-long: actionlint kubernetes deploytest firefox deadclients drills simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
+long: bin/torture ## run all checks that are too long for CI, and list their results (PARTS="race torture-partition" for some)
+	@parts="$(PARTS)"; scripts/parts.sh $$parts
+
+.PHONY: long-parts
+long-parts: bin/torture ## list the parts of make long; each is a target too
+	@parts="$(PARTS)"; printf '%s\n' $$parts
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -212,8 +242,8 @@ lint: $(LINT) ## run golangci-lint
 	$(QUICK) $(LEAN) $(LINT) run
 
 .PHONY: shellcheck
-shellcheck: ## check the shell scripts of the examples, make install, make race and make tags
-	shellcheck scripts/examples/*.sh scripts/install.sh scripts/race.sh scripts/tags.sh
+shellcheck: ## check the shell scripts of the examples, of CI and of some targets
+	shellcheck scripts/examples/*.sh .ci/install .ci/run scripts/install.sh scripts/parts.sh scripts/race.sh scripts/tags.sh
 
 .PHONY: actionlint
 actionlint: bin/tools/actionlint ## check the workflows in .github
@@ -287,6 +317,12 @@ lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scr
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
 	bin/torture quick $(ARGS)
+
+# Runs any scenario, such as make torture-partition. lived-in only has to start, because it checks nothing.
+torture-lived-in: ARGS = --duration 2m
+torture-drills: bin/test/etcd-3.7 bin/test/etcdutl-3.7
+torture-%: build bin/torture bin/witan-torture
+	@bin/torture list | grep '^$* SKIPPED' || bin/torture $* $(ARGS)
 
 .PHONY: drills
 drills: build bin/torture bin/test/etcd-3.7 bin/test/etcdutl-3.7 ## keep real programs running through six disasters, and test the alerts and doctor (ARGS="--only restore,full-disk")

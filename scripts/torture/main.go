@@ -32,6 +32,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		usage(stderr)
 		return 2
 	}
+	if args[0] == "list" {
+		list(stdout)
+		return 0
+	}
 	s := scenario.Find(args[0])
 	if s == nil {
 		usage(stderr)
@@ -55,8 +59,19 @@ func exitStatus(err error, stderr io.Writer) int {
 	return 2
 }
 
+// list prints a line for each scenario: its name, and the reason if this machine cannot run it. make long reads the lines.
+func list(w io.Writer) {
+	for _, s := range scenario.All() {
+		line, _ := s.Describe()
+		if err := scenario.CheckMachine(s); err != nil {
+			line += " SKIPPED: " + err.Error()
+		}
+		fmt.Fprintln(w, line)
+	}
+}
+
 func usage(w io.Writer) {
-	fmt.Fprintln(w, "usage: torture SCENARIO [flags]   (torture SCENARIO -h lists the flags)")
+	fmt.Fprintln(w, "usage: torture SCENARIO [flags]   (torture SCENARIO -h lists the flags, and torture list only the names)")
 	for _, s := range scenario.All() {
 		name, summary := s.Describe()
 		fmt.Fprintf(w, "  %-21s %s\n", name, summary)

@@ -2,8 +2,23 @@ package main
 
 import (
 	"bytes"
+	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/scripts/torture/scenario"
 )
+
+func TestListNamesEveryScenario(t *testing.T) {
+	var out bytes.Buffer
+	if code := run(t.Context(), []string{"list"}, &out, &out); code != 0 || strings.Count(out.String(), "\n") != len(scenario.All()) {
+		t.Fatalf("exit %d:\n%s", code, &out)
+	}
+	for line := range strings.Lines(out.String()) {
+		if scenario.Find(strings.Fields(line)[0]) == nil {
+			t.Errorf("%q names no scenario", line)
+		}
+	}
+}
 
 func TestUsage(t *testing.T) {
 	for _, args := range [][]string{

@@ -63,8 +63,6 @@ func unsupported(suite *common, part Scenario) error {
 		return errors.New("it needs --v3")
 	}
 	switch s := part.(type) {
-	case *powerCut, *fsyncError:
-		return powerfs.Possible()
 	case *leases:
 		if s.Members == 1 {
 			return errors.New("it needs more than one member")
@@ -73,6 +71,15 @@ func unsupported(suite *common, part Scenario) error {
 		if s.clock != "" {
 			return s.RequireSeam()
 		}
+	}
+	return CheckMachine(part)
+}
+
+// CheckMachine returns the reason why this machine cannot run s, or nil. Faults of disks need root and FUSE.
+func CheckMachine(s Scenario) error {
+	switch s.(type) {
+	case *powerCut, *fsyncError, *slow, *diskFull, *compactionDiskFull, *smallDisk, *long:
+		return powerfs.Possible()
 	}
 	return nil
 }
