@@ -35,6 +35,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 		{"unified watches", testUnifiedWatchesEnd},
 		{"keyed users", testKeyedUsers},
 		{"keyed grants at once", testKeyedConcurrentGrants},
+		{"keyed warnings", testKeyedWarnings},
 		{"keyed own table", testKeyedOwnTable},
 		{"keyed challenge", testKeyedChallenge},
 		{"keyed peers", testKeyedPeerURLs},

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
@@ -117,6 +118,20 @@ func testKeyedConcurrentGrants(t *testing.T, m apitest.TwoAPIs) {
 	}
 	grants.Wait()
 	apitest.Expect(t, address, "GET /v2/auth/roles/app", "", 200, `{"read":["/a","/b","/c","app/*"],"write":["/a","/b","/c","app/*"]}`, root)
+}
+
+func testKeyedWarnings(t *testing.T, m apitest.TwoAPIs) {
+	m.SetUnified(true)
+	m.SetAuth(false, true)
+	log, root := new(simtest.Log), apitest.Basic("root:v3")
+	address := apitest.Serve(t, m, httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost, Logger: zerolog.New(log)})
+	const header, guests = "X-Witan-Auth-Table: v2", "guest opens keys"
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, header, root)
+	if text := log.String(); !strings.Contains(text, "nothing was separated") || !strings.Contains(text, header) || strings.Contains(text, guests) {
+		t.Errorf("after enabling, the log is:\n%s", text)
+	}
+	apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":{"kv":{"read":["/motd"]}}}`, 200, "", root)
+	poll.Until(t, "the log warns of guests", func() bool { return strings.Contains(log.String(), guests) })
 }
 
 func testKeyedOwnTable(t *testing.T, m apitest.TwoAPIs) {

@@ -252,6 +252,7 @@ func (s *Server) Start(b Backend) {
 	guard := s.newGuard(b, clusterID, failures, passwords)
 	s.guard = guard
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
+	context.AfterFunc(s.closing, guard.ReportGuests())
 	keys := v2api.New(b, v2api.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory, Groups: len(b.Status().Groups),

@@ -20,10 +20,3 @@ func joinByKey(node *cluster.Config, c *config.Config) {
 	}
 	node.InitialCluster = []cluster.Peer{{URLs: contacts}}
 }
-
-// warnOfGuest warns if a cluster with a cluster key serves clients without credentials. A backup can bring that about.
-func (m *member) warnOfGuest() {
-	if v2, _ := m.node.LocalAuth(); m.cfg.ClusterKey != "" && v2.Enabled && !v2.Roles["guest"].IsEmpty() {
-		m.log.Warn().Msg("v2's role guest opens keys to clients without credentials")
-	}
-}

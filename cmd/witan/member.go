@@ -126,7 +126,6 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 
 // serveNode hands the started node to the parts that wait for it.
 func (m *member) serveNode(starting *startingMetrics) {
-	m.warnOfGuest()
 	m.seam.serve(m.node)
 	starting.started.Store(true) // first, or a scrape could see a metric twice
 	m.observer.Register(m.node.Metrics())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/unified"
@@ -36,6 +37,28 @@ func (g *Guard) guestGrant(t *v3auth.Table) (_ auth.Grant, some bool) {
 		return auth.Grant{}, false
 	}
 	return g.v2GrantOf(t, unified.GuestUser), true
+}
+
+// ReportGuests warns if a cluster with a cluster key serves clients without credentials: now, as after a restore,
+// and whenever that begins, until stop is called.
+func (g *Guard) ReportGuests() (stop func()) {
+	if !g.config.ClusterKey || g.config.V3Users == nil {
+		return func() {}
+	}
+	var wasOpen atomic.Bool
+	report := func() {
+		t, _ := g.localTables()
+		open := t.v2.Enabled && !t.v2.Roles[auth.Guest].IsEmpty()
+		if g.v3GuardsV2(t) {
+			_, open = g.guestGrant(t.v3)
+		}
+		if !wasOpen.Swap(open) && open {
+			g.config.Logger.Warn().Msg("v2's role guest opens keys to clients without credentials")
+		}
+	}
+	stop = g.config.V3Users.OnAuthChange(report)
+	report()
+	return stop
 }
 
 // CheckPeerURLs rejects the URLs at which a member would not have to show the cluster key.

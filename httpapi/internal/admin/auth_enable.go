@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/loneauth"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -15,13 +16,20 @@ func (s *Server) showEnabled(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (s *Server) enableAuth(_ http.ResponseWriter, r *http.Request) error {
+func (s *Server) enableAuth(w http.ResponseWriter, r *http.Request) error {
 	guest := s.config.AuthGuest
 	if s.config.Guard.V2ClosedToGuests() { // enabling auth must not open them
 		guest = "none"
 	}
 	_, after, err := s.changeAuth(r, &auth.Command{Op: auth.OpEnable, Grant: guestPermissions(guest)})
-	if after != nil && !s.actsOnV3(r) {
+	switch shared := s.actsOnV3(r); {
+	case shared && err == nil:
+		// A script for etcd must succeed here. A script for 0.5.0 sends the same requests to get separate users.
+		const help = "for separate users of v2, send the header " + loneauth.TableHeader + ": v2 with each request to /v2/auth"
+		s.config.Logger.Warn().Str("help", help).
+			Msg("auth was already enabled, and nothing was separated: the users have their permissions on the keys of both v2 and v3")
+		reply.Message(w, http.StatusOK, "Auth was already enabled, and nothing was separated: the users get v3's keys too; "+help+".")
+	case !shared && after != nil:
 		s.warnOfOpenGuest(after)
 	}
 	return err
