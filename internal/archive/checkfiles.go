@@ -43,7 +43,8 @@ func (w *Writer) isGone(ctx context.Context, n Name) bool {
 	return err == nil && !slices.Contains(found, n.String())
 }
 
-// earnListing keeps listings below uploads. Retention lists each file once, and checks get half of the remaining bytes.
+// earnListing limits the LIST traffic to a bucket: the checks for lost files may spend half of the uploaded bytes.
+// Retention lists each file once in any case, so those bytes are deducted first.
 func (w *Writer) earnListing(uploaded int64) { w.listCredit.Add(max(uploaded-listedBytes, 0) / 2) }
 
 // nextFolderLacksPiece lists one folder of the pieces from base to last, in turn, if the uploads have paid for that.

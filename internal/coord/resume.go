@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// noteOf returns the note of a request that has claimed jobs: the receipts, joined by slashes. If the
-// queue is not the request's own, two slashes and its directory follow.
+// noteOf returns what the idempotency record of a claim stores, so that a retry gets the same jobs: their
+// receipts, joined by slashes. If the queue is not the request's own, two slashes and its directory follow.
 func (w *worker) noteOf(jobs []*Job) string {
 	if !w.Once.given() {
 		return ""
