@@ -138,3 +138,6 @@ require (
 )
 
 replace github.com/witan-kv/witan => ../..
+
+// witanctl links this version, but nothing here links witanctl. So etcd keeps the version that it was released with.
+exclude github.com/sirupsen/logrus v1.10.2

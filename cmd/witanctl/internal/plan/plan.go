@@ -19,6 +19,9 @@ type Plan struct {
 	wanted    *treefile.Tree
 	unchanged []bool         // by position in wanted
 	old       *treefile.Tree // the current nodes that are replaced or removed
+
+	// Leftovers has each wanted list in which a merge leaves old nodes, and the key of the first such node.
+	Leftovers map[string]string
 }
 
 // ConflictError says that a merge would have to turn a key into a directory, or back.
@@ -37,10 +40,11 @@ type differ struct {
 	prune     bool
 	unchanged []bool
 	old       treefile.Builder
+	leftovers map[string]string
 }
 
 func newDiffer(wanted *treefile.Tree, prune bool) *differ {
-	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len())}
+	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len()), leftovers: map[string]string{}}
 }
 
 // add takes a current node.
@@ -49,6 +53,8 @@ func (d *differ) add(old treefile.Node) error {
 	if !found {
 		if d.prune {
 			d.old.Add(old)
+		} else if list, ok := d.wanted.ListAbove(old.Key); ok && d.leftovers[list] == "" {
+			d.leftovers[list] = old.Key
 		}
 		return nil
 	}
@@ -81,7 +87,7 @@ func expireAlike(a, b treefile.Node) bool {
 }
 
 func (d *differ) plan() *Plan {
-	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root)}
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Leftovers: d.leftovers}
 }
 
 // Replace returns the plan that makes current equal to wanted.

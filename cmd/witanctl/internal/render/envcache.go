@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/strictjson"
@@ -82,7 +83,7 @@ func loadEnvCache(path string, want envOrigin) (variables, time.Time, error) {
 	}
 	vars := variables{}
 	for name, value := range c.Variables {
-		if name == "" || notInName.MatchString(name) { // a shell may evaluate it
+		if name == "" || treefile.VariableName(name) != name { // a shell may evaluate it
 			return nil, time.Time{}, errNoEnvCache
 		}
 		vars[name] = string(value)

@@ -4,18 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // maxVariableBytes is Linux's limit for "NAME=value" with its final NUL.
 const maxVariableBytes = 128 << 10
-
-// notInName matches what a shell does not accept in the name of a variable.
-var notInName = regexp.MustCompile(`[^A-Z0-9_]`)
 
 // variables are environment variables by name.
 type variables map[string]string
@@ -31,10 +28,7 @@ func newVariables(namePrefix string, values map[string]string) (variables, error
 		if key == "/" {
 			return nil, errors.New("not a directory; give the directory above it")
 		}
-		name, value := notInName.ReplaceAllString(strings.ToUpper(namePrefix+key[1:]), "_"), values[key]
-		if '0' <= name[0] && name[0] <= '9' {
-			name = "_" + name
-		}
+		name, value := treefile.VariableName(namePrefix+key[1:]), values[key]
 		if other, taken := keys[name]; taken {
 			return nil, fmt.Errorf("both %q and %q become %s; rename one", other, key, name)
 		}

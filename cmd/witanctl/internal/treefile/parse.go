@@ -1,28 +1,21 @@
 package treefile
 
 import (
-	"bufio"
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/agefile"
-	"github.com/witan-kv/witan/store/backup"
 )
 
 // Options say how to read a file.
 type Options struct {
-	Name       string // of the file; its extension tells JSON from YAML
+	Name       string // of the file; it suggests the syntax
 	Layout     Layout // of the key space that the keys are for
-	Syntax     string // "json" or "yaml"; "" to go by the name and the content
+	Syntax     string // one of Syntaxes; "" to go by the name and the content
+	Document   int    // which of those that are not empty, from 1; 0 for the only one
 	Plain      bool   // read a plain document, even if it looks like a dump or an export
 	ListDigits int    // the names of list items get leading zeros up to this length
 }
@@ -31,7 +24,7 @@ type Options struct {
 type File struct {
 	Tree     *Tree
 	Format   Format
-	Warnings []string // about what cannot be stored
+	Warnings []string // about what cannot be stored as it is
 }
 
 // loader collects the content of one file.
@@ -41,6 +34,21 @@ type loader struct {
 	root  string
 	index uint64
 	notes []note
+	lists map[string]bool // see Tree.lists
+
+	warnings []string
+	unlisted int // warnings beyond maxWarnings
+}
+
+// maxWarnings is how many warnings about single names a file gets.
+const maxWarnings = 50
+
+func (l *loader) warnf(format string, args ...any) {
+	if len(l.warnings) == maxWarnings {
+		l.unlisted++
+		return
+	}
+	l.warnings = append(l.warnings, fmt.Sprintf(format, args...))
 }
 
 // note is a warning about some keys.
@@ -57,20 +65,31 @@ func (l *loader) note(key, text string) {
 	l.notes = append(l.notes, note{text: text, first: key, count: 1})
 }
 
-// Parse reads a dump, an export or a plain document, each in JSON or YAML. The text is UTF-8, or
-// UTF-16 with a byte order mark.
+// Parse reads a dump, an export or a plain document, each in JSON or YAML, or a file of settings.
+// The text is UTF-8, or UTF-16 with a byte order mark.
 func Parse(in io.Reader, o Options) (*File, error) { return parse(in, o, yamlPieceBytes) }
 
 func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
-	in, isJSON, err := chooseSyntax(cli.TextReader(in), o)
+	in, chosen, err := chooseSyntax(cli.TextReader(in), o)
 	if err != nil {
 		return nil, err
 	}
+	l := &loader{Options: o, lists: map[string]bool{}}
+	switch {
+	case chosen == "properties":
+		return l.readSettings(in, l.decodeProperties)
+	case chosen != "yaml" && o.Document > 1:
+		return nil, fmt.Errorf("--document %d: the file is read as %s, which has only one document", o.Document, chosen)
+	case chosen == "toml":
+		return l.readSettings(in, decodeTOML)
+	case chosen == "env":
+		return l.readSettings(in, l.decodeEnv)
+	}
 	read := func(in io.Reader) syntax {
-		if isJSON {
+		if chosen == "json" {
 			return jsonSyntax(in)
 		}
-		return yamlSyntax(in, pieceBytes)
+		return yamlSyntax(in, pieceBytes, o.Document)
 	}
 	format := Plain
 	if !o.Plain {
@@ -80,7 +99,6 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 		}
 		in = io.MultiReader(&start.Buffers, in)
 	}
-	l := &loader{Options: o}
 	if err := read(in)(l.readerOf(format)); err != nil {
 		if format != Plain && !format.IsDump() {
 			err = fmt.Errorf("%w (read as %s)", err, format)
@@ -118,7 +136,10 @@ func (l *loader) readerOf(format Format) func(value) error {
 }
 
 func (l *loader) file(format Format) (*File, error) {
-	f := &File{Format: format}
+	f := &File{Format: format, Warnings: l.warnings}
+	if l.unlisted > 0 {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("and %d more", l.unlisted))
+	}
 	var emptyDirs []string
 	var err error
 	switch {
@@ -132,6 +153,7 @@ func (l *loader) file(format Format) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.Tree.lists, f.Tree.listRoot = l.lists, "/"
 	if (format == V3Dump) == (l.Layout == V3) { // an index says nothing about revisions
 		f.Tree.Index = l.index
 	}
@@ -142,41 +164,4 @@ func (l *loader) file(format Format) (*File, error) {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("%s (%s, such as %q)", n.text, cli.Count(n.count, "key"), n.first))
 	}
 	return f, nil
-}
-
-// jsonStart matches the start of what is meant as JSON, valid or not: brackets and a string, or a comment.
-var jsonStart = regexp.MustCompile(`^\s*(//\s|/\*[\s*]|\{\s*(["}]|/[/*])|\[[\s\[]*(["\]]|/[/*]|\{\s*(["}]|/[/*])))`)
-
-// otherExtensions are those of files that YAML would misread.
-var otherExtensions = []string{".toml", ".ini", ".env", ".properties", ".hcl", ".xml", ".csv"}
-
-// chooseSyntax tells JSON from YAML, and returns a reader of all of in. It never goes by whether
-// JSON is valid unless the name says YAML: YAML accepts most broken JSON, with another meaning.
-func chooseSyntax(in io.Reader, o Options) (all io.Reader, isJSON bool, _ error) {
-	buffered := bufio.NewReaderSize(in, 64<<10)
-	start, err := buffered.Peek(buffered.Size())
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, false, err
-	}
-	switch extension := strings.ToLower(filepath.Ext(o.Name)); {
-	case bytes.HasPrefix(start, []byte(backup.Magic)):
-		return nil, false, errors.New("it is a backup; use 'witanctl restore'")
-	case agefile.IsEncrypted(start):
-		return nil, false, errors.New("it is encrypted with age; for a backup use 'witanctl restore --identity', and pipe any other file from age -d")
-	case bytes.IndexByte(start, 0) >= 0:
-		return nil, false, errors.New("not text in UTF-8, or in UTF-16 with a byte order mark")
-	case o.Syntax != "":
-		return buffered, o.Syntax == "json", nil
-	case jsonStart.Match(start) && (extension == ".yaml" || extension == ".yml"):
-		data, err := io.ReadAll(buffered)
-		return bytes.NewReader(data), json.Valid(data), err
-	case jsonStart.Match(start):
-		return buffered, true, nil
-	case bytes.HasPrefix(start, []byte("format: "+dumpFormatPrefix)):
-		return buffered, false, nil
-	case slices.Contains(otherExtensions, extension):
-		return nil, false, fmt.Errorf("only JSON and YAML are read, not %s; convert it, or add --syntax yaml if it is YAML", extension)
-	default:
-		return buffered, strings.HasPrefix(extension, ".json"), nil
-	}
 }

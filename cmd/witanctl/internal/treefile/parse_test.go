@@ -127,7 +127,7 @@ func TestParseRejects(t *testing.T) {
 		"a: {{ b }}":                  "a name must be text",
 		"a: 1\nb: 'x\nc: 2":           "begins in line 2",
 		"{a: 1, // off\n b: 2}":       "line 1",
-		"x.toml|motd = 'Note: hi'":    "only JSON and YAML",
+		"x.ini|motd = 'Note: hi'":     ".ini is not read",
 		"format: witan-dump/9":        "newer witanctl",
 
 		"x.json|{\"host\": \"db1\", // primary\n\"port\": 1}": "line 1: not JSON: invalid character '/'",

@@ -11,7 +11,7 @@ import (
 // readPlain reads a document whose maps and lists are directories. Everything else is a value.
 func (l *loader) readPlain(root value) error {
 	if root.each == nil {
-		return errors.New("expected a dump, or a JSON or YAML map of keys to values")
+		return errors.New("expected a dump, or a JSON or YAML map of keys to values; for TOML, .properties or .env, add --syntax")
 	}
 	return l.addPlain("/", root, false)
 }
@@ -25,6 +25,9 @@ func (l *loader) addPlain(key string, v value, implied bool) error {
 	if err != nil || v.each == nil {
 		return err
 	}
+	if v.kind == list {
+		l.lists[Below(key)[1:]] = true
+	}
 	position := 0
 	return v.each(func(name string, child value) error {
 		if v.kind == list {
@@ -34,13 +37,27 @@ func (l *loader) addPlain(key string, v value, implied bool) error {
 			name = strings.Repeat("0", max(l.ListDigits-len(name), 0)) + name
 			position++
 		}
-		isPath := strings.Contains(name, "/")
-		if l.Layout == V3 && name != "" && name != "/" { // nothing is cleaned but the slash that joins the two
-			return l.addPlain(Below(key)+strings.TrimPrefix(name, "/"), child, isPath)
-		}
-		if name == "" || name == "." || name == ".." || isPath && (Clean(name) == "/" || slices.Contains(strings.Split(name, "/"), "..")) {
+		childKey, valid := l.join(key, name)
+		if !valid {
 			return errorAt(child.line, "%q in %q is not a valid name for a key", name, key)
 		}
-		return l.addPlain(path.Join(key, name), child, isPath)
+		isPath := strings.Contains(name, "/")
+		if isPath && childKey != name && childKey != Below(key)+name {
+			l.warnf("the name %q in %q becomes %q, because a key is a path", name, key, childKey[len(Below(key)):])
+		}
+		if list, _, isItem := strings.Cut(childKey[1:], "[0]"); isItem { // as Spring writes lists in names
+			l.lists[list+"["] = true
+		}
+		return l.addPlain(childKey, child, isPath)
 	})
+}
+
+// join returns the key of a name in the directory dir.
+func (l *loader) join(dir, name string) (key string, valid bool) {
+	if l.Layout == V3 && name != "" && name != "/" { // nothing is cleaned but the slash that joins the two
+		return Below(dir) + strings.TrimPrefix(name, "/"), true
+	}
+	key = path.Join(dir, name)
+	climbs := strings.Contains(name, "..") && slices.Contains(strings.Split(name, "/"), "..")
+	return key, name != "" && name != "/" && key != dir && !climbs
 }

@@ -29,6 +29,9 @@ type Tree struct {
 	records  records
 	refs     []ref
 	from, to string // the prefix of all stored keys, and what replaces it
+
+	lists    map[string]bool // what the keys in each list of a plain document begin with, after listRoot
+	listRoot string
 }
 
 // New returns an empty tree.
@@ -80,13 +83,24 @@ func (t *Tree) Find(key string) (position int, found bool) {
 	})
 }
 
+// ListAbove returns the outermost list of the document in which a key would lie. The tree need not have the key.
+func (t *Tree) ListAbove(key string) (list string, found bool) {
+	rest, below := strings.CutPrefix(key, t.listRoot)
+	for end := 0; below && len(t.lists) > 0 && end < len(rest); end++ {
+		if (end == 0 || rest[end-1] == '/' || rest[end-1] == '[') && t.lists[rest[:end]] {
+			return key[:max(len(t.listRoot)+end-1, 1)], true
+		}
+	}
+	return "", false
+}
+
 // Moved returns the tree with another root. It shares the memory of t.
 func (t *Tree) Moved(root string) (*Tree, error) {
 	if t.Layout == V3 {
 		return t.movedV3(root)
 	}
 	moved := *t
-	moved.Root = Clean(root)
+	moved.Root, moved.listRoot = Clean(root), Below(Clean(root))
 	if moved.Root == t.Root || t.Len() == 0 {
 		return &moved, nil
 	}

@@ -66,6 +66,7 @@ func emptyDirsWarning(dirs []string) string {
 // movedV3 is Moved for the layout V3. It replaces a prefix that all keys have, which keeps their order.
 func (t *Tree) movedV3(root string) (*Tree, error) {
 	moved := *t
+	moved.listRoot = Below(root)
 	if moved.Root = root; root == t.Root || t.Len() == 0 {
 		return &moved, nil
 	}

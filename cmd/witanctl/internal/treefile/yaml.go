@@ -3,6 +3,7 @@ package treefile
 import (
 	"encoding/base64"
 	"io"
+	"math"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -26,9 +27,12 @@ type yamlReader struct {
 	depth      int
 }
 
-func yamlSyntax(in io.Reader, pieceBytes int) syntax {
+func yamlSyntax(in io.Reader, pieceBytes, document int) syntax {
 	return func(visit func(value) error) error {
 		r := &yamlReader{pieces: newYAMLPieces(in, pieceBytes), expanding: map[*yaml.Node]bool{}}
+		if r.pieces.document = document; document > 0 {
+			r.pieces.size = math.MaxInt // only a file's first document can be cut
+		}
 		root, err := r.pieces.next()
 		if err != nil {
 			return err

@@ -36,6 +36,9 @@ type yamlPieces struct {
 	size int
 	eof  bool
 
+	document int      // as in Options
+	first    document // as the first piece shows it
+
 	text         []byte // the placeholders and the lines that are read but not used
 	placeholders int    // lines
 	lineShift    int    // from a line of text to that of the file
@@ -95,9 +98,6 @@ func (p *yamlPieces) next() (*yaml.Node, error) {
 		lines := lineStarts(p.text)
 		root, err := p.parse(p.text)
 		if p.eof {
-			if err == nil && root == nil {
-				err = errEmpty
-			}
 			if err != nil {
 				return nil, p.explain(err, lines)
 			}
@@ -108,10 +108,13 @@ func (p *yamlPieces) next() (*yaml.Node, error) {
 		if at, ok := errors.AsType[*yaml.LoadError](err); ok && at.ContextMark.Line > 1 && at.ContextMark.Line < len(lines) {
 			root, err = p.parse(p.text[:lines[at.ContextMark.Line-1]])
 		}
-		if err != nil || root == nil {
+		if err != nil {
 			continue
 		}
 		if open, line := p.findCut(root, lines); open != nil {
+			if p.first.line == 0 {
+				p.first = describeYAML(root, 0)
+			}
 			p.accept(root, open, line, lines)
 			return root, nil
 		}
@@ -130,27 +133,34 @@ func (p *yamlPieces) fill(size int) error {
 	return nil
 }
 
-// parse returns the root of the only document that is not empty, or nil.
-func (p *yamlPieces) parse(text []byte) (root *yaml.Node, _ error) {
+// parse returns the root of the wanted document.
+func (p *yamlPieces) parse(text []byte) (*yaml.Node, error) {
 	p.anchors.defined, p.anchors.current = nil, map[string]*yaml.Node{}
 	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(&p.anchors))
+	var roots []*yaml.Node
 	for err == nil {
 		var document yaml.Node
 		if err = loader.Load(&document); err != nil {
 			break
 		}
-		switch n := document.Content[0]; {
-		case n.Kind == yaml.ScalarNode && n.Value == "" && n.Style == 0:
-		case root != nil:
-			return nil, errorAt(n.Line+p.lineShift, "there is more than one document; load them one by one")
-		default:
-			root = n
+		if n := document.Content[0]; n.Kind != yaml.ScalarNode || n.Value != "" || n.Style != 0 {
+			roots = append(roots, n)
 		}
 	}
-	if errors.Is(err, io.EOF) {
-		return root, nil
+	if !errors.Is(err, io.EOF) {
+		return nil, err
 	}
-	return nil, err
+	documents := make([]document, len(roots))
+	for i, root := range roots {
+		if documents[i] = p.first; i > 0 || p.first.line == 0 {
+			documents[i] = describeYAML(root, p.lineShift)
+		}
+	}
+	i, err := chooseDocument(documents, p.document)
+	if err != nil {
+		return nil, err
+	}
+	return roots[i], nil
 }
 
 func (p *yamlPieces) explain(err error, lines []int) error {

@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -47,21 +51,22 @@ func loadCommand(app *cli.App) *cobra.Command {
 	l := &loader{review: review{app: app}}
 	cmd := &cobra.Command{
 		Use:   "load FILE [DIR]",
-		Short: "Merge a dump, an export of etcd or Consul, or a JSON or YAML document into a tree",
+		Short: "Merge a dump, an export of etcd or Consul, or a file of settings into a tree",
 		Long: `Merge a file into the tree at DIR; "-" is standard input. The file is one of:
 
   a dump, or the body of GET /v2/keys/...?recursive=true
       DIR replaces the directory that was read, and is optional.
   the output of consul kv export, etcddump or etcdctl get -w json
       DIR is put before each key, and is optional.
-  any other JSON or YAML document
+  any other JSON, YAML, TOML, .properties or .env file
       It needs a DIR. Maps become directories, and lists directories with the
       keys 0, 1, 2 and so on. ls, tree and dump show those in order. The API sorts
       10 before 2; for its clients, --list-digits pads the names with zeros.
+      A name with dots is one key. $NAME and ${NAME} stay text.
 
-A file with a syntax error, a duplicate key or a second document is refused. So
-is, before anything is written, one that the server's limits or your roles do
-not allow.
+Nothing is written if the file has a syntax error or a duplicate key, or if the
+server's limits or your roles do not allow it. In .properties and .env, the last
+duplicate counts. A file with several documents needs --document.
 
 The changes are shown first, and on a terminal you are asked. A key that is
 modified after that is not overwritten: load names it, makes the other changes,
@@ -78,21 +83,28 @@ a dump keeps its id: it is used if it exists, and else granted for the time left
   witanctl dump /app | witanctl --endpoints http://staging:2379 load -
   witanctl dump /app | witanctl v3 load -`,
 		Args: cobra.RangeArgs(1, 2),
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("document") && l.Document < 1 {
+				return cli.Usagef("--document counts from 1")
+			}
+			return nil
+		},
 		RunE: withSpace(app, l.load),
 	}
 	l.bind(cmd)
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
-	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json` or yaml (default: by the extension, or else by the first characters)")
+	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, yaml, toml, properties or env (default: by the name, or else by the first characters)")
+	cmd.Flags().IntVar(&l.Document, "document", 0, "load the document with this `number`, from 1; empty documents do not count")
 	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
 	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
 	return cmd
 }
 
 func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) error {
-	if l.Syntax != "" && l.Syntax != "json" && l.Syntax != "yaml" {
-		return cli.Usagef("--syntax must be json or yaml")
+	if l.Syntax != "" && !slices.Contains(treefile.Syntaxes, l.Syntax) {
+		return cli.Usagef("--syntax must be one of %s", strings.Join(treefile.Syntaxes, ", "))
 	}
 	if l.ListDigits < 0 || l.ListDigits > maxListDigits {
 		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
@@ -126,6 +138,13 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 func warn(app *cli.App, file *treefile.File) {
 	for _, warning := range file.Warnings {
 		app.Warnf("Warning: %s.", warning)
+	}
+}
+
+// warnOfLeftovers names the lists that a merge turns into a mix of old and new items.
+func warnOfLeftovers(app *cli.App, p *plan.Plan) {
+	for _, list := range slices.Sorted(maps.Keys(p.Leftovers)) {
+		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; --prune removes all such keys.", list, p.Leftovers[list])
 	}
 }
 

@@ -53,6 +53,7 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	}
 	p.LeaveUnknown(wanted)
 	r.app.WarnUnknown(wanted.Unknown, "left alone")
+	warnOfLeftovers(r.app, p)
 	changes := plan.Count(p.ByKey())
 	if changes == 0 {
 		r.app.Warnf("Nothing to change.")

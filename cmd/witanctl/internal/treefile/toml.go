@@ -1,0 +1,74 @@
+package treefile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/BurntSushi/toml"
+)
+
+// localLayouts has the layouts of TOML's times without an offset, by the name of the zone that the library gives them.
+var localLayouts = map[string]string{
+	"datetime-local": "2006-01-02T15:04:05.999999999", "date-local": time.DateOnly, "time-local": "15:04:05.999999999",
+}
+
+// decodeTOML reads TOML. Its values have types, so a number is stored as a program gets it: 1_000 as 1000.
+func decodeTOML(text string) (map[string]value, error) {
+	var table map[string]any
+	_, err := toml.Decode(text, &table)
+	if at, ok := errors.AsType[toml.ParseError](err); ok {
+		return nil, errorAt(at.Position.Line, "not TOML: %s", at.Message)
+	}
+	return tomlTable(table), err
+}
+
+func tomlTable(table map[string]any) map[string]value {
+	entries := map[string]value{}
+	for name, v := range table {
+		entries[name] = tomlValue(v)
+	}
+	return entries
+}
+
+func tomlValue(v any) value {
+	switch v := v.(type) {
+	case map[string]any:
+		return mappingOf(tomlTable(v))
+	case []map[string]any:
+		return tomlArray(v)
+	case []any:
+		return tomlArray(v)
+	case time.Time:
+		return value{kind: scalar, text: v.Format(cmp.Or(localLayouts[v.Location().String()], time.RFC3339Nano))}
+	case float64:
+		return value{kind: scalar, text: tomlFloat(v)}
+	}
+	return value{kind: scalar, text: fmt.Sprint(v)}
+}
+
+func tomlArray[T any](items []T) value {
+	return value{kind: list, each: func(visit visitor) error {
+		for _, item := range items {
+			if err := visit("", tomlValue(item)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
+}
+
+// tomlFloat spells f so that TOML reads it as a float again. Only extreme numbers get an exponent.
+func tomlFloat(f float64) string {
+	switch size := math.Abs(f); {
+	case math.IsNaN(f), size >= 1e21, 0 < size && size < 1e-6:
+		return strings.ToLower(strings.TrimPrefix(fmt.Sprint(f), "+"))
+	case f == math.Trunc(f):
+		return strconv.FormatFloat(f, 'f', 1, 64)
+	}
+	return strconv.FormatFloat(f, 'f', -1, 64)
+}
