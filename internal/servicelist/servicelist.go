@@ -11,12 +11,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/internal/service"
 )
 
-// pollTime bounds a long poll, so that a member which is cut off holds no client for ever.
-const pollTime = "30s"
+const (
+	// pollTime bounds a long poll, so that a member which is cut off holds no client for ever.
+	pollTime = 20 * time.Second
+	// pollLimit is for a member that is frozen, however long the client's own time-out is.
+	pollLimit = pollTime + 5*time.Second
+)
 
 // Client sends requests. It is a *client.Client.
 type Client interface {
@@ -55,11 +61,14 @@ func WithObserver(ctx context.Context, observe func(List)) context.Context {
 
 // Get reads a service, or all if name is "", with a quorum.
 func Get(ctx context.Context, c Client, name string) (List, error) {
-	var response struct {
+	type body struct {
 		service.Listing
 		Instances []service.Instance `json:"instances"`
 	}
-	err := c.Call(ctx, http.MethodGet, target(name, url.Values{"quorum": {"true"}}), nil, &response)
+	response, err := hedge.Do(ctx, func(ctx context.Context, _ func()) (b body, err error) {
+		err = c.Call(ctx, http.MethodGet, target(name, url.Values{"quorum": {"true"}}), nil, &b)
+		return b, err
+	}, nil)
 	if e, ok := errors.AsType[statusError](err); ok && e.StatusCode() == http.StatusNotFound {
 		return List{}, nil
 	}
@@ -104,8 +113,13 @@ func (l List) Instances(name string) []service.Instance {
 	return l.Services[i].Instances
 }
 
-// Await returns nil when a Served list may be out of date, and after pollTime at the latest.
+// Await returns nil when a Served list may be out of date, and after pollLimit at the latest.
 func (l List) Await(ctx context.Context, c Client) error {
-	query := url.Values{"wait": {"true"}, "waitIndex": {strconv.FormatUint(l.Index+1, 10)}, "view": {l.View}, "timeout": {pollTime}}
-	return c.Call(ctx, http.MethodGet, target(l.name, query), nil, nil)
+	query := url.Values{"wait": {"true"}, "waitIndex": {strconv.FormatUint(l.Index+1, 10)}, "view": {l.View}, "timeout": {pollTime.String()}}
+	poll, cancel := context.WithTimeout(ctx, pollLimit)
+	defer cancel()
+	if err := c.Call(poll, http.MethodGet, target(l.name, query), nil, nil); poll.Err() == nil {
+		return err
+	}
+	return ctx.Err()
 }

@@ -77,7 +77,8 @@ func (c *Client) workTime(req *http.Request) (d time.Duration) {
 	case query.Has("minIndex"):
 		d = raftWait
 	}
-	if c.config.Username != "" && !c.admitted.Load() {
+	// A long poll has its own time for the password. Behind a proxy, the probes would not show that it hangs.
+	if c.config.Username != "" && !c.admitted.Load() && requestedWait(req) < silenceLimit {
 		d += passwordWait
 	}
 	return d

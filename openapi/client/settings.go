@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// settingsWait is the length of one long poll. It is below the idle time-outs of the usual proxies.
-const settingsWait = 30 * time.Second
+// settingsWait is the length of one long poll. With Timeout, it bounds the wait for a frozen member.
+const settingsWait = silenceLimit
 
 // ErrNoSettings means that the endpoints do not serve /v2/settings.
 var ErrNoSettings = errors.New("/v2/settings is unknown to this server: it is etcd, or witan 0.5.0 or older")

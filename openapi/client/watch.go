@@ -9,11 +9,8 @@ import (
 	"io"
 	"iter"
 	"math/rand/v2"
-	"net/http"
 	"net/url"
 	"time"
-
-	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 const (
@@ -29,7 +26,7 @@ type WatchOptions struct {
 	// Since is the first index to report. With 0 the watch begins when the loop does.
 	Since uint64
 	// Snapshot makes the watch yield the current state, as a response with
-	// [ActionGet]: first if Since is 0, and again whenever changes were missed
+	// [ActionGet]: first if Since is 0, and again whenever changes may have been missed
 	// because the history was cleared. Its Node is nil if the key does not exist.
 	Snapshot bool
 	// Stream receives all changes over one request instead of one request each.
@@ -48,13 +45,14 @@ type WatchOptions struct {
 }
 
 // Watch yields the changes of a key, each once and in index order. When a
-// connection or a member fails, it resumes at the next index.
+// connection or a member fails, or is silent for 20 s, it resumes at the next index.
 //
 // The sequence ends with one error: that of ctx, or a permanent one,
 // such as [ErrUnauthorized] or, without opts.Snapshot, [ErrHistoryCleared].
 func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter.Seq2[*Response, error] {
 	return func(yield func(*Response, error) bool) {
 		w := watcher{client: c, key: key, WatchOptions: orZero(opts), yield: yield}
+		w.rereads = w.Snapshot
 		if err := w.run(ctx); !errors.Is(err, errLoopLeft) {
 			yield(nil, err)
 		}
@@ -64,11 +62,11 @@ func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter
 // AwaitChange returns nil when something at or below key has changed after
 // index, or may have because the history was cleared. Pass the Index of a read,
 // and read again afterwards.
-func (c *Client) AwaitChange(ctx context.Context, key string, index uint64) (err error) {
-	for _, err = range c.Watch(ctx, key, &WatchOptions{Recursive: true, Since: index + 1}) {
-		break
-	}
-	if errors.Is(err, ErrHistoryCleared) {
+func (c *Client) AwaitChange(ctx context.Context, key string, index uint64) error {
+	w := watcher{client: c, key: key, WatchOptions: WatchOptions{Recursive: true, Since: index + 1}, rereads: true}
+	w.yield = func(*Response, error) bool { return false }
+	err := w.run(ctx)
+	if errors.Is(err, errLoopLeft) || errors.Is(err, ErrHistoryCleared) {
 		return nil
 	}
 	return err
@@ -85,6 +83,8 @@ type watcher struct {
 	key     string
 	yield   func(*Response, error) bool
 	backoff time.Duration
+	rereads bool       // a cleared history costs the caller only a read
+	next    *watchConn // accepted at Since, and not read yet
 }
 
 func (w *watcher) run(ctx context.Context) error {
@@ -95,7 +95,7 @@ func (w *watcher) run(ctx context.Context) error {
 		}
 		err := step(ctx)
 		switch {
-		case err == nil:
+		case err == nil, errors.Is(err, errReplaced):
 			continue
 		case errors.Is(err, errLoopLeft):
 			return err
@@ -134,34 +134,25 @@ func (w *watcher) snapshot(ctx context.Context) error {
 	return w.deliver(r, r.Index)
 }
 
-// receive makes one watch request and yields its events.
-func (w *watcher) receive(ctx context.Context) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden, Base64: w.Base64}.params()
-	p.Wait, p.WaitIndex, p.Stream = new(true), optionalIndex(w.Since), optional(w.Stream)
-	req, err := api.NewGetKeyRequest(anyEndpoint, keyParam(w.key), p)
-	if err != nil {
-		return err
+// receive yields the events of one watch request.
+func (w *watcher) receive(ctx context.Context) (err error) {
+	conn := w.next
+	if w.next = nil; conn == nil {
+		if conn, err = w.open(ctx, ctx, w.Stream); err != nil {
+			return err
+		}
 	}
-	resp, endpoint, err := w.client.failOver(req.WithContext(ctx))
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if err := CheckResponse(resp); err != nil {
-		return err
-	}
-	defer w.client.onStall(endpoint, cancel)()
-	go func() { cancel(w.awaitUnhealthy(ctx, endpoint)) }()
-	w.Since = cmp.Or(w.Since, indexOf(resp.Header)+1)
-	return w.readEvents(resp)
+	defer conn.close()
+	defer w.client.onStall(conn.endpoint, conn.cancel)()
+	go func() { conn.cancel(w.awaitUnhealthy(conn.resp.Request.Context(), conn.endpoint)) }()
+	w.Since = cmp.Or(w.Since, indexOf(conn.resp.Header)+1)
+	return w.readEvents(conn)
 }
 
 // readEvents yields the events of one response. It returns io.EOF if there was none.
-func (w *watcher) readEvents(resp *http.Response) error {
-	atEnd := io.EOF
-	for decoder := json.NewDecoder(resp.Body); ; atEnd = nil {
+func (w *watcher) readEvents(conn *watchConn) error {
+	resp, atEnd := conn.resp, io.EOF
+	for decoder := json.NewDecoder(conn); ; atEnd = nil {
 		r := &Response{Index: indexOf(resp.Header), Header: resp.Header}
 		if err := decoder.Decode(&r.Event); errors.Is(err, io.EOF) {
 			return atEnd
@@ -177,6 +168,9 @@ func (w *watcher) readEvents(resp *http.Response) error {
 		w.client.raiseIndex(r.Node.ModifiedIndex)
 		if err := w.deliver(r, r.Node.ModifiedIndex); err != nil {
 			return err
+		}
+		if conn.stream && !w.Stream {
+			return nil // etcd's streams are good only for their first event
 		}
 	}
 }

@@ -29,7 +29,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "v3instance usage sampling cmd/witanctl/... openapi/client/... apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "v3instance usage sampling cmd/witanctl/... openapi/client/... hedge apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
 
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
@@ -62,6 +62,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver reply route apierror", "it serves no request"},
 	{"httpapi/internal/console", "", "its page uses only the public API"},
+	{"httpapi/witantest", "httpapi cluster buildinfo freeport testseam", "it only connects a member to a test"},
 	{"httpapi/internal/apitest", "httpapi gateway tlsconn tlstest cluster clustertest auth v3kv v3auth openapitest poll simtest", "it sees the server as its clients do"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
 	{"httpapi/gateway", "console grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror apierror", "it sees members from outside"},
@@ -124,7 +125,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/wire", "", "it knows only bytes"},
 
 	{"openapi", "buildinfo", "it is a document, with witan's version"},
-	{"openapi/client/...", "openapi/client/... coord internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
+	{"openapi/client/...", "openapi/client/... hedge coord internal/service servicelist freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service buildinfo loneauth shell tlserror", "witanctl and members share it, and it knows only public answers"},
 	{"internal/usage", "", "it only sums what a store tells it"},
@@ -134,7 +135,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/v3kv", "apierror", "it only declares the boundary between the v3 API and a member"},
 	{"internal/largerev", "", "it only declares how a large revision is read"},
 	{"internal/v3auth", "keyrange strictjson", "it is a deterministic table"},
-	{"internal/servicelist", "internal/service", "it only fetches lists"},
+	{"internal/servicelist", "hedge internal/service", "it only fetches lists"},
 	{"internal/service/v3instance", "internal/service", "it only judges a value"},
 	{"internal/service", "", "it is only a format"},
 	{"internal/durable", "", "it knows only files"},
@@ -145,6 +146,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/strictjson", "", "it knows only JSON"},
 	{"internal/startindex", "", "it only chooses a number"},
 	{"internal/keyrange", "", "it knows only bytes"},
+	{"internal/hedge", "", "it only repeats a function"},
 	{"internal/pipe", "", "it is only a goroutine"},
 	{"internal/leadrank", "", "it only compares reports, and moves no leader"},
 	{"internal/beat", "", "it knows only the clock"},
@@ -307,7 +309,7 @@ func TestPackageComments(t *testing.T) {
 func TestPackageNamesAreUnique(t *testing.T) {
 	paths := map[string]string{}
 	for _, p := range packages(t) {
-		if other, ok := paths[p.Name]; ok && p.Name != "main" {
+		if other, ok := paths[p.Name]; ok && p.Name != "main" && p.Name != "witantest" { // the client's must not link the server
 			t.Errorf("%s and %s have the same name", other, p.ImportPath)
 		}
 		paths[p.Name] = p.ImportPath

@@ -127,6 +127,7 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 			d.connection.debugf(d.app, "gRPC call: %s", method)
 			return invoke(ctx, method, req, reply, conn, opts...)
 		}, d.explainRepeats(len(endpoints))),
+		grpc.WithChainStreamInterceptor(probeWatches()),
 	}
 	c, err := interruptible(ctx, func() (*clientv3.Client, error) { return clientv3.New(config) })
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/keyrange"
 )
@@ -45,6 +46,19 @@ func (s *v3side) scan(ctx context.Context, prefix string, revision uint64) iter.
 // watch reports the changes from a revision on until it fails. A fragment may end within a revision. A
 // response without events says that there are none up to the revision in its header.
 func (s *v3side) watch(ctx context.Context, from uint64, report func(*pb.WatchResponse) error) error {
+	for reported := false; ; {
+		err := s.watchOnce(ctx, from, func(r *pb.WatchResponse) error {
+			reported = true
+			return report(r)
+		})
+		// Until its first write, etcd ignores the probes of such a watch. That is no failure to warn of.
+		if reported || !errors.Is(err, cli.ErrSilentWatch) {
+			return err
+		}
+	}
+}
+
+func (s *v3side) watchOnce(ctx context.Context, from uint64, report func(*pb.WatchResponse) error) error {
 	// A member that is cut off from its leader would look like a source without changes.
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()

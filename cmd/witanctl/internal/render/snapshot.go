@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/internal/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -82,10 +83,17 @@ func (src *source) read(ctx context.Context) (*snapshot, error) {
 
 // readAt reads each root, which need not exist, at an index or now.
 func (src *source) readAt(ctx context.Context, at uint64) (*snapshot, error) {
+	return hedge.Do(ctx, func(ctx context.Context, progress func()) (*snapshot, error) { return src.walk(ctx, at, progress) }, nil)
+}
+
+func (src *source) walk(ctx context.Context, at uint64, progress func()) (*snapshot, error) {
 	s := &snapshot{source: src, values: map[string]string{}, keys: map[string]string{}, indexes: map[string]uint64{}}
 	s.lists, s.leased = map[string]servicelist.List{}, map[string]bool{}
 	for _, root := range src.roots {
-		index, err := src.space.Walk(ctx, root, kvclient.WalkOptions{At: at, Reached: true}, s.add)
+		index, err := src.space.Walk(ctx, root, kvclient.WalkOptions{At: at, Reached: true}, func(n treefile.Node) error {
+			progress()
+			return s.add(n)
+		})
 		if kvclient.IsDenied(err) {
 			return nil, fmt.Errorf("%w; the user must be able to read all of %s, or choose a narrower prefix", err, cmp.Or(root, "v3's keys"))
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"sync"
 	"time"
 
@@ -135,6 +136,9 @@ func (w *watcher) resolve(ctx context.Context, r *watchRequest) error {
 
 func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan {
 	opts := switches(map[*bool]clientv3.OpOption{&r.prevKV: clientv3.WithPrevKV(), &r.progress: clientv3.WithProgressNotify()})
+	if r.from.Number == 0 {
+		opts = append(opts, clientv3.WithCreatedNotify())
+	}
 	// A member that is cut off from the others would otherwise just fall silent.
 	return w.client.Watch(clientv3.WithRequireLeader(ctx), r.key, append(opts, clientv3.WithRange(r.end), clientv3.WithRev(r.from.Number))...)
 }
@@ -142,7 +146,18 @@ func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan
 // follow prints a watch and runs its command. It returns nil when ctx ends.
 func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3.WatchChan) error {
 	reason := ""
+	var created int64 // until its first event, clientv3 resumes a watch at this revision instead of after it
 	for message := range messages {
+		if message.Created && message.Err() == nil {
+			created = message.Header.GetRevision()
+			continue
+		}
+		if len(message.Events) > 0 {
+			message.Events = slices.DeleteFunc(message.Events, func(e *clientv3.Event) bool { return e.Kv.ModRevision == created })
+			if len(message.Events) == 0 {
+				continue
+			}
+		}
 		if err := message.Err(); err != nil {
 			reason = cli.Message(err)
 		}
