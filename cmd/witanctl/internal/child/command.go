@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"sync"
 	"time"
 
@@ -61,6 +62,19 @@ func (c *Command) Bind(cmd *cobra.Command) {
 
 // Given reports whether there is a command.
 func (c *Command) Given() bool { return len(c.Argv) > 0 }
+
+// CheckSize fails if the system would refuse to start the command with so many bytes of variables.
+func (c *Command) CheckSize(env []string) error {
+	const overhead = 1 + 8 // of each string: its NUL, and a pointer
+	size := 2048           // for the paths of the program and its interpreter
+	for _, text := range slices.Concat(c.Argv, env) {
+		size += len(text) + overhead
+	}
+	if limit := maxArgBytes(); c.Given() && limit > 0 && size > limit {
+		return fmt.Errorf("the variables are too large to start %s: %d bytes, and the system allows %d", c.Argv[0], size, limit)
+	}
+	return nil
+}
 
 // Lease is the time for which a command may run.
 type Lease struct {
@@ -125,9 +139,14 @@ func (c *Command) Check(ctx context.Context, app *cli.App, env []string) error {
 // Shell runs a line with /bin/sh and further variables. After timeout, or when
 // ctx ends, it kills the shell and its descendants. A nil output is discarded.
 func Shell(ctx context.Context, line string, timeout time.Duration, output io.Writer, env ...string) error {
+	return ShellIn(ctx, append(os.Environ(), env...), line, timeout, output)
+}
+
+// ShellIn is Shell with exactly the variables in env.
+func ShellIn(ctx context.Context, env []string, line string, timeout time.Duration, output io.Writer) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not finished after %s", timeout))
 	defer cancel()
-	return checkHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: append(os.Environ(), env...)}, streams{out: output, err: output}, 0)
+	return checkHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: env}, streams{out: output, err: output}, 0)
 }
 
 // checkHook is runHook with an error unless the command succeeds.

@@ -9,3 +9,8 @@ func processes() (table []process) {
 	}
 	return table
 }
+
+func maxArgBytes() int {
+	limit, _ := unix.SysctlUint32("kern.argmax") // 0 is unknown
+	return int(limit)
+}

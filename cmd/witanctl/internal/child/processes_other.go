@@ -3,3 +3,5 @@
 package child
 
 func processes() []process { return nil }
+
+func maxArgBytes() int { return 0 }

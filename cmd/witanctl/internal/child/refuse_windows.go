@@ -34,3 +34,5 @@ func start(job, streams) (*Process, error) { return nil, errUnsupported }
 func wake(*os.Process) error { return errUnsupported }
 
 func now() instant { return 0 }
+
+func maxArgBytes() int { return 0 }

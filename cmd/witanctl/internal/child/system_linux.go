@@ -80,3 +80,12 @@ func raise(sig os.Signal) {
 	defer runtime.UnlockOSThread()
 	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), sig.(syscall.Signal))
 }
+
+// maxArgBytes returns the room for a program's arguments and variables, as execve(2) describes it, or 0 if unknown.
+func maxArgBytes() int {
+	var stack syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_STACK, &stack) != nil {
+		return 0
+	}
+	return int(max(min(stack.Cur/4, 6<<20), 128<<10))
+}

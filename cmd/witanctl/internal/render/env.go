@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -31,6 +31,8 @@ type envRun struct {
 	signal          syscall.Signal // 0 to restart
 	delay, splay    time.Duration
 	cache           string
+	checkCommand    string
+	checkTimeout    time.Duration
 
 	keys *source // nil until the cluster was reached
 }
@@ -46,12 +48,15 @@ DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
 removed, the command keeps running. Without a command, print the variables for a
 shell.
 
-With --cache, env starts with the last variables if the cluster does not respond
-within --total-timeout, if PREFIX is gone, or if a key cannot become a variable,
-and says so. The file has mode 0600, and serves only the same PREFIX, --name-prefix
-and cluster. A rejected password or a missing permission is still an error.`,
+--check runs first with the same variables. If it fails, the command and the
+cache keep the old variables.
+
+With --cache, env starts with the last variables after any failure but a refused
+user, permission or certificate, and says so. It waits for --total-timeout. The
+file has mode 0600, and serves only the same PREFIX, --name-prefix and cluster.`,
 		Example: `  witanctl env /app -- ./server
   witanctl env /app --cache app.cache --splay 30s -- ./server
+  witanctl env /app --check './server --check-config' -- ./server
   eval "$(witanctl env /app --name-prefix APP_)"
   witanctl v3 env /app -- ./server`,
 		Args: cobra.ExactArgs(1),
@@ -62,6 +67,12 @@ and cluster. A rejected password or a missing permission is still an error.`,
 			}
 			if e.splay < 0 {
 				return cli.Usagef("--splay must not be negative")
+			}
+			if e.checkTimeout <= 0 {
+				return cli.Usagef("--command-timeout must be positive")
+			}
+			if err := child.Supported(); err != nil && e.checkCommand != "" {
+				return err
 			}
 			return e.run(cmd.Context())
 		},
@@ -76,6 +87,8 @@ and cluster. A rejected password or a missing permission is still an error.`,
 	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
 	f.DurationVar(&e.splay, "splay", 0, "wait a random time up to this before a restart or signal, so that copies do not restart together")
 	f.StringVar(&e.cache, "cache", "", "keep the variables in this `file`, to start while the cluster is away")
+	f.StringVar(&e.checkCommand, "check", "", "shell `command` that must accept the new variables")
+	f.DurationVar(&e.checkTimeout, "command-timeout", time.Minute, "time after which the check has failed")
 	cmd.MarkFlagsMutuallyExclusive("once", "signal")
 	return cmd
 }
@@ -153,33 +166,48 @@ func (e *envRun) first(ctx context.Context) (variables, error) {
 		}
 		return nil, err
 	}
+	if !s.found && !e.allowMissing && fallBack(s.missing().Error()) {
+		return cached, nil
+	}
 	vars, err := newVariables(e.namePrefix, s.values)
+	if err == nil {
+		err = e.check(ctx, vars)
+	}
 	if err != nil {
-		if err = fmt.Errorf("%s: %w", e.dir, err); fallBack(err.Error()) {
+		if err = fmt.Errorf("%s: %w", e.dir, err); ctx.Err() == nil && fallBack(err.Error()) {
 			return cached, nil
 		}
 		return nil, err
-	}
-	if !s.found && !e.allowMissing && fallBack(s.missing().Error()) {
-		return cached, nil
 	}
 	if len(vars) == 0 {
 		e.app.Warnf("there are no keys below %s", e.dir)
 	}
 	otherapi.AfterRead(ctx, e.app, len(vars) > 0, otherapi.Rendered(e.dir))
-	if s.found || e.allowMissing {
-		e.save(vars)
+	if (s.found || e.allowMissing) && e.save(vars) {
+		e.warnOfCache(unusable)
 	}
 	return vars, nil
 }
 
 // save updates the cache. A failure, such as a full disk, must not keep the command from running.
-func (e *envRun) save(vars variables) {
+func (e *envRun) save(vars variables) (saved bool) {
 	if e.cache == "" {
-		return
+		return false
 	}
-	if err := saveEnvCache(e.cache, e.origin(), vars); err != nil {
+	err := saveEnvCache(e.cache, e.origin(), vars)
+	if err != nil {
 		e.app.Warnf("--cache %s is not updated: %v", e.cache, err)
+	}
+	return err == nil
+}
+
+// warnOfCache says at a healthy start why the new cache, or the cache that it has replaced, is of no use in an outage.
+// What has spoilt the old file, such as a mount that changes its mode, will probably spoil the new file too.
+func (e *envRun) warnOfCache(old error) {
+	if _, _, err := loadEnvCache(e.cache, e.origin()); err != nil {
+		e.app.Warnf("--cache %s will not serve in an outage: %v", e.cache, err)
+	} else if old != nil && !errors.Is(old, fs.ErrNotExist) {
+		e.app.Warnf("--cache %s is replaced, and would not have served in an outage: %v", e.cache, old)
 	}
 }
 
@@ -194,6 +222,9 @@ func (e *envRun) follow(ctx context.Context, last variables, changes chan<- vari
 			}
 			if !s.found && !e.allowMissing {
 				return errors.New("it does not exist any more")
+			}
+			if err := e.check(ctx, vars); err != nil {
+				return err
 			}
 			e.save(vars)
 			select {
@@ -250,12 +281,5 @@ func (e *envRun) start(ctx context.Context, vars variables) (*child.Process, err
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	var env []string
-	if !e.pristine {
-		env = os.Environ()
-	}
-	for _, name := range vars.names() {
-		env = append(env, name+"="+vars[name])
-	}
-	return e.command.Start(e.app, e.app.Stdin, env, nil)
+	return e.command.Start(e.app, e.app.Stdin, e.environment(vars), nil)
 }

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
@@ -57,12 +60,33 @@ func (e *envRun) origin() envOrigin {
 	return o
 }
 
-// isOutage reports whether err says that the cluster cannot respond. A rejected password or certificate is a response.
+// isOutage reports whether err is any failure but a refused user, permission or certificate. It lists the refusals,
+// because a proxy without a back end may respond with anything.
 func isOutage(err error) bool {
-	if kvclient.IsDenied(err) || errors.As(err, new(*tlserror.RefusedError)) {
+	if e, ok := errors.AsType[*client.Error](err); ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden) {
 		return false
 	}
-	return kvclient.IsTemporary(err) || cli.IsNotConnected(err) || errors.As(err, new(*net.DNSError))
+	refusedUser := cli.V3Code(err) == codes.Unauthenticated || errors.Is(err, rpctypes.ErrAuthFailed) || errors.Is(err, rpctypes.ErrUserEmpty)
+	return err != nil && !refusedUser && !kvclient.IsDenied(err) && !errors.As(err, new(*tlserror.RefusedError))
+}
+
+// checkWriters fails if a stranger can write a file, and so could set LD_PRELOAD. The user's own groups are no
+// strangers: Kubernetes' fsGroup lets one of them write all of a volume.
+func checkWriters(info fs.FileInfo) error {
+	self := os.Geteuid()
+	if self < 0 { // Windows has no user ids
+		return nil
+	}
+	owner, group := ownerOf(info)
+	groups, _ := os.Getgroups() // after an error, only the primary group is known
+	strangers := fs.FileMode(0o022)
+	if group == os.Getegid() || slices.Contains(groups, group) {
+		strangers = 0o002
+	}
+	if owner != self && owner != 0 || info.Mode()&strangers != 0 {
+		return fmt.Errorf("another user can write it (owner %d, group %d, mode %04o)", owner, group, info.Mode().Perm())
+	}
+	return nil
 }
 
 // loadEnvCache returns the variables that a run with the same origin has saved, and when it did.
@@ -71,10 +95,8 @@ func loadEnvCache(path string, want envOrigin) (variables, time.Time, error) {
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	// Who can write the file can set LD_PRELOAD. Windows has no user ids.
-	owner, _ := ownerOf(info)
-	if self := os.Geteuid(); self >= 0 && (owner != self && owner != 0 || info.Mode().Perm()&0o022 != 0) {
-		return nil, time.Time{}, errors.New("another user can write it")
+	if err := checkWriters(info); err != nil {
+		return nil, time.Time{}, err
 	}
 	sameCluster := slices.ContainsFunc(c.Endpoints, func(endpoint string) bool { return slices.Contains(want.Endpoints, endpoint) })
 	if !sameCluster || c.API != want.API || c.Dir != want.Dir || c.NamePrefix != want.NamePrefix {

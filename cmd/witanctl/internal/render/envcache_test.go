@@ -26,3 +26,14 @@ func TestDenialIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestProxyWithoutBackEndIsAnOutage(t *testing.T) {
+	for err, want := range map[error]bool{
+		&client.Error{Status: 404}: true, &client.Error{Status: 302}: true, io.ErrUnexpectedEOF: true,
+		&client.Error{Status: 401}: false, &client.Error{Status: 403}: false, rpctypes.ErrUserEmpty: false, rpctypes.ErrInvalidAuthToken: false,
+	} {
+		if isOutage(err) != want {
+			t.Errorf("isOutage(%v) is not %v", err, want)
+		}
+	}
+}
