@@ -20,6 +20,10 @@ func deviationsV3() []deviation {
 		why:    "a sort target without an order sorts before the limit cuts, and RangeStream refuses it; etcd sorts after it has cut",
 		before: sortBeforeLimit,
 	}, {
+		name: "v3-keys-only-lease", where: "docs/internals/v3-contract.md §2",
+		why:   "a range with keys_only names the leases, as etcd did up to 3.6",
+		after: acceptLeasesOfBareKeys,
+	}, {
 		name: "v3-duplicates", where: "docs/internals/v3-contract.md §3",
 		why:    "a put within any delete of the same transaction is refused; etcd misses open ranges and some inner transactions",
 		before: rejectHiddenDuplicate,
@@ -161,6 +165,21 @@ var (
 	oldError       = regexp.MustCompile(`^\{"error":(".*"),"message":(".*"),"code":(\d+)\}$`)
 	oldStreamError = regexp.MustCompile(`^\{"error":\{"grpc_code":\d+,"http_code":\d+,"message":(".*"),"http_status":"[^"]*","code":(\d+)\}\}`)
 )
+
+// leaseWithoutValue matches the end of a key that has a lease and no value.
+var leaseWithoutValue = regexp.MustCompile(`("version":"\d+"), ?"lease":"-?\d+"`)
+
+// acceptLeasesOfBareKeys drops those leases on both sides, since a transaction may also have other ranges.
+func acceptLeasesOfBareKeys(x *exchange) bool {
+	count := func(side int) int { return len(leaseWithoutValue.FindAll(x.responses[side].body, -1)) }
+	if body := x.reqs[right].body; !strings.Contains(body, "keys_only") && !strings.Contains(body, "keysOnly") || count(right) <= count(left) {
+		return false
+	}
+	for side := range x.responses {
+		x.responses[side].body = leaseWithoutValue.ReplaceAll(x.responses[side].body, []byte("$1"))
+	}
+	return true
+}
 
 func dropOldErrorFields(x *exchange) bool {
 	if body := &x.responses[right].body; oldStreamError.Match(*body) {

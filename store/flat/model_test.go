@@ -100,9 +100,7 @@ func (m *model) read(r *pb.RangeRequest, s state) (*pb.RangeResponse, error) {
 	}
 	for _, kv := range kvs {
 		if kv = proto.CloneOf(kv); r.KeysOnly {
-			if kv.Value = nil; r.SortTarget != pb.RangeRequest_VALUE {
-				kv.Lease = 0
-			}
+			kv.Value = nil
 		}
 		resp.Kvs = append(resp.Kvs, kv)
 	}

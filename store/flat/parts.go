@@ -75,7 +75,7 @@ func (v *view) measure(r *pb.RangeRequest, at uint64) (rest *pb.RangeResponse, k
 		default:
 			left--
 			if e.value = ""; r.KeysOnly {
-				e.size, e.lease = 0, 0
+				e.size = 0
 			}
 			kvBytes += fieldBytes(proto.Size(e.fill(&kv)) + fieldBytes(e.size))
 		}

@@ -184,9 +184,6 @@ func (sel *selection) fail(err error) bool {
 func (sel *selection) add(e *entry, at uint64) error {
 	if sel.request.KeysOnly {
 		e.value, e.size = "", 0
-		if sel.request.SortTarget != pb.RangeRequest_VALUE { // etcd then takes the keys from its index
-			e.lease = 0
-		}
 	}
 	if err := sel.budget.take(len(e.key) + e.size + kvOverhead); err != nil {
 		return err

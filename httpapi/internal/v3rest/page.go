@@ -113,7 +113,7 @@ func (p *page) add(c v3kv.Cursor) (err error) {
 	switch {
 	case p.withLeases && k.Lease != 0:
 		k.ttl, err = c.TTL()
-	case p.keysOnly: // as in a Range
+	case p.keysOnly: // leases=true asks for it
 		k.Lease = 0
 	}
 	p.keys, p.bytes = append(p.keys, k), p.bytes+len(k.Key)+len(k.Value)
