@@ -72,8 +72,6 @@ var badUses = map[string]string{
 
 	"POST /v2/locks/n value=a&ttl=600":              "belong in the query",
 	"POST /v2/elections/n?ttl=5 host-a&wait=true":   "belong in the query",
-	"POST /v2/queues/n/jobs delay=1h&value=a":       "belong in the query",
-	"POST /v2/topics/n/messages {}&keep=60":         "belong in the query",
 	"POST /v2/barriers/n?count=2&name=a&expect=a,b": "once for each name",
 
 	"POST /v2/elections/n?limit=2":  "not a parameter",

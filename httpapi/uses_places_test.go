@@ -57,6 +57,9 @@ func testOptionsInJSON(u *usesCluster) {
 	for _, body := range []string{"delay=5", "to=ada&value=1&delay=5", "a&b&delay=5", "a&delay=long"} {
 		u.m0.expect("POST /v2/queues/form/jobs "+body, 201)
 	}
+	u.m0.expect("POST /v2/queues/lamp/jobs value=on&delay=5", 201)
+	u.m0.expect("POST /v2/queues/lamp/claims", 201, "value=on", "delay=5")
+	u.m0.expect("POST /v2/topics/lamp/messages value=on&keep=60", 201)
 	u.m0.with("Content-Type: text/plain").expect("POST /v2/queues/form/jobs value=a&delay=5", 201)
 	u.m0.with("Content-Type: text/plain").expect(`POST /v2/locks/json {"ttl":600}`, 201, `"ttl":15`)
 }

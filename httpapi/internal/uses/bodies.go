@@ -12,7 +12,8 @@ import (
 
 // A body is a value, and options stand in the query. This file rejects the bodies that were plainly meant as
 // options. Its rules are narrow, because curl calls every body a form, and a value may well be one.
-// A handler calls them after it has read all its options.
+// A handler calls them after it has read all its options. They are for the holders of locks and elections only:
+// a job or a message is the caller's data, whatever it looks like.
 
 const bodyAdvice = "but options belong in the query; to store it as the value, send it as text/plain"
 

@@ -53,7 +53,6 @@ func (p *producers) push(c *call, body string, values ...string) ([]string, erro
 	q.Once = c.once()
 	delay, _ := c.duration("delay", 0)
 	limit := c.number("maxDepth", 0, maxNumber)
-	c.rejectValueWithOptions(body)
 	if limit > 0 && len(values) > limit {
 		c.fail(`%d jobs never fit a "maxDepth" of %d`, len(values), limit)
 	}

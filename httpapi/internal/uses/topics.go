@@ -16,7 +16,6 @@ func publish(c *call) error {
 	t, value := c.topic(), c.body()
 	t.Keep, _ = c.duration("keep", time.Second)
 	t.Once = c.once()
-	c.rejectValueWithOptions(value)
 	if err := c.begin(); err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	f := parseForm(r)
 	f.rejectTime()
+	f.rejectSecond(r, paramPrefix)
 	req := watch.Request{Key: f.key(paramPrefix), Recursive: true, Stream: true}
 	if f.given[paramSince] {
 		req.From = max(f.uint(paramSince), 1)

@@ -196,6 +196,18 @@ func (f *form) scan(text string) (stray bool) {
 	return stray
 }
 
+// rejectSecond fails if the query gives a parameter two values. A caller who names two prefixes or search terms
+// expects both to count, and would not notice what is missing.
+func (f *form) rejectSecond(r *http.Request, p param) {
+	for rest := r.URL.RawQuery; rest != "" && f.err == nil; {
+		var name, value string
+		name, value, rest, _ = httpserver.NextParameter(rest) // scan has checked it
+		if name == paramNames[p] && value != f.values[p] {
+			f.fail(apierror.V2InvalidField, p.quoted()+" is given more than once: send one request for each")
+		}
+	}
+}
+
 func (f *form) fail(code apierror.V2Code, cause string) {
 	if f.err == nil {
 		f.err = reply.NewV2Error(code, cause)

@@ -15,6 +15,9 @@ import (
 func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	f := parseForm(r)
+	f.rejectSecond(r, paramPrefix)
+	f.rejectSecond(r, paramQuery)
+	f.rejectSecond(r, paramIn)
 	query, prefix := f.searchQuery(), f.key(paramPrefix)
 	p := params{recursive: true, quorum: f.bool(paramQuorum), seen: f.seen(r.Header), read: f.readOptions()}
 	p.read.paged = true
