@@ -1,0 +1,61 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"regexp"
+	"runtime"
+	"testing"
+
+	"github.com/witan-kv/witan/internal/launch"
+)
+
+// A release with a lower cluster version than this build's.
+const earlierRelease, earlierCommit = "0.6.0", "4f397a1c"
+
+// TestLongPackageLife follows a machine that comes from Debian's etcd, in a copy of this machine.
+func TestLongPackageLife(t *testing.T) {
+	need(t, "Debian's etcd and systemd", "dpkg", "--status", "etcd-server", "systemd")
+	isolated(t, func(t *testing.T, dir string) {
+		run(t, "make", "packages", "PACKAGES="+dir+"/new")
+		// The old packages are today's, with the earlier release's server.
+		run(t, "scripts/packages.sh", earlierRelease, runtime.GOARCH, dir+"/old")
+		deb := dir + "/old/witan_" + earlierRelease + "-1_" + runtime.GOARCH + ".deb"
+		run(t, "dpkg-deb", "--raw-extract", deb, dir+"/tree")
+		run(t, "go", "-C", run(t, "scripts/release-source.sh", earlierCommit), "build", "-buildvcs=false", "-pgo=off",
+			launch.QuickFlag, launch.QuickStdFlag, "-o", dir+"/tree/usr/bin/witan", "./cmd/witan")
+		run(t, "dpkg-deb", "-Znone", "--build", dir+"/tree", deb)
+	}, func(t *testing.T, dir string) {
+		s := newSystem(t, "life", dir)
+		boot := func(t *testing.T) {
+			s.sh(t, "systemctl --root / is-enabled etcd.service")
+			s.start(t, etcdUnitFile)
+			s.writes.add(t, defaultURL)
+			s.writes.verify(t, defaultURL)
+			s.stop(t)
+		}
+		step(t, "install over etcd", func(t *testing.T) {
+			s.sh(t, "systemctl --root / enable etcd.service; dpkg --remove --force-depends etcd etcd-server etcd-client")
+			wantText(t, s.sh(t, "dpkg --install /packages/old/witan_*.deb /packages/old/witan-etcd_*.deb"), "systemctl enable --now etcd")
+			s.sh(t, "systemctl --root / enable etcd.service")
+			boot(t)
+		})
+		step(t, "purge etcd", func(t *testing.T) {
+			s.sh(t, "dpkg --purge etcd-server etcd-client")
+			boot(t)
+		})
+		step(t, "upgrade by the advice", func(t *testing.T) {
+			out := s.sh(t, "dpkg --install /packages/new/*.deb")
+			advice := regexp.MustCompile(`(?s)(/etc/\S+) for etcd.service.* (\S+=\d+) +to go back to release ` + earlierRelease).FindStringSubmatch(out)
+			if advice == nil {
+				t.Fatalf("no advice for etcd.service in:\n%s", out)
+			}
+			s.sh(t, "echo "+advice[2]+" >>"+advice[1])
+			boot(t)
+		})
+		step(t, "go back", func(t *testing.T) {
+			wantText(t, s.sh(t, "dpkg --install /packages/old/*.deb >/dev/null 2>&1; etcd --version"), earlierRelease)
+			boot(t)
+		})
+	})
+}
