@@ -21,6 +21,10 @@ COPY --from=build /rootfs/ /
 # Empty directories for the data and the cluster key: a new volume takes its owner from them.
 COPY --from=build --chown=65532:65532 /volume /var/lib/witan
 COPY --from=build --chown=65532:65532 /volume /etc/witan
+# Where command lines for etcd's image put the data. That image runs as root, and so can create them.
+COPY --from=build --chown=65532:65532 /volume /etcd-data
+COPY --from=build --chown=65532:65532 /volume /data.etcd
+COPY --from=build --chown=65532:65532 /volume /var/lib/etcd
 COPY --from=build /NOTICES.txt /usr/share/doc/witan/
 COPY --from=build /out/ /usr/local/bin/
 COPY deployments/links/ /usr/local/bin/

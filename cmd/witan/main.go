@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/recovery"
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
@@ -22,6 +23,9 @@ var (
 )
 
 func main() {
+	if err := execNamedProgram(os.Args[1:]); err != nil {
+		os.Exit(command.Report(os.Stderr, err))
+	}
 	moment.LoadLocal()
 	commit = buildinfo.Commit(commit)
 	timerslack.Widen()
