@@ -16,3 +16,6 @@ var DiskSpace = func(string) (free, size uint64) { return 0, 0 }
 
 // FlushOften makes a member flush its stores several times a second, so that the faults of a short run hit flushes.
 var FlushOften bool
+
+// KeepStandardLog leaves Go's standard logger alone, for a member that runs inside another project's test.
+var KeepStandardLog bool

@@ -9,6 +9,8 @@ import (
 
 	"github.com/lni/dragonboat/v4/logger"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/testseam"
 )
 
 // raftLogger forwards Dragonboat's log at lower levels. Dragonboat warns about things that raft
@@ -53,8 +55,10 @@ func installLoggers(log zerolog.Logger) {
 			}
 			return l
 		})
-		stdlog.SetFlags(0)
-		stdlog.SetOutput(standardLog{log})
+		if !testseam.KeepStandardLog {
+			stdlog.SetFlags(0)
+			stdlog.SetOutput(standardLog{log})
+		}
 	})
 }
 

@@ -2,4 +2,6 @@
 // built from the source, and etcd where it is installed. They listen on free
 // loopback ports and are killed when the test ends. Under -short such a test
 // of this repository is skipped.
+//
+// For the tests of your own program, use [github.com/witan-kv/witan/httpapi/witantest].
 package witantest
