@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -21,6 +22,7 @@ type Answer struct {
 	Term      uint64         // X-Raft-Term
 
 	History *store.RevisionPage // the result for Read.History, in place of Event
+	Changes *changelist.Page    // the same for Read.Changes
 }
 
 // answer returns r with the raft term and index that clients see.
@@ -80,6 +82,9 @@ type Read struct {
 
 	// Partial allows a listing of the past that lacks the keys of store.Tree.Unknown.
 	Partial bool
+
+	// Changes, if set, asks for the list of changes at and below the key.
+	Changes *changelist.Query
 }
 
 // Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller

@@ -17,6 +17,8 @@ type Result struct {
 	// original result, or nil if the original was rejected or is no longer known. These events must
 	// not be sent to watchers.
 	Repeat bool
+	// Forgot means that an OpForget has dropped the history. Caches of events must be dropped too.
+	Forgot bool
 
 	// Failure is set by Apply if the store has failed (see Store.Failed). The command was not
 	// applied, and the replica must stop.
@@ -125,6 +127,9 @@ func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 		r.Expired = tx.advance(c)
 	case OpRenumber:
 		tx.head.renumber(c.PrevIndex)
+	case OpForget:
+		r.Err = tx.forget(c)
+		r.Forgot = r.Err == nil
 	case OpTick:
 	default:
 		tx.err = fmt.Errorf("store: operation %d is unknown", c.Op)

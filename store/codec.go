@@ -180,7 +180,7 @@ func (c *Command) allowed(inBatch bool) bool {
 	switch c.Op {
 	case OpAdvance, OpTick:
 		return !inBatch
-	case OpBatch, OpRenumber:
+	case OpBatch, OpRenumber, OpForget:
 		return !inBatch && !c.Old
 	case OpCheck:
 		return inBatch

@@ -19,6 +19,7 @@ const (
 	OpBatch            Op = 10 // all commands of Batch, or none
 	OpCheck            Op = 11 // in a batch only: the node exists and PrevValue and PrevIndex match, or it is Absent
 	OpRenumber         Op = 12 // raise the frontier to PrevIndex, and let no watch begin at or below it; from cluster version 3 on
+	OpForget           Op = 13 // end the earlier values of Key; from cluster version 5 on
 )
 
 // Command is a request in the log of a key group. It holds every input of Apply, including times,
@@ -35,7 +36,7 @@ type Command struct {
 	Key       Key
 	Value     string
 	Dir       bool // set, create, create in order: make a directory; delete: allow an empty one
-	Recursive bool // delete: also remove all descendants
+	Recursive bool // delete, forget: also all descendants
 	Refresh   bool // set, update, compare-and-swap: keep the value, tell no watcher
 
 	PrevValue string // "" = not compared
@@ -90,6 +91,9 @@ func (c *Command) Check() *Error {
 	}
 	if c.Op == OpCreateInOrder {
 		return c.Key.Child("00000000000000000000").Check()
+	}
+	if c.Op == OpForget { // it creates no directories
+		return c.Key.CheckLength()
 	}
 	return c.Key.Check()
 }

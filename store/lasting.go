@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/store/internal/lasting"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
@@ -20,6 +21,7 @@ type LastingOptions struct {
 	Bytes   int64         // lowers their limit, unless it is 0
 	Skip    []string      // top-level directories whose versions are not kept
 	Durable func() bool   // reports whether they may be stored yet; nil means yes
+	Details func() bool   // the same for the format of cluster version 5
 }
 
 const (
@@ -49,6 +51,7 @@ type keeper struct {
 	log      *lasting.Log  // nil if none are kept
 	stored   bool          // the database has some
 	replaced []replacement // by the current command
+	user     string        // a copy of the last Command.User, which does not keep its log entry in memory
 }
 
 // replacement is a change of one node.
@@ -57,6 +60,7 @@ type replacement struct {
 	index   uint64
 	old     prior
 	lasting bool // there is a new version, and it has no TTL
+	equal   bool // and the old version differs only in its indexes
 }
 
 func (k *keeper) note(r replacement) {
@@ -79,18 +83,24 @@ func (s *Store) keepVersions(tx *txn, r *Result) {
 	}
 	room := removalRoom{nodes: maxLastingRemoved, bytes: s.opt.lastingLimit() / 2}
 	for i, e := range events {
-		c := lasting.Change{Index: e.Index, Time: tx.time, User: tx.user, Removes: e.Action.Removes(), Continues: i > 0}
+		c := lasting.Change{Index: e.Index, Time: tx.time, User: tx.user, Removes: e.Action.Removes()}
+		if r.Batch != nil { // MaxBatchOps indexes of one of 64 groups span less than 1<<16
+			c.Continues, c.Lead, c.Trail = i > 0, uint16(e.Index-events[0].Index), uint16(tx.head.Newest-e.Index)
+		} else if e.Action == ActionExpire {
+			c.Time = cmp.Or(c.Time, e.Prev.Expiration/int64(time.Millisecond))
+		}
 		for ; len(rest) > 0 && rest[0].index == e.Index; rest = rest[1:] {
 			s.keepVersion(&rest[0], e, c)
 		}
 		if e.removed != nil {
-			if m := tx.head.removals.last(e.Node.Key.path, e.Index); m != nil && m.index == e.Index && !s.keepRemoved(e, c, &room) {
-				s.keeper.log.LoseBelow(m.dir.path, e.Index)
+			if m := tx.head.removals.last(e.Node.Key.path, e.Index); m != nil && m.index == e.Index {
+				s.keepRemoved(e, c, &room)
 			}
 		}
 	}
 	if len(events) > 0 {
 		s.keeper.log.EndCommand(tx.head.Newest, tx.time)
+		s.countEvicted()
 	}
 	clear(s.keeper.replaced)
 	s.keeper.replaced = s.keeper.replaced[:0]
@@ -98,7 +108,7 @@ func (s *Store) keepVersions(tx *txn, r *Result) {
 
 // skipped returns the directory of LastingOptions.Skip that has k, or "".
 func (s *Store) skipped(k Key) string {
-	if top := k.path[:1+len(k.First())]; s.opt.Lasting != nil && slices.Contains(s.opt.Lasting.Skip, top) {
+	if top := k.path[:min(1+len(k.First()), len(k.path))]; s.opt.Lasting != nil && slices.Contains(s.opt.Lasting.Skip, top) {
 		return top
 	}
 	return ""
@@ -107,42 +117,66 @@ func (s *Store) skipped(k Key) string {
 // keepVersion keeps one change of the event e, or notes that it is lost. c has what all changes of e share.
 func (s *Store) keepVersion(r *replacement, e *Event, c lasting.Change) {
 	log, path := s.keeper.log, r.key.path
-	switch dir := s.skipped(r.key); {
-	case dir != "":
+	if dir := s.skipped(r.key); dir != "" {
 		log.Lose(dir, path, c.Index)
-	case !log.Admits(path, c.Index, r.old.version, len(r.old.value)):
-	case e.Action == ActionExpire, !r.lasting && (!r.old.found || r.old.hasTTL):
-		log.Lose(path, path, c.Index)
-	default:
-		if c.Old, c.OldIndex = r.old.stored, r.old.version; len(c.Old) < leastShared {
-			c.Old = strings.Clone(c.Old)
-		}
-		if above := len(path) - len(e.Node.Key.path); above >= 0 && !e.Refresh { // a new parent has no event
-			c.Action, c.Above = uint8(e.Action), uint16(above)
-		}
-		c.User = strings.Clone(c.User)
-		log.Add(path, c)
+		return
+	}
+	// A directory that expires is kept with its keys, since its TTL may have been a mistake.
+	if !r.lasting && (!r.old.found || r.old.hasTTL) && (!r.old.dir || e.Action != ActionExpire) {
+		log.LoseExpiring(path, c.Index)
+		return
+	}
+	if above := len(path) - len(e.Node.Key.path); above >= 0 && !e.Refresh { // a new parent has no event
+		c.Action, c.Above = uint8(e.Action), uint16(above)
+	}
+	if c.User != s.keeper.user {
+		s.keeper.user = strings.Clone(c.User)
+	}
+	c.OldIndex, c.Equal, c.User = r.old.version, r.equal, s.keeper.user
+	if c.Equal && log.Extend(path, c) || !log.Admits(path, c.Index, r.old.version, len(r.old.value)) {
+		return
+	}
+	if c.Old = r.old.stored; len(c.Old) < leastShared {
+		c.Old = strings.Clone(c.Old)
+	}
+	log.Add(path, c)
+}
+
+// equalVersions is record.equals for stored records.
+func equalVersions(a, b string) bool {
+	first, errA := decodeRecord(a, 0)
+	second, errB := decodeRecord(b, 0)
+	return errA == nil && errB == nil && first.equals(&second)
+}
+
+// removalRoom is what may still be read of removed directories.
+type removalRoom struct{ nodes, bytes int }
+
+// keepRemoved keeps the nodes below a directory that e has removed lazily, as far as there is room.
+func (s *Store) keepRemoved(e *Event, c lasting.Change, room *removalRoom) {
+	if dir := s.skipped(e.Node.Key); dir != "" {
+		s.keeper.log.LoseBelow(dir, e.Index, changelist.Unkept)
+		return
+	}
+	var v view
+	v.View, v.head = s.engine.WriterView()
+	keep := func(k Key, r record) { s.keepVersion(&replacement{key: k, old: prior{r, true}}, e, c) }
+	if !v.descendants(e.Node.Key, e.Index-1, room, keep) {
+		s.keeper.log.LoseBelow(e.Node.Key.path, e.Index, changelist.Lost)
 	}
 }
 
-// removalRoom is what a command may still read of lazily removed directories.
-type removalRoom struct{ nodes, bytes int }
-
-// keepRemoved keeps the nodes below a directory that e has removed lazily, and reports whether it has seen all.
-func (s *Store) keepRemoved(e *Event, c lasting.Change, room *removalRoom) (all bool) {
-	var v view
-	v.View, v.head = s.engine.WriterView()
-	v.ScanOnce = true
-	all = e.Action != ActionExpire && s.skipped(e.Node.Key) == ""
-	for dirs := []Key{e.Node.Key}; all && len(dirs) > 0; dirs = dirs[1:] {
+// descendants visits the nodes that were below dir at an index, and reports whether it has seen all.
+func (v *view) descendants(dir Key, at uint64, room *removalRoom, visit func(Key, record)) (all bool) {
+	v.ScanOnce, all = true, true
+	for dirs := []Key{dir}; all && len(dirs) > 0; dirs = dirs[1:] {
 		from, to := treekey.ChildRange(dirs[0].path)
-		since := v.head.removals.scanHint(dirs[0].path, e.Index-1)
-		err := v.scanVisibleSince(from, to, e.Index-1, since, func(key string, version mvcc.Version) bool {
+		err := v.scanChildren(from, to, at, func(key string, version mvcc.Version) bool {
 			r, err := decodeRecord(version.Value, version.Index)
 			room.nodes, room.bytes = room.nodes-1, room.bytes-len(key)-len(version.Value)
 			if all = err == nil && room.nodes >= 0 && room.bytes >= 0; all {
 				k := dirs[0].Child(key[len(from):])
-				if s.keepVersion(&replacement{key: k, old: prior{r, true}}, e, c); r.dir {
+				if visit(k, r); r.dir {
 					dirs = append(dirs, k)
 				}
 			}
@@ -180,6 +214,7 @@ func (s *Store) loadVersions() error {
 	if log == nil {
 		log = lasting.New(h.Frontier, s.opt.lastingLimit())
 	}
+	log.Infer(equalVersions, func(path string) bool { return s.skipped(Key{path: path}) != "" })
 	s.keeper.log = log
 	log.EndCommand(h.Frontier, v.timeOfEvent(h.Newest))
 	if o != nil {
@@ -197,6 +232,9 @@ func (s *Store) journal() (w mvcc.JournalWrite) {
 	case k.log == nil && k.stored:
 		w.Bytes, w.Replace, k.stored = []byte(lasting.Off), true, false
 	case k.log != nil && (k.stored || o.Durable == nil || o.Durable()):
+		if o != nil && (o.Details == nil || o.Details()) {
+			k.log.UseDetails()
+		}
 		w.Bytes, w.Replace = k.log.Flush(s.engine.Head().Newest)
 		k.stored = true
 	}
@@ -232,5 +270,15 @@ func (s *Store) shrinkVersions(limit int64) {
 	defer s.applyMu.Unlock()
 	if log := s.keeper.log; log != nil {
 		log.Shrink(int(min(limit, lastingBytes)), s.Frontier())
+		s.countEvicted()
 	}
 }
+
+func (s *Store) countEvicted() {
+	if n := s.keeper.log.TakeEvicted(); n > 0 {
+		s.counts.evicted.Add(n)
+	}
+}
+
+// EvictedVersions returns how many edits have lost their lasting version early since the store was opened.
+func (s *Store) EvictedVersions() uint64 { return s.counts.evicted.Load() }

@@ -1,12 +1,14 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/store/internal/lasting"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
@@ -19,8 +21,8 @@ const unknownBytes = 1024
 // present versions that are old enough, and the replaced versions here.
 type past struct {
 	replaced []mvcc.Mutation // sorted by key
-	unknown  []string        // see Tree.Unknown
-	certain  bool            // if the top of the subtree has no version, it did not exist
+	unknown  []changelist.Gap
+	certain  bool // if the top of the subtree has no version, it did not exist
 }
 
 // ReadPast is ReadAt, or for the root ReadRoot, and uses the lasting versions where the history is too short.
@@ -35,7 +37,7 @@ func ReadPast(stores []*Store, k Key, recursive bool, index uint64, partial bool
 			sources[i].view.Release()
 		}
 	}()
-	var unknown []string
+	var unknown []changelist.Gap
 	for _, s := range stores {
 		v, err := s.viewFrom(index)
 		if errors.Is(err, mvcc.ErrCompacted) {
@@ -72,15 +74,23 @@ func ReadPast(stores []*Store, k Key, recursive bool, index uint64, partial bool
 // Unknown returns, in order, the keys at or below which a tree of ReadPast may lack nodes. The nodes that it has
 // are right. The tree must be open.
 func (t *Tree) Unknown() (keys []Key) {
+	for _, gap := range t.Gaps() {
+		keys = append(keys, Key{path: gap.Path})
+	}
+	return keys
+}
+
+// Gaps is Unknown with the worst cause for each key. The root has the path "".
+func (t *Tree) Gaps() (gaps []changelist.Gap) {
 	for i := range t.sources {
 		if p := t.sources[i].view.past; p != nil {
-			for _, path := range p.unknown {
-				keys = append(keys, Key{path: path})
-			}
+			gaps = append(gaps, p.unknown...)
 		}
 	}
-	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.path, b.path) })
-	return slices.Compact(keys)
+	slices.SortFunc(gaps, func(a, b changelist.Gap) int {
+		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(b.Cause, a.Cause))
+	})
+	return slices.CompactFunc(gaps, func(a, b changelist.Gap) bool { return a.Path == b.Path })
 }
 
 // withVersions opens a view, and calls read with the lasting versions of the same moment, if any

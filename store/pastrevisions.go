@@ -69,20 +69,20 @@ func (p *keyPast) fill(page *RevisionPage, size int, v *view, k Key, q RevisionQ
 // event returns the event at k that has made a change, or nil if the version that it wrote is lost.
 func (p *keyPast) event(v *view, k Key, c *lasting.Change) (*Event, error) {
 	e := &Event{Action: Action(c.Action), Index: c.Index}
-	old, existed, err := p.record(v, k, c.Index-1)
+	old, existed, err := v.keptRecord(k, p.changes[k], c.Index-1)
 	if err != nil {
 		return nil, err
 	}
 	if existed {
 		e.Prev = old.node(k, v.head.clock)
 	} else {
-		old = record{dir: true} // of a removed directory above the key, nothing more may be known
+		old = record{dir: c.Above > 0} // a removed directory above the key, or a forgotten value
 	}
 	if c.Removes {
 		e.Node = removedNode(k, &old, c.Index)
 		return e, nil
 	}
-	written, known, err := p.record(v, k, c.Index)
+	written, known, err := v.keptRecord(k, p.changes[k], c.Index)
 	if err != nil || !known {
 		return nil, err
 	}
@@ -91,8 +91,9 @@ func (p *keyPast) event(v *view, k Key, c *lasting.Change) (*Event, error) {
 	return e, nil
 }
 
-func (p *keyPast) record(v *view, k Key, at uint64) (r record, found bool, err error) {
-	if c := lasting.At(p.changes[k], at); c != nil {
+// keptRecord returns the version of k at an index, if that is among its changes or is the present one.
+func (v *view) keptRecord(k Key, changes []lasting.Change, at uint64) (r record, found bool, err error) {
+	if c := lasting.At(changes, at); c != nil {
 		r, err = decodeRecord(c.Old, c.OldIndex)
 		return r, true, err
 	}

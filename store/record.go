@@ -79,3 +79,8 @@ func (r *record) node(k Key, clock int64) *Node {
 	}
 	return n
 }
+
+// equals reports whether two records have no TTL, and differ at most in their indexes.
+func (r *record) equals(other *record) bool {
+	return !r.hasTTL && !other.hasTTL && r.dir == other.dir && r.value == other.value
+}

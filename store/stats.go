@@ -37,6 +37,7 @@ type counts struct {
 	gets    outcomes
 	ops     [OpCheck + 1]outcomes
 	expired atomic.Uint64
+	evicted atomic.Uint64
 }
 
 func (c *counts) read(rejected *Error) { c.gets.count(rejected == nil) }

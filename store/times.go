@@ -42,7 +42,9 @@ func (s *Store) times(v *view) timeindex.History {
 func (s *Store) PastTimes() (timeindex.History, error) {
 	var old []timeindex.Stamp
 	floor := ^uint64(0)
-	v, err := s.withVersions(s.historyView, func(log *lasting.Log, h *head) { old, floor = log.Stamps(), max(log.Floor(), h.LoadedAt) })
+	v, err := s.withVersions(s.historyView, func(log *lasting.Log, h *head) {
+		old, floor = log.Stamps(uint8(ActionExpire)), max(log.Floor(), h.LoadedAt)
+	})
 	if err != nil {
 		return timeindex.History{}, err
 	}

@@ -166,7 +166,7 @@ func (tx *txn) change(action Action, k Key, r record, old prior, refresh bool) *
 
 // put stages a node and updates its entry in the expiry queue.
 func (tx *txn) put(k Key, r record, old prior, index uint64) {
-	tx.store.keeper.note(replacement{key: k, index: index, old: old, lasting: !r.hasTTL})
+	tx.store.keeper.note(replacement{key: k, index: index, old: old, lasting: !r.hasTTL, equal: old.found && r.equals(&old.record)})
 	tx.stage(treekey.Node(k.path), mvcc.Version{Index: index, Value: r.encode(index)})
 	if old.hasTTL && r.hasTTL && old.deadline == r.deadline {
 		return

@@ -51,6 +51,9 @@ func (h *Hub) Publish(frontier uint64, events ...*store.Event) { h.core.Publish(
 // the Source has cleared that.
 func (h *Hub) Skip(frontier uint64) { h.core.Skip(frontier) }
 
+// DropTail empties the cache of the newest events, so that it serves none that the Source has cleared.
+func (h *Hub) DropTail() { h.core.DropTail() }
+
 // EndDenied ends the watchers whose guards deny them now.
 func (h *Hub) EndDenied() { h.core.EndDenied() }
 

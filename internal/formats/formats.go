@@ -80,8 +80,11 @@ const (
 	CheckpointTrimmed  = 65
 )
 
-// LastingVersions is the format of the journal of a tree.
-const LastingVersions = 1
+// The formats of the journal of a tree.
+const (
+	LastingVersions = 1
+	LastingDetails  = 2
+)
 
 // The formats in which a store is sent to another member.
 const (
@@ -174,6 +177,7 @@ var All = []Format{
 	{"env cache", EnvCache, sixth, ClusterRetention, "the last variables of witanctl env; a client writes it at any cluster version"},
 
 	{"cluster version", ClusterForget, seventh, ClusterForget, "a value in the identity and the meta group that earlier releases refuse"},
+	{"lasting versions", LastingDetails, seventh, ClusterForget, "the ends of batches; why a past is unknown; values that the new command forget has ended"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -23,6 +23,7 @@ import (
 func (s *Set) OpenStores(ctx context.Context) (err error) {
 	s.Disk = datadir.NewDiskSpace(s.Dir.Lock, s.storeCount(), s.halt, s.Log)
 	s.Keys.Disk, s.Keys.WatchReader = s.Disk, s.WatchReader
+	s.Keys.ClusterVersion = func() int { return s.Members.State.ClusterVersion() }
 	check := s.Disk.Check
 	if s.Dir.Identity.Started {
 		check = s.Disk.CheckRestart
@@ -123,6 +124,7 @@ func (s *Set) storeConfig() *groupstore.Config {
 			Age:     s.KeepVersions,
 			Bytes:   raftgroup.HistoryBytes(s.Dir.Identity.Groups, s.diskSize) / 8, // their journal takes up to three times as much
 			Skip:    []string{coord.LocksDir, coord.ElectionsDir, coord.BarriersDir, coord.QueuesDir, coord.TopicsDir, service.Dir},
+			Details: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterForget },
 			Durable: func() bool { return s.Members.State.ClusterVersion() >= formats.ClusterRetention },
 		},
 	}

@@ -55,6 +55,7 @@ func (t tree) Snapshot() (raftgroup.Snapshot, error) {
 // publish passes the events of applied commands to the watchers. Only the apply goroutine calls it.
 func (g *Group) publish(results []store.Result) {
 	var events []*store.Event
+	forgot := false
 	for i := range results {
 		r := &results[i]
 		if r.Event != nil && !r.Repeat {
@@ -64,6 +65,7 @@ func (g *Group) publish(results []store.Result) {
 			events = append(events, r.Batch...)
 		}
 		events = append(events, r.Expired...)
+		forgot = forgot || r.Forgot
 	}
 	frontier := g.Store.Frontier()
 	g.Hub.Publish(frontier, events...)
@@ -72,6 +74,9 @@ func (g *Group) publish(results []store.Result) {
 	}
 	if g.merger != nil {
 		g.merger.publish(g.ID, frontier, events)
+	}
+	if forgot {
+		g.dropTails()
 	}
 }
 

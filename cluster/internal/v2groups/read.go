@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 )
@@ -20,6 +21,7 @@ type Read struct {
 	History           *store.RevisionQuery
 	Time              *timeindex.Query
 	Partial           bool
+	Changes           *changelist.Query
 }
 
 // ErrIndexNotReached means that WaitIndex has timed out.
@@ -40,6 +42,9 @@ func (k *Keyspace) get(ctx context.Context, r Read) (Response, error) {
 	}
 	if err := k.WaitSeen(ctx, r.Seen); err != nil {
 		return Response{}, err
+	}
+	if r.Changes != nil {
+		return k.getChanges(ctx, r)
 	}
 	if r.Time != nil {
 		return k.getAtTime(ctx, r)
@@ -78,6 +83,27 @@ func getHistory(g *Group, k store.Key, q store.RevisionQuery) (Response, error) 
 	return Response{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: g.Term()}, nil
 }
 
+// getChanges reads a page of the changes at and below a key.
+func (k *Keyspace) getChanges(ctx context.Context, r Read) (Response, error) {
+	a := Response{Changes: &changelist.Page{}}
+	for _, g := range k.groupsOf(r.Key) {
+		// A cursor or an index may come from a member that is ahead.
+		if frontier := g.Store.Frontier(); r.Quorum || max(r.Seen, r.Changes.Index) > frontier || r.Changes.Before > frontier+1 {
+			if err := g.ReadIndex(ctx); err != nil {
+				return Response{}, err
+			}
+		}
+		page, err := g.Store.Changes(r.Key, *r.Changes)
+		if err != nil {
+			return Response{}, fmt.Errorf("cluster: read changes: %w", err)
+		}
+		a.Changes.Merge(&page, r.Changes.Limit)
+		index, raftIndex := g.Store.Position()
+		a.Index, a.RaftIndex, a.Term = max(a.Index, index), raftIndex, g.Term()
+	}
+	return a, nil
+}
+
 // RootReadWait is how long a plain read of the root waits for the closed index. After that it
 // returns older data, because plain reads must work without a quorum.
 const RootReadWait = 500 * time.Millisecond
@@ -103,6 +129,12 @@ func (k *Keyspace) getRoot(ctx context.Context, r Read) (Response, error) {
 	}
 	at := k.ClosedIndex()
 	found, rejected := store.ReadRoot(k.Stores(), r.Recursive, at)
+	if rejected != nil && rejected.Code == store.CodeEventIndexCleared { // a group has just forgotten its history
+		ctx, cancel := context.WithTimeout(ctx, RootReadWait)
+		defer cancel()
+		at = k.closeIndex(ctx)
+		found, rejected = store.ReadRoot(k.Stores(), r.Recursive, at)
+	}
 	if rejected != nil {
 		return Response{Index: at}, rejected
 	}

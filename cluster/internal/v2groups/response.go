@@ -1,6 +1,9 @@
 package v2groups
 
-import "github.com/witan-kv/witan/store"
+import (
+	"github.com/witan-kv/witan/internal/changelist"
+	"github.com/witan-kv/witan/store"
+)
 
 // Response is cluster.Answer, which explains the fields.
 type Response struct {
@@ -9,6 +12,7 @@ type Response struct {
 	Tree                   *store.Tree
 	Index, RaftIndex, Term uint64
 	History                *store.RevisionPage
+	Changes                *changelist.Page
 }
 
 // reject returns the result for an invalid request, which reaches neither the log nor a store.

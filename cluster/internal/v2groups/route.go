@@ -37,6 +37,14 @@ func (k *Keyspace) Route(key store.Key) *Group {
 	return k.Groups[GroupOf(key, len(k.Groups))]
 }
 
+// groupsOf returns the groups that hold key and all below it.
+func (k *Keyspace) groupsOf(key store.Key) []*Group {
+	if key.IsRoot() {
+		return k.Groups
+	}
+	return []*Group{k.Route(key)}
+}
+
 // RouteCommand returns the group that must apply cmd. In-order keys of the root are created by all
 // groups in turn. A batch whose keys are in different groups is rejected.
 func (k *Keyspace) RouteCommand(cmd *store.Command) (*Group, *store.Error) {

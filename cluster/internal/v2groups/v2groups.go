@@ -20,6 +20,8 @@ import (
 type Keyspace struct {
 	Groups []*Group // by ID; read-only
 	Disk   Disk     // Do needs it
+	// ClusterVersion says which commands may be proposed.
+	ClusterVersion func() int
 	// WatchReader is for store.Tree.WatchWith. It may be nil.
 	WatchReader func(context.Context) (_ context.Context, stop func())
 

@@ -10,6 +10,9 @@ import (
 // Do checks cmd, which it may change, and takes it through the log of its group. The change gets an index
 // above seen.
 func (k *Keyspace) Do(ctx context.Context, cmd *store.Command, seen uint64) (Response, error) {
+	if cmd.Op == store.OpForget {
+		return k.forget(ctx, cmd)
+	}
 	if a, err := k.checkLimits(ctx, cmd); err != nil {
 		return a, err
 	}

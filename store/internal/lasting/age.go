@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timeindex"
 )
 
@@ -34,7 +35,7 @@ func (l *Log) EndCommand(index uint64, unixMilli int64) {
 // Tick lets time pass, and drops the versions that were replaced more than keep ago.
 func (l *Log) Tick(passed, keep time.Duration) {
 	l.age += passed
-	l.allowance, l.cutsInTick = maxAllowance, 0
+	l.allowance, l.recentCuts = maxAllowance, max(l.recentCuts-1, 0)
 	newest := mark{age: -keep}
 	if len(l.marks) > 0 {
 		newest = l.marks[len(l.marks)-1]
@@ -63,10 +64,13 @@ func (l *Log) Tick(passed, keep time.Duration) {
 // expire drops from a subtree what no read at the floor or above needs.
 func (l *Log) expire(n *node) {
 	l.dropOldest(n, firstAfter(n.changes, l.floor))
-	n.busy = n.busy && n.lost > l.floor
+	n.busy = n.busy && n.lost.any() > l.floor
+	if len(n.changes) <= changelist.BusyChanges && n.lost[changelist.Unkept] <= l.floor {
+		n.pace = calm
+	}
 	n.children = slices.DeleteFunc(n.children, func(child *node) bool {
 		l.expire(child)
-		empty := len(child.changes)+len(child.children) == 0 && child.lost <= l.floor
+		empty := len(child.changes)+len(child.children) == 0 && child.lost.any() <= l.floor
 		if empty {
 			l.fold(child, n)
 		}

@@ -3,38 +3,31 @@ package lasting
 import (
 	"cmp"
 	"slices"
-	"time"
+
+	"github.com/witan-kv/witan/internal/changelist"
 )
+
+// tier says how long a node resists eviction.
+//
+// People undo their latest edits, so the oldest changes should go first. But by age alone, one busy writer would
+// erase the past of all others. So Shrink drops by age in three rounds, each of which takes in one more tier. A round
+// ends early when its tiers are down to a quarter of the room. Thus the newest changes stay, whatever their tier.
+type tier uint8
 
 const (
-	maxChanges = 1000    // of one key
-	largeBytes = 2 << 10 // of a version
-
-	// All busy nodes together may add flushAllowance bytes for each flush, and save up to maxAllowance.
-	flushAllowance = 16 << 10
-	maxAllowance   = 1 << 20
-
-	// settleTime is the age from which a version is admitted even to a busy node.
-	settleTime = 10 * time.Minute
+	churn  tier = iota // statuses, short-lived keys, and keys without an old version
+	edited             // all others
+	modest             // much smaller than its siblings, so it is not the reason for the shortage
 )
 
-// Admits reports whether the caller must pass a change to Add or Lose. If not, the change has been noted as lost.
-// oldIndex and oldBytes describe the version that it replaces, and are 0 if there is none.
-//
-// Under heavy load nearly every version would be copied, written and evicted within seconds. So keys and
-// directories that have been cut before share a small allowance, and beyond it a change costs only a lookup.
-// While cuts follow each other, so do all large versions in a directory that has been cut.
-func (l *Log) Admits(path string, index, oldIndex uint64, oldBytes int) bool {
-	flood := oldBytes >= largeBytes && l.cutsInTick > 1 && l.nearest(parent(path)).crowded
-	switch n := l.nearest(path); {
-	case !flood && (!n.busy || oldIndex != 0 && oldIndex <= l.settled):
-	case l.allowance > 0:
-		l.allowance -= nodeBytes + changeBytes + len(path) + oldBytes
-	default:
-		l.lose(n, index)
-		return false
-	}
-	return true
+// modestRatio is how many times a modest node is smaller than its typical sibling.
+const modestRatio = 4
+
+// victim is a change that Shrink may drop, or a node after its last change.
+type victim struct {
+	index        uint64
+	node         *node // nil once it is chosen
+	bytes, order int32
 }
 
 // Shrink cuts the log to three quarters of limit if it is larger than limit.
@@ -44,79 +37,137 @@ func (l *Log) Shrink(limit int, now uint64) {
 		return
 	}
 	l.journal.startOver()
-	root := l.nodes[""]
-	l.measure(root, now)
-	l.cuts, l.cutsInTick = [2]uint64{now, l.cuts[0]}, l.cutsInTick+1
-	l.fit(root, limit/4*3)
+	root, room := l.nodes[""], limit/4*3
+	victims := make([]victim, 0, l.measure(root))
+	l.cuts, l.recentCuts = [2]uint64{now, l.cuts[0]}, min(l.recentCuts+1, floodCuts)
+	root.rank(false, &victims)
+	slices.SortFunc(victims, func(a, b victim) int {
+		if a.index == b.index {
+			return int(a.order - b.order)
+		}
+		return cmp.Compare(a.index, b.index)
+	})
+	var bytes [modest + 1]int
+	for _, v := range victims {
+		bytes[v.node.tier] += int(v.bytes)
+	}
+	excess, held := l.size-room, 0
+	for round := range modest + 1 {
+		held += bytes[round]
+		for i := 0; i < len(victims) && excess > 0 && held > room/4; i++ {
+			if v := &victims[i]; v.node != nil && v.node.tier <= round {
+				v.node.doomed++
+				excess, held, v.node = excess-int(v.bytes), held-int(v.bytes), nil
+			}
+		}
+	}
+	l.cut(root)
 }
 
-// measure sets the sizes and lives of a subtree, and finds the keys that have changed before each of two cuts.
-func (l *Log) measure(n *node, now uint64) {
-	n.size, n.life = nodeBytes+len(n.path)+bytesOf(n.changes), 0
-	if len(n.changes) > 0 {
-		first, last, end := &n.changes[0], &n.changes[len(n.changes)-1], now
-		if i := firstAfter(n.changes, l.cuts[0]); i > 0 && i < len(n.changes) && n.changes[i-1].Index > l.cuts[1] {
-			n.busy = true
-		}
-		if last.Removes {
-			end = last.Index
-		}
-		if n.life = end - cmp.Or(first.OldIndex, first.Index); len(n.changes) == 1 && first.Old == "" {
-			n.life /= 4 // a creation holds no value
-		}
+// measure sets the sizes of a subtree, and finds the keys that have changed before each of two cuts.
+// It returns the number of nodes and changes.
+func (l *Log) measure(n *node) int {
+	n.size, n.values, n.doomed = int32(nodeBytes+len(n.path)+bytesOf(n.changes)), 0, 0
+	for i := range n.changes {
+		n.values += int32(len(n.changes[i].Old))
+	}
+	if i := firstAfter(n.changes, l.cuts[0]); i > 0 && i < len(n.changes) && n.changes[i-1].Index > l.cuts[1] {
+		n.busy = true
+	}
+	count := 1 + len(n.changes)
+	for _, child := range n.children {
+		count += l.measure(child)
+		n.size, n.values = n.size+child.size, n.values+child.values
+	}
+	return count
+}
+
+// rank sets the tiers of a measured subtree, lists its victims, and returns their highest index. A node has at least
+// the tier and the index of its children, so it is chosen after them.
+func (n *node) rank(small bool, victims *[]victim) (newest uint64) {
+	if n.tier = edited; small {
+		n.tier = modest
+	} else if n.churns() {
+		n.tier = churn
+	}
+	// The typical sibling is the one that holds the average byte. Many tiny ones would pull a plain mean down.
+	var size, values float64
+	for _, child := range n.children {
+		size += float64(child.size) * float64(child.size) / float64(n.size)
+		values += float64(child.values) * float64(child.size) / float64(n.size)
 	}
 	for _, child := range n.children {
-		l.measure(child, now)
-		n.size, n.life = n.size+child.size, max(n.life, child.life)
+		smaller := modestRatio*float64(child.size) < size
+		if len(child.children) == 0 { // the size of a small key is mostly overhead
+			smaller = (smaller || modestRatio*float64(child.values) < values) && !child.churns()
+		}
+		newest = max(newest, child.rank(small || smaller, victims))
+		n.tier = max(n.tier, child.tier)
 	}
+	list := func(index uint64, bytes int) {
+		*victims = append(*victims, victim{index: index, node: n, bytes: int32(bytes), order: int32(len(*victims))})
+		newest = max(newest, index)
+	}
+	for i := range n.changes {
+		list(n.changes[i].Index, n.changes[i].bytes())
+	}
+	list(max(newest, n.lost.any()), nodeBytes+len(n.path))
+	return newest
 }
 
-// fit cuts a measured subtree to room bytes.
-//
-// Dropping the oldest changes would let one busy writer erase the past of all others. So each directory divides
-// its room. Half is reserved for its children in equal shares. The rest goes first to those with the longest life
-// per byte, which puts quiet settings before keys that are rewritten often, short-lived keys and huge directories.
-// No child takes more than half of what is left while others need it.
-func (l *Log) fit(n *node, room int) {
-	if n.size <= room {
-		return
+// churns reports whether the key itself belongs to the tier churn.
+func (n *node) churns() bool {
+	if len(n.changes) == 0 { // without its name, an unkept path would count as lost
+		return n.lost[changelist.Unkept] == n.lost[changelist.Lost]
 	}
-	n.crowded = true
-	room -= nodeBytes + len(n.path)
-	own, count := bytesOf(n.changes), 0
-	wanted := n.size - nodeBytes - len(n.path) - own // by the children that have not had their turn
-	for ; count < len(n.changes) && own > max(room/2, room-wanted); count++ {
-		own, n.busy = own-n.changes[count].bytes(), true
+	first, last := &n.changes[0], n.last()
+	shortLived := first.OldIndex == 0 && last.Removes && last.Above == 0 && last.Time-first.Time < settleTime.Milliseconds()
+	return n.pace == constant || shortLived || !slices.ContainsFunc(n.changes, isEdit)
+}
+
+// isEdit reports whether c has replaced or removed a value.
+func isEdit(c Change) bool { return c.OldIndex != 0 && !c.Equal }
+
+// cut drops what Shrink has chosen in a subtree, and reports whether n itself must go.
+func (l *Log) cut(n *node) (gone bool) {
+	before, gone := l.size, int(n.doomed) > len(n.changes)
+	l.evict(n, min(int(n.doomed), len(n.changes)))
+	n.children = slices.DeleteFunc(n.children, func(child *node) bool {
+		if !l.cut(child) {
+			return false
+		}
+		l.fold(child, n)
+		n.busy = true
+		return true
+	})
+	n.crowded = n.crowded || l.size < before
+	return gone
+}
+
+// evict drops the first count changes of n before their time.
+func (l *Log) evict(n *node, count int) {
+	for i := range count {
+		if n.busy = true; isEdit(n.changes[i]) && n.cause() == changelist.Lost {
+			l.evicted++
+		}
 	}
 	l.dropOldest(n, count)
-	room -= own
-
-	slices.SortFunc(n.children, func(a, b *node) int {
-		return cmp.Compare(float64(b.life)*float64(a.size), float64(a.life)*float64(b.size))
-	})
-	share := room / 2 / max(len(n.children), 1)
-	var kept []*node
-	for i, child := range n.children {
-		wanted -= child.size
-		reserved, before := share*(len(n.children)-i-1), l.size
-		if given := max(share, (room-reserved)/2, room-wanted); given >= nodeBytes+len(child.path) {
-			l.fit(child, given)
-			kept = append(kept, child)
-		} else {
-			l.fold(child, n)
-			n.busy = true
-		}
-		room -= child.size - (before - l.size)
-	}
-	n.children = kept
 }
 
-// fold drops a subtree, whose parent takes over its marks. The caller removes it from the parent's children.
-func (l *Log) fold(top, above *node) {
-	top.walk(func(n *node) {
-		l.dropOldest(n, len(n.changes))
-		l.lose(above, n.lost)
-		l.size -= nodeBytes + len(n.path)
-		delete(l.nodes, n.path)
-	})
+// TakeEvicted returns how many edits have been lost before their time since the last call. Statuses do not count.
+func (l *Log) TakeEvicted() (count uint64) {
+	count, l.evicted = l.evicted, 0
+	return count
+}
+
+// fold drops an empty node, whose parent takes over its marks. The caller removes it from the parent's children.
+// Readers can no longer be told its name, so what was unkept is now lost.
+func (l *Log) fold(n, above *node) {
+	l.lose(above, n.lost.any(), changelist.Expiring)
+	l.lose(above, n.lost[changelist.Lost], changelist.Lost)
+	if unkept := n.lost[changelist.Unkept]; unkept > above.lost[changelist.Unkept] {
+		l.lose(above, unkept, changelist.Lost)
+	}
+	l.size -= nodeBytes + len(n.path)
+	delete(l.nodes, n.path)
 }

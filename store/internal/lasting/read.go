@@ -1,8 +1,12 @@
 package lasting
 
 import (
+	"iter"
+	"slices"
 	"sort"
+	"strings"
 
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/timeindex"
 )
 
@@ -21,13 +25,22 @@ func At(changes []Change, index uint64) *Change {
 // Changes returns the changes of a key, oldest first. The log never modifies them.
 func (l *Log) Changes(path string) []Change {
 	if n := l.nodes[path]; n != nil {
+		n.shared = true
 		return n.changes
 	}
 	return nil
 }
 
-// KnownFrom returns the index above which no change of a key is missing.
-func (l *Log) KnownFrom(path string) uint64 { return max(l.floor, l.nearest(path).lost) }
+// KnownFrom returns the index above which no change of a key is missing or forgotten.
+func (l *Log) KnownFrom(path string) uint64 {
+	from := max(l.floor, l.nearest(path).lost.any())
+	for _, c := range slices.Backward(l.Changes(path)) {
+		if c.Forgotten {
+			return max(from, c.Index)
+		}
+	}
+	return from
+}
 
 // Query asks for a subtree at an index, which must not be below the floor.
 type Query struct {
@@ -39,7 +52,7 @@ type Query struct {
 
 // Read finds the replaced versions of path, of its ancestors, and of depth levels below it. It returns the paths
 // at or below which other keys may have existed that have changed since.
-func (l *Log) Read(path string, depth int, q Query) (unknown []string) {
+func (l *Log) Read(path string, depth int, q Query) []changelist.Gap {
 	for above := path; above != ""; {
 		above = parent(above)
 		if c := At(l.Changes(above), q.Index); c != nil {
@@ -49,45 +62,115 @@ func (l *Log) Read(path string, depth int, q Query) (unknown []string) {
 	if n := l.nodes[path]; n != nil {
 		return q.read(n, depth)
 	}
-	if l.KnownFrom(path) > q.Index {
-		return []string{path}
+	if cause, missing := l.nearest(path).lost.after(q.Index); missing {
+		return []changelist.Gap{{Path: path, Cause: cause}}
 	}
 	return nil
 }
 
-func (q *Query) read(n *node, depth int) []string {
-	if c := At(n.changes, q.Index); c != nil && !q.Found(n.path, c) {
-		return nil
-	}
-	var exact, coarse []string
-	for i := 0; depth > 0 && i < len(n.children); i++ {
-		below := q.read(n.children[i], depth-1)
-		if exact = append(exact, below...); len(below) > 1 {
-			below = []string{n.children[i].path}
-		}
-		coarse = append(coarse, below...)
-	}
-	for _, paths := range [...][]string{exact, coarse} {
-		size := 0
-		for _, path := range paths {
-			size += len(path) + 1
-		}
-		if size <= q.NameBytes && n.lost <= q.Index {
-			return paths
+// after returns the worst cause for which a change after index is missing.
+func (m losses) after(index uint64) (worst changelist.Cause, missing bool) {
+	for cause, last := range m {
+		if last > index {
+			worst, missing = changelist.Cause(cause), true
 		}
 	}
-	return []string{n.path}
+	return worst, missing
 }
 
-// Stamps returns the times of all changes and marks, in no order and with duplicates.
+func (q *Query) read(n *node, depth int) []changelist.Gap {
+	cause, missing := n.lost.after(q.Index)
+	if i := firstAfter(n.changes, q.Index); i < len(n.changes) {
+		switch c := &n.changes[i]; {
+		case c.OldIndex > q.Index && !c.Removes: // it may have lost its TTL since, and must not pass for a new key
+			cause = max(cause, changelist.Unkept)
+		case c.OldIndex > q.Index:
+		case c.Forgotten:
+			cause, missing = changelist.Lost, true
+		case c.Old != "" && !q.Found(n.path, c):
+			return nil
+		}
+	}
+	var gaps []changelist.Gap
+	for i := 0; depth > 0 && i < len(n.children); i++ {
+		gaps = append(gaps, q.read(n.children[i], depth-1)...)
+	}
+	if missing {
+		gaps = cover(gaps, changelist.Gap{Path: n.path, Cause: cause})
+	}
+	return q.shorten(gaps, n.path)
+}
+
+// cover adds a gap, in place of those below it that are no worse.
+func cover(below []changelist.Gap, top changelist.Gap) []changelist.Gap {
+	return append(slices.DeleteFunc(below, func(g changelist.Gap) bool { return g.Cause <= top.Cause }), top)
+}
+
+// causeBytes is charged for the cause of a gap. That word is longer, but unlike a path it is never escaped.
+const causeBytes = 4
+
+// shorten lets the children of dir, or else dir, stand for the gaps below them until the names fit. It begins with
+// the gaps of expiring keys, which hide nothing else however wide they are. Any other gap becomes a loss when it widens.
+func (q *Query) shorten(gaps []changelist.Gap, dir string) []changelist.Gap {
+	fits := func() bool {
+		size := 0
+		for _, g := range gaps {
+			size += len(g.Path) + causeBytes
+		}
+		return size <= q.NameBytes || len(gaps) == 1 && gaps[0].Path == dir
+	}
+	for _, cause := range [...]changelist.Cause{changelist.Expiring, changelist.Lost} {
+		if fits() || !slices.ContainsFunc(gaps, func(g changelist.Gap) bool { return g.Cause <= cause }) {
+			continue
+		}
+		for i, g := range gaps {
+			start := min(len(dir)+1, len(g.Path))
+			if slash := strings.IndexByte(g.Path[start:], '/'); slash >= 0 && (g.Cause == changelist.Expiring) == (cause == changelist.Expiring) {
+				gaps[i] = changelist.Gap{Path: g.Path[:start+slash], Cause: cause}
+			}
+		}
+		if gaps = slices.Compact(gaps); !fits() {
+			gaps = cover(gaps, changelist.Gap{Path: dir, Cause: cause})
+		}
+	}
+	return gaps
+}
+
+// Key is what the log has of one path. The log never modifies it.
+type Key struct {
+	Path         string
+	Changes      []Change
+	Unkept, Lost uint64 // the last change that is missing for that cause or a worse one
+	Busy         bool   // see changelist.BusyChanges
+}
+
+// Keys yields path, and then the paths below it. The log may change between two steps: a change that is dropped
+// meanwhile has been yielded already, or raises a mark that is yet to be yielded, or the floor.
+func (l *Log) Keys(path string) iter.Seq[Key] {
+	return func(yield func(Key) bool) {
+		top := l.nearest(path)
+		if top.path != path {
+			top = &node{path: path, lost: top.lost}
+		}
+		for stack := []*node{top}; len(stack) > 0; {
+			n := stack[len(stack)-1]
+			stack, n.shared = append(stack[:len(stack)-1], n.children...), true
+			if !yield(Key{n.path, n.changes, n.lost[changelist.Unkept], n.lost[changelist.Lost], n.pace != calm}) {
+				return
+			}
+		}
+	}
+}
+
+// Stamps returns the times of all changes and marks, in no order and with duplicates. expire is the Action of an expiry.
 //
 // They suffice to read at a time. A change between the last stamp before that time and the time itself is not in
 // the log, so its key is unknown at the index of that stamp. All other keys are the same at both moments.
-func (l *Log) Stamps() (stamps []timeindex.Stamp) {
+func (l *Log) Stamps(expire uint8) (stamps []timeindex.Stamp) {
 	l.nodes[""].walk(func(n *node) {
 		for i := range n.changes {
 			c := &n.changes[i]
-			stamps = append(stamps, timeindex.Stamp{Index: c.Index, Time: c.Time, Continues: c.Continues})
+			stamps = append(stamps, timeindex.Stamp{Index: c.Index, Time: c.Time, Continues: c.Continues, Expiry: c.Action == expire})
 		}
 	})
 	for _, m := range l.marks {

@@ -119,6 +119,13 @@ func (h *Hub[E, F]) Skip(frontier uint64) {
 	h.last = frontier
 }
 
+// DropTail empties the cache of the newest events. Watchers that are behind then depend on the Source.
+func (h *Hub[E, F]) DropTail() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.tail.restart(h.last + 1)
+}
+
 // Close ends every watcher. Afterwards Publish does nothing and Watch returns ErrEnded.
 func (h *Hub[E, F]) Close() {
 	h.mu.Lock()
