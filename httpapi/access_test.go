@@ -121,6 +121,8 @@ var accessRows = map[string]accessRow{
 	"/v2/usage":     {rankReader, rankRoot, "/v2/usage?prefix=/app", ""},
 	"/v2/traffic":   {rankRoot, rankRoot, "/v2/traffic?duration=100ms", ""},
 	"/v2/history/*": {rankReader, rankRoot, "/v2/history/app/a", ""},
+	"/v2/changes/*": {rankReader, rankRoot, "/v2/changes/app", ""},
+	"/v2/forget/*":  {rankRoot, rankRoot, "/v2/forget/app/a", ""},
 
 	"/v2/settings/*": {rankReader, rankRoot, "/v2/settings/app", ""},
 

@@ -29,6 +29,10 @@ app 200 GET /v2/keys/app?count=true
 app 200 GET /v2/search?prefix=/app&q=E
 app 200 GET /v2/events?prefix=/app&since=4
 app 200 GET /v2/history/app/a
+app 200 GET /v2/changes/app
+app 401 GET /v2/changes/
+app 401 GET /v2/changes/app/../apple
+app 401 POST /v2/forget/app/a
 app 200 GET /v2/settings/app
 app 401 GET /v2/settings/app/../dir
 app 401 GET /v2/settings/missing
@@ -77,6 +81,7 @@ exact 401 GET /v2/keys/dir?count=true
 exact 401 GET /v2/keys/dir?limit=1&keysOnly=true
 exact 401 GET /v2/keys/dir?wait=true&recursive=true
 exact 200 GET /v2/history/dir
+exact 401 GET /v2/changes/dir
 exact 401 GET /v2/settings/dir
 exact 401 DELETE /v2/keys/dir?recursive=true
 exact 401 POST /v2/batch {"ops":[{"op":"delete","key":"/dir","recursive":true}]}

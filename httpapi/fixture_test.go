@@ -156,6 +156,10 @@ func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) 
 	if err := m.reject(r.Key.CheckLength()); err != nil {
 		return cluster.Answer{}, err
 	}
+	if r.Changes != nil {
+		page, err := m.st.Changes(r.Key, *r.Changes)
+		return cluster.Answer{Changes: &page, Index: m.st.Frontier(), Term: 2}, err
+	}
 	if r.History != nil {
 		page, err := m.st.Revisions(r.Key, *r.History)
 		return cluster.Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: 2}, err

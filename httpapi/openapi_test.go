@@ -41,6 +41,8 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 	handler := server.Handler()
 	patterns := map[string][]string{ // chi's pattern to the document's paths
 		"/v2/history/*": {"/v2/history/{key}"},
+		"/v2/changes/*": {"/v2/changes/{key}"},
+		"/v2/forget/*":  {"/v2/forget/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 

@@ -11,6 +11,7 @@ info:
     curl 'http://127.0.0.1:2379/v2/keys/app/color?wait=true'
     ```
 
+    A program follows a whole directory with `/v2/settings/app`, and `/v2/changes/app` lists who changed it.
     Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for v3.
 
     ## Conventions
@@ -536,6 +537,7 @@ paths:
             Link: { $ref: '#/components/headers/Link' }
             X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
             X-Witan-Unknown: { $ref: '#/components/headers/X-Witan-Unknown' }
+            X-Witan-Unknown-Causes: { $ref: '#/components/headers/X-Witan-Unknown-Causes' }
             X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
           content:
             application/json:
@@ -1687,6 +1689,108 @@ paths:
       summary: The headers that a GET would have
       parameters: *historyParameters
       responses: *headResponses
+
+  /v2/changes/{key}:
+    parameters:
+      - $ref: '#/components/parameters/key'
+    get:
+      tags: [keys]
+      operationId: getChanges
+      summary: List the changes at and below a key, newest first
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/changes/app/color?limit=1&values=true'
+        {"changes":[{"index":5,"firstIndex":5,"time":"…","keys":[{"key":"/app/color","action":"change","old":{"value":"blue"},"new":{"value":"green"}}]}],"next":5,"since":0}
+      description: |
+        A batch is one change. The directory need not exist any more. Expiring keys and writes of an equal value are left out.
+        A page may be short or empty; follow `Link` until there is none. An unknown or repeated parameter is error 209. Not in etcd.
+      parameters: &changesParameters
+        - name: after
+          in: query
+          description: Continue with the changes that are older than this index.
+          schema: { type: integer, format: int64, minimum: 1 }
+        - name: index
+          in: query
+          description: Only the change whose indexes include this index.
+          schema: { type: integer, format: int64, minimum: 1 }
+        - name: limit
+          in: query
+          description: The most changes in a page.
+          schema: { type: integer, minimum: 1, maximum: 10000, default: 100 }
+        - name: values
+          in: query
+          description: Show the old and the new values.
+          schema: { type: boolean }
+        - name: all
+          in: query
+          description: List all changes of the keys that have changed more than 50 times in a day, and not only the newest five.
+          schema: { type: boolean }
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/quorum'
+      responses:
+        '200':
+          description: One page.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+            Link: { $ref: '#/components/headers/Link' }
+            X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ChangePage' }
+              example: { changes: [{ index: 812, firstIndex: 810, user: deploy, keys: [{ key: /shop/db/password, action: remove, old: {} }] }], since: 0 }
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+    head:
+      tags: [keys]
+      operationId: headChanges
+      summary: The headers that a GET would have
+      parameters: *changesParameters
+      responses: *headResponses
+
+  /v2/forget/{key}:
+    parameters:
+      - $ref: '#/components/parameters/key'
+    post:
+      tags: [keys]
+      operationId: forget
+      summary: End the earlier values of a key on all members
+      x-curl: |
+        $ curl -X POST http://127.0.0.1:2379/v2/forget/app/password
+        {"index":…}
+      description: |
+        The key need not exist any more, and its present value stays. The event history of its group is dropped, so a watcher that is behind gets error 401.
+        Other keys keep their lasting versions. It needs root and cluster version 5, and may be repeated. Not in etcd.
+      parameters:
+        - name: recursive
+          in: query
+          description: Also all keys below it. Without this, a directory is error 102.
+          schema: { type: boolean }
+      responses:
+        '200':
+          description: This member has forgotten the values. Each other member does so when it applies the log.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [index]
+                properties:
+                  index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
+              example: { index: 815 }
+        '400': { $ref: '#/components/responses/Error' }
+        '403': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
 
   /v2/members:
     get:
@@ -3626,7 +3730,7 @@ components:
       name: atTime
       in: query
       description: >-
-        Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC.
+        Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC.
         It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
       schema: { type: string }
     partial:
@@ -3828,6 +3932,11 @@ components:
     X-Witan-Unknown:
       description: With `partial`, the keys at or below which nodes may be missing, percent-encoded and separated by commas. The listed nodes are right. Each page may name other keys.
       schema: { type: string }
+    X-Witan-Unknown-Causes:
+      description: >-
+        A word for each key of `X-Witan-Unknown`. `expiring`: only keys with a TTL are missing there. `unkept`: the key is rewritten all the time,
+        has lost its TTL, or holds queues and the like. `lost`: versions were evicted or forgotten.
+      schema: { type: string }
     X-Witan-Since:
       description: The history has every change of the key after this index. 0 means that it has all.
       schema: { type: integer, format: int64 }
@@ -3937,6 +4046,7 @@ components:
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
         X-Witan-Unknown: { $ref: '#/components/headers/X-Witan-Unknown' }
+        X-Witan-Unknown-Causes: { $ref: '#/components/headers/X-Witan-Unknown-Causes' }
         Link: { $ref: '#/components/headers/Link' }
         X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
         Content-Security-Policy:
@@ -4244,6 +4354,48 @@ components:
         events:
           type: array
           items: { $ref: '#/components/schemas/Event' }
+    ChangePage:
+      type: object
+      required: [changes, since]
+      properties:
+        changes:
+          type: array
+          items: { $ref: '#/components/schemas/Change' }
+        next: { type: integer, format: int64, description: The `after` of the next page. }
+        since: { type: integer, format: int64, description: No change after this index is missing. 0 means that none is. }
+        sinceTime: { type: string, format: date-time, description: No change after this time is missing. }
+        busy:
+          type: array
+          description: Up to 20 of the keys whose changes only `all` lists.
+          items: { type: string }
+    Change:
+      type: object
+      required: [index, firstIndex, keys]
+      properties:
+        index: { type: integer, format: int64, description: The last index of the write or batch. }
+        firstIndex: { type: integer, format: int64, description: Its first index. }
+        time: { type: string, format: date-time }
+        user: { type: string }
+        keys:
+          type: array
+          items: { $ref: '#/components/schemas/ChangedKey' }
+        incomplete: { type: boolean, description: It may have changed more keys. }
+    ChangedKey:
+      type: object
+      required: [key, action]
+      properties:
+        key: { type: string }
+        action: { type: string, enum: [add, change, remove] }
+        old: { $ref: '#/components/schemas/KeyState' }
+        new: { $ref: '#/components/schemas/KeyState' }
+    KeyState:
+      type: object
+      description: A key before or after a change. It is absent if the key was.
+      properties:
+        value: { type: string, description: Only with `values`. }
+        dir: { type: boolean }
+        expires: { type: boolean, description: It had a TTL. }
+        unknown: { type: boolean, description: The version was forgotten or is not kept. }
     Settings:
       type: object
       required: [view, index, exists, values]

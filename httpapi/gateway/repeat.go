@@ -20,8 +20,9 @@ var idempotent = map[string]string{
 	route.Queues + "/{name}/claims/{id}":              http.MethodPut,
 	route.Queues + "/{name}/batch/renew":              http.MethodPost,
 	route.Topics + "/{name}/subscribers/{subscriber}": http.MethodPut, // a position only moves forward
-	route.Instance:        http.MethodPut,
-	"/v3/lease/keepalive": http.MethodPost,
+	route.Forget + "/*":                               http.MethodPost,
+	route.Instance:                                    http.MethodPut,
+	"/v3/lease/keepalive":                             http.MethodPost,
 }
 
 // harmless reports whether a second copy of r changes nothing more than the first.

@@ -34,7 +34,7 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	h.Set("Access-Control-Allow-Headers", "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, "+
 		"grpc-metadata-hasleader, grpc-timeout, idempotency-key")
 	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term, ETag, Link, X-Witan-After, "+
-		"X-Witan-Unknown, X-Witan-Since, X-Witan-Since-Time, "+
+		"X-Witan-Unknown, X-Witan-Unknown-Causes, X-Witan-Since, X-Witan-Since-Time, "+
 		"X-Request-Id, Retry-After, Content-Disposition, Location, "+
 		"X-Witan-Revision, X-Witan-Create-Revision, X-Witan-Mod-Revision, X-Witan-Version, X-Witan-Lease, X-Witan-TTL, X-Witan-No-Quorum, "+
 		"X-Witan-Claim, X-Witan-Job, X-Witan-Queue, X-Witan-Tries, X-Witan-Token, X-Witan-Time, X-Witan-Revision-Time")

@@ -56,6 +56,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	f.checkSetup(members)
 	f.checkUpgrade(members)
 	f.checkEtcdVersion(members)
+	f.checkVersions(members)
 	f.checkAccess(members, a)
 	f.checkRefusingDNS(members, a, gateways)
 	return f.sorted()

@@ -34,7 +34,7 @@ const (
 
 var (
 	// keyRoutes are the labels of the routes whose method says what they do.
-	keyRoutes = []string{"/v2/keys", "/v2/batch", "/v2/history", "/v2/events", "/v2/search", "/v2/services", "/v2/settings", "/v3/keys"}
+	keyRoutes = []string{"/v2/keys", "/v2/batch", "/v2/history", "/v2/changes", "/v2/events", "/v2/search", "/v2/services", "/v2/settings", "/v3/keys"}
 	// keyCalls are the calls of v3, by their names in gRPC and their paths in JSON.
 	keyCalls = map[string]effect{
 		"Range": reads, "/v3/kv/range": reads,

@@ -19,6 +19,7 @@ var (
 	// An offset may begin with a space, which is what a + in a URL becomes.
 	clockPattern = regexp.MustCompile(`^(?:(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)[T ])?(\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?(?:( ?(?:Z|UTC|GMT|[-+ ]\d\d(?::?\d\d)?))| ([A-Z]{3,5}))?$`)
 	dayPattern   = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+	zonePattern  = regexp.MustCompile(`^(.*?) *\[([\w+/-]{1,64})\]$`)
 	unixPattern  = regexp.MustCompile(`^@\d+(?:\.\d+)?$`)
 )
 
@@ -33,11 +34,19 @@ func Format(t time.Time, zone *time.Location) string {
 // Parse returns the instant that text names. An age such as 1h30m or "2d ago" counts back from now, in days of 24 hours.
 // A time without a date is today's, a date alone is its midnight, and a time without a zone is in zone.
 // It also reads now, "yesterday 14:02", @SECONDS and the output of date. The result is in the zone of text, for use in answers.
+// A suffix such as [Europe/Berlin] replaces zone, so that a client can leave all parsing to the server.
 //
 // A bare number is an error, since commands take it for an index. So is a time that zone skips or repeats.
 // A time in the future is not: the caller knows what is available, and can say so.
 func Parse(text string, now time.Time, zone *time.Location) (time.Time, error) {
 	text = strings.TrimSpace(text)
+	if m := zonePattern.FindStringSubmatch(text); m != nil {
+		named, err := time.LoadLocation(m[2])
+		if err != nil {
+			return time.Time{}, fmt.Errorf("%q is no known zone, such as Europe/Berlin", m[2])
+		}
+		text, zone = m[1], named
+	}
 	if age, ok := parseAge(text); ok {
 		return now.Add(-age).Truncate(time.Millisecond).In(zone), nil
 	}

@@ -74,3 +74,15 @@ func TestLoadLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestSuffixNamesTheZone(t *testing.T) {
+	now := time.Date(2026, 7, 1, 23, 0, 0, 0, time.UTC)
+	for text, want := range map[string]string{
+		"today 14:02[Europe/Berlin]": "2026-07-02T12:02:00Z", "2026-01-05 [Asia/Tokyo]": "2026-01-04T15:00:00Z",
+		"14:02Z[Europe/Berlin]": "2026-07-01T14:02:00Z", "10m[Etc/GMT+3]": "2026-07-01T22:50:00Z", "14:02[Mars/Olympus]": "", "14:02[../UTC]": "",
+	} {
+		if got, err := Parse(text, now, time.UTC); (err != nil) != (want == "") || err == nil && Format(got, time.UTC) != want {
+			t.Errorf("%s: got %v, %v, want %s", text, got, err, want)
+		}
+	}
+}

@@ -9,3 +9,6 @@ const (
 	RevisionAtKey = "witan-revision-at" // a time, answered with a revision
 	TimeOfKey     = "witan-time-of"     // any text, answered with the time of the request's revision
 )
+
+// TooYoung begins the error for a time before the cluster's first state.
+const TooYoung = "the cluster is only"

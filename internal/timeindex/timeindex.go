@@ -76,7 +76,11 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 	if unit != "" && index != 0 {
 		available += fmt.Sprintf("; the history begins at %s %d", unit, index)
 	}
-	return 0, &RangeError{Future: future, begin: begin, text: fmt.Sprintf("%s is %s: %s", format(q.At), problem, available)}
+	text := fmt.Sprintf("%s is %s: %s", format(q.At), problem, available)
+	if h.Whole && !future && !begin.IsZero() {
+		text = fmt.Sprintf("%s %s old (or was restored then), so %s", moment.TooYoung, max(q.Now.Sub(begin).Round(time.Second), time.Second), text)
+	}
+	return 0, &RangeError{Future: future, begin: begin, text: text}
 }
 
 // Begin returns the earliest time at which the state is known, and its index. The time is zero if there is none.

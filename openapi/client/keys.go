@@ -34,6 +34,8 @@ type GetOptions struct {
 	// Unknown, if not nil, allows a listing of the past that is incomplete, in place of [ErrHistoryCleared].
 	// The keys at or below which nodes may be missing are added to it. The listed nodes are right.
 	Unknown *[]string
+	// Causes, if it is set beside Unknown, learns why each of those keys is unknown.
+	Causes *Causes
 }
 
 func (o GetOptions) params() *api.GetKeyParams {

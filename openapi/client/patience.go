@@ -72,7 +72,7 @@ func (c *Client) workTime(req *http.Request) (d time.Duration) {
 		d = max(c.config.WriteTimeout-c.config.Timeout, 0)
 	case query.Get("count") == "true", under("/v2/backup"):
 		d = raftWait + countWait
-	case query.Has("limit"), query.Has("maxBytes"), under("/v2/search"), under("/v2/history"), under("/v2/events"):
+	case query.Has("limit"), query.Has("maxBytes"), under("/v2/search"), under("/v2/history"), under("/v2/changes"), under("/v2/events"):
 		d = raftWait + pageWait
 	case query.Has("minIndex"):
 		d = raftWait

@@ -33,14 +33,46 @@ func (o GetOptions) allowPartial(req request) request {
 	return req
 }
 
+// Cause says why the past at or below a key is unknown. A greater cause includes the lesser ones.
+type Cause int
+
+// The causes.
+const (
+	CauseExpiring Cause = iota - 1 // only keys with a TTL are missing
+	CauseUnkept                    // the key is rewritten all the time, has lost its TTL or holds queues and the like; or the member does not say
+	CauseLost                      // versions were evicted or forgotten
+)
+
+// Causes has the cause for each key of [GetOptions.Unknown].
+type Causes map[string]Cause
+
+// note keeps the worst cause of a key. A word of a later release counts as a loss.
+func (c *Causes) note(key, word string) {
+	cause, known := map[string]Cause{"expiring": CauseExpiring, "unkept": CauseUnkept, "": CauseUnkept}[word]
+	if !known {
+		cause = CauseLost
+	}
+	if *c == nil {
+		*c = Causes{}
+	}
+	if before, noted := (*c)[key]; !noted || cause > before {
+		(*c)[key] = cause
+	}
+}
+
 func (o GetOptions) noteUnknown(h http.Header) {
 	if o.Unknown == nil {
 		return
 	}
+	words := h.Get("X-Witan-Unknown-Causes")
 	for escaped := range strings.SplitSeq(h.Get("X-Witan-Unknown"), ",") {
 		key, err := url.PathUnescape(escaped)
 		if err != nil {
 			key = "/" // it could be any key
+		}
+		var word string
+		if word, words, _ = strings.Cut(words, ","); key != "" && o.Causes != nil {
+			o.Causes.note(key, word)
 		}
 		if key != "" && !slices.Contains(*o.Unknown, key) {
 			*o.Unknown = append(*o.Unknown, key)

@@ -33,7 +33,7 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "reauth access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
+	{"httpapi/internal/v2api", "reauth audit access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch apierror wakeup", "it serves keys, and knows no administration"},
 	{"httpapi/internal/uses", "coord v2api access queryvalue rawvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
@@ -150,6 +150,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/pipe", "", "it is only a goroutine"},
 	{"internal/leadrank", "", "it only compares reports, and moves no leader"},
 	{"internal/beat", "", "it knows only the clock"},
+	{"internal/changelist", "", "it only describes what the store lists"},
 	{"internal/timeindex", "", "it sees a history only as indexes with times"},
 	{"internal/moment", "", "it knows only times, and reads no clock"},
 	{"internal/wakeup", "", "it is only a channel"},
@@ -192,7 +193,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/beat internal/moment internal/timeindex internal/formats internal/etcdversion internal/origin internal/unixsocket"
+const anyLayer = "internal/beat internal/changelist internal/moment internal/timeindex internal/formats internal/etcdversion internal/origin internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

@@ -250,6 +250,7 @@ func collectTree(s samples, g *v2groups.Group) {
 	s.gauge("witan_ttl_keys", "Keys and directories with a TTL.", float64(timed))
 	s.counter("witan_ttl_expired_total", "Keys and directories that have expired.", stats.ExpireCount)
 	s.counter("witan_events_total", "Events applied on this replica.", g.Hub.Stats().Published)
+	s.counter("witan_versions_evicted_total", "Edits whose earlier value was dropped before --keep-versions, for lack of room.", g.Store.EvictedVersions())
 	s.gauge("witan_history_events", "Events kept for watches.", float64(events))
 	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
 }

@@ -6,6 +6,8 @@ import "slices"
 const (
 	Keys    = "/v2/keys" // Path maps every key to it
 	History = "/v2/history"
+	Changes = "/v2/changes"
+	Forget  = "/v2/forget"
 	Members = "/v2/members"
 
 	Settings = "/v2/settings"
@@ -44,6 +46,8 @@ var Table = numbered(slices.Concat([]*Route{
 	// Additions to v2. Those of locks, queues and the like are in useRoutes.
 	{Pattern: "/v2/batch", Methods: "POST", Read: ByKey, Write: ByKey, Label: "/v2/batch"},
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
+	{Pattern: Changes + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Changes},
+	{Pattern: Forget + "/*", Methods: "POST", Read: Root, Write: Root, Label: Forget},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
 	{Pattern: Settings + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Settings, Waits: InHandler, Declines: true},

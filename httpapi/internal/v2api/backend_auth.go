@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/reauth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -37,6 +38,10 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 	if !access.MayRead(reads, r.Recursive) || r.History != nil && !reads.Node {
 		return cluster.Answer{}, denied(ctx, "read", r.Key, r.Recursive)
 	}
+	if r.Changes != nil {
+		r.Changes.WithoutKey, r.Changes.WithoutBelow = !reads.Node, !reads.Below
+		return b.getChanges(ctx, r)
+	}
 	a, err := b.Backend.Get(ctx, r)
 	if err != nil || r.History != nil {
 		return a, err
@@ -44,6 +49,21 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 	if dir := a.Event.Node.Dir; dir && !reads.Below || !dir && !reads.Node {
 		closeTree(a)
 		return cluster.Answer{}, denied(ctx, "read", r.Key, dir)
+	}
+	return a, nil
+}
+
+// getChanges lists changes. A caller who may read only the key itself is denied if that is or was a directory, because
+// the list would look complete.
+func (b *authBackend) getChanges(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
+	a, err := b.Backend.Get(ctx, r)
+	if err != nil || a.Changes == nil || !r.Changes.WithoutBelow {
+		return a, err
+	}
+	now, _ := b.Backend.Get(ctx, cluster.Read{Key: r.Key}) // the key may be gone
+	closeTree(now)
+	if now.Tree != nil || slices.ContainsFunc(a.Changes.Rows, func(row changelist.Row) bool { return row.Edits[0].Old != nil && row.Edits[0].Old.Dir }) {
+		return cluster.Answer{}, denied(ctx, "read", r.Key, true)
 	}
 	return a, nil
 }

@@ -1,6 +1,7 @@
 package v2api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
@@ -88,7 +90,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 		Partial:   p.read.partial,
 	})
 	if result.Tree != nil {
-		setUnknown(w.Header(), result.Tree.Unknown())
+		setUnknown(w.Header(), result.Tree.Gaps())
 	}
 	e, rejected := errors.AsType[*store.Error](err)
 	if when != nil && (err == nil || rejected && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir)) {
@@ -97,14 +99,15 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	return result, err
 }
 
-// setUnknown names the keys at or below which a listing of the past may lack nodes.
-func setUnknown(h http.Header, keys []store.Key) {
-	var names []string
-	for _, k := range keys {
-		names = append(names, escapeParameter(k.String()))
+// setUnknown names the keys at or below which a listing of the past may lack nodes, and why.
+func setUnknown(h http.Header, gaps []changelist.Gap) {
+	var names, causes []string
+	for _, gap := range gaps {
+		names, causes = append(names, escapeParameter(cmp.Or(gap.Path, "/"))), append(causes, gap.Cause.String())
 	}
 	if names != nil {
 		h.Set("X-Witan-Unknown", strings.Join(names, ","))
+		h.Set("X-Witan-Unknown-Causes", strings.Join(causes, ","))
 	}
 }
 

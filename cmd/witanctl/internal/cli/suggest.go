@@ -12,11 +12,11 @@ import (
 )
 
 // readOnly lists the commands that change no data, and the groups of commands, which only print their help.
-var readOnly = strings.Fields(`get ls watch tree find history diff dump list status doctor health cluster-health discover
+var readOnly = strings.Fields(`get ls watch tree find changes history diff dump list status doctor health cluster-health discover
 	version completion help member endpoint user role auth queue failed`)
 
 // synonyms maps what other tools call a command to its name here, or to its help if it writes.
-var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "search": "find", "log": "history", "undo": "rollback --help"}
+var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "search": "find", "log": "history", "revert": "undo --help"}
 
 // suggest returns the subcommand that was probably meant, or "". It is the nearest one, and of
 // those one that only reads. Any other must be the only nearest, and differ by a single slip in a

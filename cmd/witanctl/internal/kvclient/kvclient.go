@@ -39,6 +39,8 @@ type Client interface {
 	History(ctx context.Context, key string, withTimes bool) iter.Seq2[Version, error]
 	// HistoryStart returns how far back History is complete, or nil if the server does not tell.
 	HistoryStart(ctx context.Context, key string) (*client.HistoryStart, error)
+	// Changes returns the newest o.Limit changes at and below root, or all for 0. Next is not 0 if there may be more.
+	Changes(ctx context.Context, root string, o client.ChangesOptions) (*client.ChangePage, error)
 	// AwaitChange returns nil when what Walk has read at index may be out of date. It fails when no
 	// endpoint responds, so that the user hears of it.
 	AwaitChange(ctx context.Context, root string, index uint64) error
@@ -56,6 +58,7 @@ type WalkOptions struct {
 	TTLs    bool   // also how long leases have left, which takes a request for each
 
 	Unknown *[]string // see client.GetOptions
+	Causes  *client.Causes
 }
 
 // OutlineOptions are the options of Client.Outline.
@@ -78,6 +81,7 @@ type Entry struct {
 type Version struct {
 	Index         uint64
 	Action, Value string
+	Dir           bool         // v2: the key was a directory
 	Time          *time.Time   // if known
 	User          string       // v2, if known
 	Number, Lease int64        // v3: the number of puts since the key's creation

@@ -1,9 +1,11 @@
 package kvclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"net/http"
 	"path"
 	"time"
@@ -46,7 +48,7 @@ func (s v2) Get(ctx context.Context, key string) (*treefile.Node, error) {
 }
 
 func (s v2) Walk(ctx context.Context, root string, o WalkOptions, visit func(treefile.Node) error) (uint64, error) {
-	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Base64: true, Quorum: true, AtIndex: o.At, Unknown: o.Unknown}
+	opts := client.GetOptions{Recursive: true, Hidden: o.Hidden, Base64: true, Quorum: true, AtIndex: o.At, Unknown: o.Unknown, Causes: o.Causes}
 	if o.Reached {
 		opts.MinIndex = o.At
 	}
@@ -95,12 +97,33 @@ func (s v2) IndexAt(ctx context.Context, root string, at time.Time) (uint64, err
 
 func (s v2) History(ctx context.Context, key string, _ bool) iter.Seq2[Version, error] {
 	return convert(s.client.History(ctx, key), func(e *client.Event) Version {
-		return Version{Index: e.Node.ModifiedIndex, Action: e.Action, Value: e.Node.Value, Time: e.Time, User: e.User, Replaced: e.PrevNode, JSON: e}
+		return Version{
+			Index: e.Node.ModifiedIndex, Action: e.Action, Value: e.Node.Value, Time: e.Time, User: e.User, Replaced: e.PrevNode, JSON: e,
+			Dir: e.Node.Dir && e.Node.Key == client.CleanKey(key),
+		}
 	})
 }
 
 func (s v2) HistoryStart(ctx context.Context, key string) (*client.HistoryStart, error) {
 	return s.client.HistoryStart(ctx, key)
+}
+
+// changesPerPage is the most changes that one request asks for.
+const changesPerPage = 1000
+
+func (s v2) Changes(ctx context.Context, root string, o client.ChangesOptions) (*client.ChangePage, error) {
+	all, limit := &client.ChangePage{}, cmp.Or(o.Limit, math.MaxInt)
+	for ; ; o.After = all.Next {
+		o.Limit = min(limit-len(all.Changes), changesPerPage)
+		page, err := s.client.Changes(ctx, root, &o)
+		if err != nil {
+			return nil, err
+		}
+		page.Changes, page.Busy = append(all.Changes, page.Changes...), append(all.Busy, page.Busy...)
+		if all = page; all.Next == 0 || len(all.Changes) >= limit {
+			return all, nil
+		}
+	}
 }
 
 // convert maps the items of a sequence that an error ends.

@@ -78,6 +78,7 @@ var subjectsOf = map[string]finder{
 	"tree": tree(0, always("tree")), "dump": tree(0, always("dump")), "find": tree(1, always("tree")), "diff": tree(2, always("tree")),
 	"cp": key(0, readKey), "mv": key(0, readKey), "edit": key(0, readKey), "load": key(1, always("tree")),
 	"history": key(0, keyHistory), "rollback": key(0, keyHistory),
+	"changes": tree(0, always("changes")), "undo": key(0, always("changes")), "forget": key(0, keyHistory),
 
 	"user add": users(readUser), "user passwd": users(readUser), "user get": users(readUser), "user list": users(readUser),
 	"user remove": users(removeUser), "user delete": users(removeUser),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 // Read returns every node at and below root, hidden ones too, as they were right after the index at,
@@ -13,7 +14,8 @@ import (
 func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*treefile.Tree, error) {
 	var nodes treefile.Builder
 	var unknown []string
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown}, func(n treefile.Node) error {
+	var causes client.Causes
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown, Causes: &causes}, func(n treefile.Node) error {
 		nodes.Add(n)
 		return nil
 	})
@@ -22,6 +24,13 @@ func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*tree
 	}
 	t := nodes.Tree(s.Layout(), root)
 	t.Index, t.Unknown = index, unknown
+	for _, key := range unknown {
+		if causes[key] == client.CauseExpiring {
+			t.Expiring = append(t.Expiring, key)
+		} else if causes[key] == client.CauseLost {
+			t.Lost = append(t.Lost, key)
+		}
+	}
 	return t, err
 }
 

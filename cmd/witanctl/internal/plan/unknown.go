@@ -24,5 +24,19 @@ func (p *Plan) isUnknown(t *treefile.Tree, key string) bool {
 			return false
 		}
 	}
-	return slices.ContainsFunc(t.Unknown, func(top string) bool { return treefile.Within(key, top) })
+	return slices.ContainsFunc(t.Unknown, func(top string) bool {
+		return treefile.Within(key, top) && (!slices.Contains(t.Expiring, top) || p.expires(key))
+	})
+}
+
+// expires reports whether key, or a directory above it, has a TTL on either side of the plan.
+func (p *Plan) expires(key string) bool {
+	for _, k := range slices.AppendSeq([]string{key}, p.parents(key)) {
+		for _, t := range [...]*treefile.Tree{p.old, p.wanted} {
+			if i, listed := t.Find(k); listed && t.At(i).TTL > 0 {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -25,6 +25,8 @@ type Tree struct {
 	Index  uint64 // at which it was read; 0 if unknown
 
 	Unknown []string // the keys at or below which a tree of the past may lack nodes
+	// Those of Unknown that hide only expiring keys, and those whose versions were evicted or forgotten.
+	Expiring, Lost []string
 
 	records  records
 	refs     []ref

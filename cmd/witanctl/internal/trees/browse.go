@@ -37,7 +37,7 @@ as a key and as a directory. Without DIR, "." stands for all keys.`,
 			if err := at.Resolve(ctx, app, s, root); err != nil {
 				return err
 			}
-			kvclient.WarnOfSameSecond(ctx, app, s, root, at)
+			kvclient.WarnOfMoment(ctx, app, s, root, at)
 			if opts.At = at.Number; at.Time != nil {
 				opts.MinIndex = at.Number
 			}

@@ -33,7 +33,7 @@ and the seconds that the lease has left.`,
 			if err := at.Resolve(ctx, app, s, root); err != nil {
 				return err
 			}
-			kvclient.WarnOfSameSecond(ctx, app, s, root, at)
+			kvclient.WarnOfMoment(ctx, app, s, root, at)
 			return cli.Interruptible(ctx, func() error {
 				return dump(ctx, app, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at.Number)
 			})

@@ -26,6 +26,7 @@ func historyCommand(app *cli.App) *cobra.Command {
 		Long: `List the retained versions of a key, newest first: index, time, user, action and value.
 A note on standard error says how far back the list is complete.
 To name a version, use its index: a pipe gets times without their fractions.
+For the keys of a directory, use changes.
 
 In v3 those are the revisions that are not compacted, each with revision, version,
 lease, action and value. A terminal, -o table and -o json also get the time.`,
@@ -56,6 +57,7 @@ func printHistory(ctx context.Context, app *cli.App, s kvclient.Client, key stri
 		}
 	}
 	var oldest kvclient.Version
+	dir := false
 	for v, err := range otherapi.Listing(ctx, s.History(ctx, key, app.Pretty() || app.JSON())) {
 		if err == nil && app.JSON() {
 			err = app.PrintJSON(v.JSON)
@@ -65,14 +67,16 @@ func printHistory(ctx context.Context, app *cli.App, s kvclient.Client, key stri
 		if err != nil {
 			return err
 		}
-		oldest = v
+		oldest, dir = v, dir || v.Dir
 		if shown++; shown == limit {
 			break
 		}
 	}
 	cut := shown > 0 && shown == limit
 	if shown == 0 {
-		app.Warnf("The history has no change of %s. For the keys below it, try: %s diff TIME now %s", s.Layout().Key(key), app.Program(), cli.ShellQuote(key))
+		app.Warnf("The history has no change of %s. For the keys below it, try: %s changes %s, or %[2]s diff TIME now %[3]s", s.Layout().Key(key), app.Program(), cli.ShellQuote(key))
+	} else if dir {
+		app.Warnf("For the keys below it, try: %s changes %s", app.Program(), cli.ShellQuote(key))
 	}
 	if n := oldest.Replaced; n != nil && !n.Dir && !cut && app.Pretty() { // its own event is gone, but a rollback can bring it back
 		table.Row(n.ModifiedIndex, "-", "-", "-", app.Preview(n.Value))
@@ -90,11 +94,7 @@ func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string
 	case err != nil || start == nil || cut && oldest >= start.Index:
 		return err
 	case start.Index > 0:
-		since := fmt.Sprint(app.IndexName(), " ", start.Index)
-		if start.Time != nil {
-			since = formatTime(app, start.Time) + " (" + since + ")"
-		}
-		app.Warnf("The history is complete since %s.", since)
+		app.Warnf("The history is complete since %s.", formatPoint(app, start.Index, start.Time))
 		if 0 < oldest && oldest < start.Index && !app.V3() { // a compaction leaves no gaps
 			app.Warnf("Changes up to then may be missing, even changes that are newer than a listed row.")
 		}
@@ -102,6 +102,14 @@ func printStart(ctx context.Context, app *cli.App, s kvclient.Client, key string
 		app.Warnf("The history is complete since the cluster began.")
 	}
 	return nil
+}
+
+// formatPoint returns an index, with its time if that is known.
+func formatPoint(app *cli.App, index uint64, t *time.Time) string {
+	if t == nil {
+		return fmt.Sprint(app.IndexName(), " ", index)
+	}
+	return fmt.Sprintf("%s (%s %d)", formatTime(app, t), app.IndexName(), index)
 }
 
 // formatTime gives a person the exact time, at which a rollback finds that version. Scripts expect whole seconds.
@@ -132,14 +140,16 @@ func diffCommand(app *cli.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), &at); err != nil {
+				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), &at); kvclient.IsCompacted(err) {
+					return explainCleared(app, err)
+				} else if err != nil {
 					return err
 				}
 			}
 			p := plan.Replace(states[0], states[1])
 			p.LeaveUnknown(states[:]...)
-			app.WarnUnknown(slices.Concat(states[0].Unknown, states[1].Unknown), "left out")
-			return printChanges(ctx, app, p.ByKey())
+			warnOfUnknown(app, "left out", states[:]...)
+			return cmp.Or(printChanges(ctx, app, p.ByKey()), failIfLost(app, "diff", slices.Concat(states[0].Lost, states[1].Lost)))
 		}),
 	}
 }
@@ -160,7 +170,7 @@ func readAt(ctx context.Context, app *cli.App, s kvclient.Client, root string, a
 	if err := at.Resolve(ctx, app, s, s.Layout().Key(root)); err != nil {
 		return nil, err
 	}
-	kvclient.WarnOfSameSecond(ctx, app, s, s.Layout().Key(root), *at)
+	kvclient.WarnOfMoment(ctx, app, s, s.Layout().Key(root), *at)
 	t, err := plan.Read(ctx, s, s.Layout().Key(root), at.Number)
 	if kvclient.IsFuture(err) {
 		return nil, cli.Usagef("the cluster has not reached %s %d; give a number from '%s history KEY'", app.IndexName(), at.Number, app.Program())

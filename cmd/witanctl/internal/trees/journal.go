@@ -36,7 +36,9 @@ type journal struct {
 	Command   string     `json:"command"` // finishes the rollback
 
 	// Unknown is Tree.Unknown of the saved tree. A release that would remove those keys rejects the field.
-	Unknown [][]byte `json:"unknown,omitempty"`
+	Unknown  [][]byte `json:"unknown,omitempty"`
+	Expiring [][]byte `json:"expiring,omitempty"`
+	Lost     [][]byte `json:"lost,omitempty"`
 
 	dir       string // "" until it is saved
 	lastWrite time.Time
@@ -140,10 +142,8 @@ func (j *journal) create(place, prefix string, tree *treefile.Tree) (err error) 
 	if j.dir, err = os.MkdirTemp(place, prefix); err != nil {
 		return err
 	}
-	if j.Unknown = nil; tree != nil {
-		for _, key := range tree.Unknown {
-			j.Unknown = append(j.Unknown, []byte(key))
-		}
+	if j.Unknown, j.Expiring, j.Lost = nil, nil, nil; tree != nil {
+		j.Unknown, j.Expiring, j.Lost = keysAs[[]byte](tree.Unknown), keysAs[[]byte](tree.Expiring), keysAs[[]byte](tree.Lost)
 	}
 	if err := j.writeJSON(journalFile, j); err != nil || tree == nil {
 		return err
@@ -203,10 +203,16 @@ func (j *journal) readTree(layout treefile.Layout, root string) (*treefile.Tree,
 		nodes.Add(n)
 	}
 	tree := nodes.Tree(layout, root)
-	for _, key := range j.Unknown {
-		tree.Unknown = append(tree.Unknown, string(key))
-	}
+	tree.Unknown, tree.Expiring, tree.Lost = keysAs[string](j.Unknown), keysAs[string](j.Expiring), keysAs[string](j.Lost)
 	return tree, nil
+}
+
+// keysAs converts between keys and their form in JSON, which keeps any bytes.
+func keysAs[To, From string | []byte](keys []From) (converted []To) {
+	for _, key := range keys {
+		converted = append(converted, To(key))
+	}
+	return converted
 }
 
 // touch notes that the rollback has been writing until now.

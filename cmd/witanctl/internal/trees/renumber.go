@@ -63,7 +63,7 @@ func (r *review) fitIDs(ctx context.Context, s kvclient.Client, wanted *treefile
 		}
 	}
 	fitted := nodes.Tree(wanted.Layout, wanted.Root)
-	fitted.Index, fitted.Unknown = wanted.Index, wanted.Unknown
+	fitted.Index, fitted.Unknown, fitted.Expiring, fitted.Lost = wanted.Index, wanted.Unknown, wanted.Expiring, wanted.Lost
 	return fitted, nil
 }
 

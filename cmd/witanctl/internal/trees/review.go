@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
-// review implements the steps that load, restore and rollback share: compare, show, confirm, apply.
+// review implements the steps that load, restore, rollback and undo share: compare, show, confirm, apply.
 type review struct {
 	app                       *cli.App
 	dryRun, yes, quiet, prune bool
@@ -52,8 +52,13 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 		}
 	}
 	p.LeaveUnknown(wanted)
-	r.app.WarnUnknown(wanted.Unknown, "left alone")
+	warnOfUnknown(r.app, "left alone", wanted)
 	warnOfLeftovers(r.app, p)
+	return r.carryOut(ctx, s, p)
+}
+
+// carryOut shows a plan, asks, and makes its changes.
+func (r *review) carryOut(ctx context.Context, s kvclient.Client, p *plan.Plan) (err error) {
 	changes := plan.Count(p.ByKey())
 	if changes == 0 {
 		r.app.Warnf("Nothing to change.")

@@ -56,7 +56,8 @@ In v3 too, /app means that key and the keys below /app/, and not /apple.
 Going back by time leaves locks and other expiring keys alone: all that have or had
 a TTL or a lease, or a directory with a TTL above them. An index, or --expiring,
 reverts them too. A key whose lease has ended then expires again at once.
-Keys whose past is no longer known are named, and always left alone.
+Keys whose past is no longer known are named, and left alone. Unless they expire
+or are rewritten all the time, the command then fails, after the other changes.
 
 A rollback that fails prints the command that finishes it. If it takes several
 batches, it keeps the old values in ~/.local/state/witanctl until it is finished.`,
@@ -109,8 +110,9 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		}
 		return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", where, r.app.IndexName(), index, r.app.Program(), cli.ShellQuote(r.root))
 	}
+	incomplete := failIfLost(r.app, "rollback", r.wanted.Lost)
 	if err := r.run(ctx, s, r.wanted); err != nil || r.dryRun {
-		return err
+		return cmp.Or(err, incomplete)
 	}
 	for _, j := range r.others {
 		if j.hasTargetOf(r.journal) && !j.hasTree() { // superseded; a tree may be the last copy
@@ -120,7 +122,7 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 	if err := errors.Join(err, r.journal.remove()); err != nil {
 		r.app.Warnf("Warning: %v.", err)
 	}
-	return nil
+	return incomplete
 }
 
 // chooseJournal finds out whether the command continues an unfinished rollback, and then takes the moment of that one.
@@ -166,7 +168,7 @@ func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error
 		return err
 	}
 	if !r.journal.hasTree() {
-		return cli.WithHint(err, "for an older state, use 'witan replay' on an archive, and '"+r.app.Program()+" restore'; see docs/point-in-time.md")
+		return explainCleared(r.app, err)
 	}
 	r.app.Warnf("The history no longer has that state; reading it from %s.", r.journal.dir)
 	if r.wanted, err = r.journal.readTree(s.Layout(), r.root); err != nil {

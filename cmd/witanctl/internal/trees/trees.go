@@ -17,7 +17,8 @@ func Commands(app *cli.App) []*cobra.Command {
 	both := cli.BothAPIs
 	return []*cobra.Command{
 		both(treeCommand(app)), both(findCommand(app)), both(cpCommand(app)), both(mvCommand(app)), both(editCommand(app)), batchCommand(app),
-		both(historyCommand(app)), both(diffCommand(app)), both(rollbackCommand(app)),
+		both(changesCommand(app)), both(undoCommand(app)), both(historyCommand(app)), both(diffCommand(app)), both(rollbackCommand(app)),
+		both(forgetCommand(app)),
 	}
 }
 

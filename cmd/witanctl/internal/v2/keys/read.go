@@ -31,7 +31,7 @@ func (opts *readFlags) resolve(ctx context.Context, app *cli.App, c *client.Clie
 	if err == nil {
 		brief, cancel := context.WithTimeout(ctx, app.Connection.Timeout/2) // the read needs the rest of --total-timeout
 		defer cancel()
-		kvclient.WarnOfSameSecond(brief, app, kvclient.V2(c), key, opts.at)
+		kvclient.WarnOfMoment(brief, app, kvclient.V2(c), key, opts.at)
 	}
 	return err
 }

@@ -1,0 +1,134 @@
+package trees
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const (
+	defaultChanges = 50
+	keysPerRow     = 8 // on a terminal
+)
+
+func changesCommand(app *cli.App) *cobra.Command {
+	o := client.ChangesOptions{Quorum: true}
+	cmd := &cobra.Command{
+		Use:   "changes [DIR]",
+		Short: "List who changed which keys of a directory, and when",
+		Long: `List the changes at and below DIR, newest first, even if DIR has been deleted.
+A key is added (+), changed (~) or removed (-). A batch is one row, so the index
+of any row suits undo and rollback. A note says how far back the list is complete.
+
+Expiring keys and writes of an equal value are left out. Keys that have changed
+more than 50 times in a day share five rows, unless --all is given.
+In v3 the rows are the revisions that are not compacted, and have no user.`,
+		Example:           "  witanctl changes /app\n  witanctl changes --values --limit 1 /app",
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: app.CompleteKeys(1),
+		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
+			if o.Limit < 0 {
+				return cli.Usagef("--limit must not be negative")
+			}
+			root := rootArg(s, args, 0)
+			page, err := s.Changes(ctx, root, o)
+			if err != nil {
+				return err
+			}
+			otherapi.Found(ctx, len(page.Changes) > 0)
+			return cli.Interruptible(ctx, func() error { return printChangeList(app, root, page, o.Values) })
+		}),
+	}
+	cmd.Flags().IntVar(&o.Limit, "limit", defaultChanges, "show at most this `number` of rows; 0 shows all")
+	cmd.Flags().BoolVar(&o.Values, "values", false, "show the old and the new values")
+	cmd.Flags().BoolVar(&o.All, "all", false, "show all rows of keys that change all the time")
+	return cmd
+}
+
+func printChangeList(app *cli.App, root string, page *client.ChangePage, values bool) error {
+	table := app.Table(strings.ToUpper(app.IndexName()), "TIME", "USER", "CHANGE")
+	for _, c := range page.Changes {
+		if !app.JSON() {
+			table.Row(c.Index, briefTime(app, c.Time), cli.Printable(cmp.Or(c.User, "-")), summarize(app, root, c, values))
+		} else if err := app.PrintJSON(c); err != nil {
+			return err
+		}
+	}
+	if len(page.Changes) == 0 {
+		app.Warnf("No change is known at or below %s.", cli.Printable(cmp.Or(root, "any key")))
+	} else if err := table.Flush(); err != nil {
+		return err
+	}
+	if len(page.Busy) > 0 {
+		app.Warnf("Keys that change all the time have more rows, which --all shows: %s", listKeys(page.Busy))
+	}
+	if page.Next != 0 {
+		app.Warnf("There may be older changes; --limit 0 shows all.")
+	}
+	if page.Since > 0 {
+		app.Warnf("The list is complete since %s.", formatPoint(app, page.Since, page.SinceTime))
+	} else if app.Pretty() && page.Next == 0 {
+		app.Warnf("The list is complete since the cluster began.")
+	}
+	return nil
+}
+
+// briefTime is enough for a person to recognize a row, which its index names.
+func briefTime(app *cli.App, t *time.Time) string {
+	if t == nil || !app.Pretty() {
+		return formatTime(app, t)
+	}
+	return strings.TrimPrefix(t.Local().Format(time.DateTime), time.Now().Format(time.DateOnly+" "))
+}
+
+// summarize returns the keys of a row, relative to root. A directory that came or went with its keys goes without saying.
+func summarize(app *cli.App, root string, c *client.Change, values bool) string {
+	var parts []string
+	for _, k := range c.Keys {
+		name := cmp.Or(strings.TrimPrefix(k.Key, treefile.Below(root)), k.Key)
+		if cmp.Or(k.New, k.Old).Dir {
+			next, _ := slices.BinarySearchFunc(c.Keys, k.Key+"/", func(k client.ChangedKey, key string) int { return strings.Compare(k.Key, key) })
+			if name += "/"; (k.Old == nil || k.New == nil) && next < len(c.Keys) && treefile.Within(c.Keys[next].Key, k.Key) {
+				continue
+			}
+		}
+		part := map[string]string{"add": "+ ", "change": "~ ", "remove": "- "}[k.Action] + cli.Printable(name)
+		if values {
+			part += describeValues(app, k)
+		}
+		if k.New != nil && k.New.Expires {
+			part += " (ttl)"
+		}
+		parts = append(parts, part)
+	}
+	if len(parts) > keysPerRow && app.Pretty() && !values {
+		parts = append(parts[:keysPerRow], fmt.Sprintf("and %d more", len(parts)-keysPerRow))
+	}
+	if c.Incomplete {
+		parts = append(parts, "(perhaps others)")
+	}
+	return strings.Join(parts, "  ")
+}
+
+func describeValues(app *cli.App, k client.ChangedKey) (text string) {
+	sign := " = "
+	for _, s := range [...]*client.KeyState{k.Old, k.New} {
+		if s != nil && s.Unknown {
+			text, sign = text+sign+"(unknown)", " -> "
+		} else if s != nil && !s.Dir {
+			text, sign = text+sign+preview(app, s.Value), " -> "
+		}
+	}
+	return text
+}

@@ -1,0 +1,79 @@
+package trees
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const stillHeld = `These still hold the bytes: earlier backups and dumps, the archive, mirrors, and clients' caches.
+So do the members' files, until the raft log is cut and the store is compacted.`
+
+func forgetCommand(app *cli.App) *cobra.Command {
+	var recursive, yes bool
+	cmd := &cobra.Command{
+		Use:   "forget KEY",
+		Short: "End the earlier values of a key, such as a leaked password",
+		Long: `End the earlier values of a v2 key on all members, for good, even if the key has
+been deleted. Its present value stays, so replace or remove a secret first.
+It needs root. Other keys keep their lasting versions, but the event history is
+dropped, so watchers that are behind read their keys again. In v3, use compaction.
+
+` + stillHeld,
+		Example:           "  witanctl forget /app/db/password\n  witanctl forget --recursive /app/secrets",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: app.CompleteKeys(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case app.V3():
+				return cli.Usagef("forget is for v2's keys; in v3, 'witanctl compaction REVISION' ends the earlier values of all keys")
+			case args[0] == "": // an unset shell variable must not mean "everything"
+				return cli.Usagef("key required")
+			}
+			c, err := app.BulkClient(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return forget(cmd.Context(), app, c, client.CleanKey(args[0]), recursive, yes)
+		},
+	}
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also all keys below KEY")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
+	return cmd
+}
+
+func forget(ctx context.Context, app *cli.App, c *client.Client, key string, recursive, yes bool) error {
+	what := cli.Printable(key)
+	errDir := cli.Usagef("%s is or was a directory; add --recursive", what)
+	// The members' pasts may differ, so the command in the log cannot tell a typo or a deleted directory.
+	page, err := kvclient.V2(c).Changes(ctx, key, client.ChangesOptions{Limit: 1, Quorum: true})
+	if err != nil {
+		return err
+	}
+	switch otherapi.Found(ctx, len(page.Changes) > 0); {
+	case len(page.Changes) == 0:
+		app.Warnf("Warning: no change of %s is listed. Unless it had a TTL, check its spelling.", what)
+	case !recursive && slices.ContainsFunc(page.Changes[0].Keys, func(k client.ChangedKey) bool { return k.Key != key || k.Old != nil && k.Old.Dir }):
+		return errDir
+	}
+	if recursive {
+		what += " and all keys below it"
+	}
+	if !yes && !app.Confirm(ctx, "Forget the earlier values of "+what+", for good?") {
+		return cli.Plainf("Nothing was changed.")
+	}
+	if err := c.Forget(ctx, key, &client.ForgetOptions{Recursive: recursive}); errors.Is(err, client.ErrNotFile) {
+		return errDir
+	} else if err != nil {
+		return err
+	}
+	return app.Result(map[string]any{"key": key, "recursive": recursive},
+		"Forgot the earlier values of %s. Present values stay. A member that is cut off forgets when it catches up.\n%s", what, stillHeld)
+}

@@ -1,0 +1,63 @@
+package trees
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// warnOfUnknown names the keys that trees of the past may lack, and says what becomes of them.
+func warnOfUnknown(app *cli.App, fate string, trees ...*treefile.Tree) {
+	var expiring, others []string
+	for _, t := range trees {
+		expiring = append(expiring, t.Expiring...)
+		others = append(others, slices.DeleteFunc(slices.Clone(t.Unknown), func(key string) bool { return slices.Contains(t.Expiring, key) })...)
+	}
+	if len(expiring) > 0 {
+		app.Warnf("Expiring keys whose past is unknown are %s, at or below: %s", fate, listKeys(expiring))
+	}
+	app.WarnUnknown(others, fate)
+}
+
+// failIfLost returns the error of a command that has done what it could without the past of some keys, if there are any.
+func failIfLost(app *cli.App, what string, lost []string) error {
+	if len(lost) == 0 {
+		return nil
+	}
+	return withArchiveHint(app, cli.Failf(cli.ExitServer,
+		"the %s is incomplete: versions were evicted or forgotten, so the past is no longer known at or below %s", what, listKeys(lost)))
+}
+
+func withArchiveHint(app *cli.App, err error) error {
+	return cli.WithHint(err, "for an older state, use 'witan replay' on an archive, and '"+app.Program()+" restore'; see docs/point-in-time.md")
+}
+
+// explainCleared is for an error of kvclient.IsCompacted. If the cluster is younger than the time, nothing was
+// cleared, and no archive helps.
+func explainCleared(app *cli.App, err error) error {
+	if !strings.Contains(err.Error(), moment.TooYoung) {
+		return withArchiveHint(app, err)
+	}
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		return cli.Failf(cli.ExitServer, "%s", e.Cause)
+	}
+	return err
+}
+
+// mostNamed is how many keys a message names.
+const mostNamed = 20
+
+func listKeys(keys []string) string {
+	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
+	text := cli.Printable(strings.Join(keys[:min(len(keys), mostNamed)], ", "))
+	if len(keys) > mostNamed {
+		text += fmt.Sprintf(" and %d more", len(keys)-mostNamed)
+	}
+	return text
+}

@@ -1,0 +1,84 @@
+package httpapi_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+func TestChangesAndForget(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Groups: 2})
+		poll.Until(t, "the version has risen", func() bool { return c.Nodes[0].Status().Upgrade.Cluster == formats.Cluster })
+		a := apitest.ServeMember(t, c, 0, httpapi.Config{Now: time.Now})
+		h, _ := apitest.Expect(t, a, "PUT /v2/keys/shop/password?value=hunter2", "", 201, "")
+		leaked := h.Get("X-Etcd-Index")
+		for _, write := range strings.Fields("shop/host?value=db1 a?value=1 b?value=1 c?value=1 shop/host?value=db2 shop/password?value=new") {
+			apitest.Request(t, a, "PUT", "/v2/keys/"+write, "")
+		}
+		var all string
+		for target := "/v2/changes/?limit=2"; target != ""; {
+			h, page := apitest.Expect(t, a, "GET "+target, "", 200, `"since":0`)
+			target, _, _ = strings.Cut(strings.TrimPrefix(h.Get("Link"), "<"), ">")
+			all += page
+		}
+		if strings.Count(all, "firstIndex") != 7 || strings.Contains(all, "value") {
+			t.Errorf("the pages of the root are %s", all)
+		}
+		apitest.Expect(t, a, "GET /v2/changes/shop?values=true&index="+leaked, "", 200, "hunter2")
+		for query, cause := range map[string]string{"valeus=true": "is unknown", "limit=1&limit=2": "more than once", "limit=0": "from 1 to", "all": "true or false"} {
+			apitest.Expect(t, a, "GET /v2/changes/shop?"+query, "", 400, cause)
+		}
+
+		behind, _, err := c.Nodes[0].Watch(t.Context(), watch.Request{Key: store.ParseKey("/shop/password"), From: 5, Stream: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer behind.Close()
+		apitest.Expect(t, a, "POST /v2/forget/shop", "", 403, `"errorCode":102`)
+		apitest.Expect(t, a, "POST /v2/forget/shop/password", "", 200, "index")
+		if e, err := behind.Next(t.Context()); !errors.Is(err, watch.ErrEnded) {
+			t.Errorf("a watcher that is behind got %v, %v", e, err)
+		}
+		c.Stop(0)
+		c.Restart(0)
+		for _, member := range []int{0, c.Join(0)} {
+			a = apitest.ServeMember(t, c, member, httpapi.Config{Now: time.Now})
+			apitest.Expect(t, a, "GET /v2/keys/?quorum=true&recursive=true", "", 200, "new")
+			for read, status := range map[string]int{
+				"changes/?values=true": 200, "history/shop/password": 200, "keys/shop?partial=true&atIndex=" + leaked: 200,
+				"search?q=hunt&partial=true&atIndex=" + leaked: 200, "keys/shop/password?atIndex=" + leaked: 400,
+				"keys/shop/password?wait=true&waitIndex=" + leaked: 400, "events?since=" + leaked: 400,
+			} {
+				if _, body := apitest.Expect(t, a, "GET /v2/"+read, "", status, ""); strings.Contains(body, "hunter2") {
+					t.Errorf("member %d serves the password at %s", member, read)
+				}
+			}
+			apitest.Expect(t, a, "GET /v2/history/shop/host", "", 200, "db1")
+		}
+		apitest.Expect(t, a, "POST /v2/forget/?recursive=true", "", 200, "index")
+		apitest.Expect(t, a, "GET /v2/changes/shop/host?values=true", "", 200, `"old":{"unknown":true},"new":{"value":"db2"}`)
+		clustertest.SameHashes(t, c)
+	})
+}
+
+func TestForgetWaitsForItsClusterVersion(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{})
+		c.Config(0).MaxClusterVersion = formats.ClusterRetention
+		c.Restart(0)
+		apitest.Expect(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), "POST /v2/forget/k", "", 400, "needs cluster version 5")
+	})
+}

@@ -1,0 +1,110 @@
+package client
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+)
+
+// ChangesOptions are the options of [Client.Changes].
+type ChangesOptions struct {
+	After  uint64 // continue with the changes that are older; see ChangePage.Next
+	Index  uint64 // only the change whose indexes include this one
+	Limit  int    // at most so many changes, up to 10,000; 0 means 100
+	Values bool   // also the old and the new values
+	All    bool   // all changes of busy keys, and not only the newest
+	Quorum bool   // see every write that was acknowledged before
+}
+
+// ChangePage is one page of the changes at and below a key. It may be short or empty though Next is not 0.
+type ChangePage struct {
+	Changes   []*Change  `json:"changes"`             // newest first
+	Next      uint64     `json:"next,omitempty"`      // ChangesOptions.After for the next page, or 0
+	Since     uint64     `json:"since"`               // no later change is missing; 0 if none is missing at all
+	SinceTime *time.Time `json:"sinceTime,omitempty"` // no later change is missing
+	Busy      []string   `json:"busy,omitempty"`      // some of the keys whose changes only ChangesOptions.All lists
+}
+
+// Change is the net effect of one write or batch.
+type Change struct {
+	Index      uint64       `json:"index"` // its last; a read at this index sees all of it
+	FirstIndex uint64       `json:"firstIndex"`
+	Time       *time.Time   `json:"time,omitempty"`
+	User       string       `json:"user,omitempty"`
+	Keys       []ChangedKey `json:"keys"`
+	Incomplete bool         `json:"incomplete,omitempty"` // it may have changed more keys
+}
+
+// ChangedKey is what a [Change] did to one key.
+type ChangedKey struct {
+	Key    string    `json:"key"`
+	Action string    `json:"action"`        // "add", "change" or "remove"
+	Old    *KeyState `json:"old,omitempty"` // nil if it was added
+	New    *KeyState `json:"new,omitempty"` // nil if it was removed
+}
+
+// KeyState is a key before or after a [Change].
+type KeyState struct {
+	Value   string `json:"value,omitempty"` // with ChangesOptions.Values
+	Dir     bool   `json:"dir,omitempty"`
+	Expires bool   `json:"expires,omitempty"`
+	Unknown bool   `json:"unknown,omitempty"` // the version was forgotten or is not kept
+}
+
+// Changes returns a page of the changes at and below key, which need not exist any more. Expiring keys and writes
+// of an equal value are left out. It needs witan 0.7.0.
+func (c *Client) Changes(ctx context.Context, key string, opts *ChangesOptions) (*ChangePage, error) {
+	o, query := orZero(opts), url.Values{"encoding": {"base64"}}
+	for name, value := range map[string]any{"after": o.After, "index": o.Index, "limit": o.Limit, "values": o.Values, "all": o.All, "quorum": o.Quorum} {
+		if text := fmt.Sprint(value); text != "0" && text != "false" {
+			query.Set(name, text)
+		}
+	}
+	var page ChangePage
+	if err := c.callWithKey(ctx, http.MethodGet, "/v2/changes", key, query, &page); err != nil {
+		return nil, err
+	}
+	for _, change := range page.Changes {
+		for _, k := range change.Keys {
+			if err := errors.Join(k.Old.decode(), k.New.decode()); err != nil {
+				return nil, fmt.Errorf("a value of %s: %w", k.Key, err)
+			}
+		}
+	}
+	return &page, nil
+}
+
+func (s *KeyState) decode() error {
+	if s == nil {
+		return nil
+	}
+	value, err := base64.StdEncoding.DecodeString(s.Value)
+	s.Value = string(value)
+	return err
+}
+
+// ForgetOptions are the options of [Client.Forget].
+type ForgetOptions struct {
+	Recursive bool // also all keys below; without it, a directory is ErrNotFile
+}
+
+// Forget ends the earlier values of a key on all members, for good. The present value stays. Watchers that are behind
+// get [ErrHistoryCleared], whatever their key. It may be repeated, and needs root and cluster version 5.
+func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) error {
+	return c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, url.Values{"recursive": {strconv.FormatBool(orZero(opts).Recursive)}}, nil)
+}
+
+// callWithKey calls one of the two routes of this file, which older members lack too.
+func (c *Client) callWithKey(ctx context.Context, method, route, key string, query url.Values, out any) error {
+	target := url.URL{Path: route + CleanKey(key), RawQuery: query.Encode()}
+	err := c.Call(ctx, method, target.String(), nil, out)
+	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound {
+		e.Message = route + " needs witan 0.7.0 or later, and the endpoint that responded is older or another server"
+	}
+	return err
+}
