@@ -1787,6 +1787,7 @@ paths:
                   index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
               example: { index: 815 }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/NotRoot' }
         '403': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }

@@ -73,7 +73,12 @@ func cleanPath(p string) string {
 	if key, ok := strings.CutPrefix(p, flatKeys+"/"); ok && key != "" {
 		return flatKeys + "/key" // it may be any bytes
 	}
-	for _, prefix := range []string{"/v2/keys/", "/v2/history/", "/v2/changes/", "/v2/forget/", "/v2/settings/"} {
+	for _, prefix := range []string{"/v2/changes/", "/v2/forget/"} {
+		if strings.HasPrefix(p, prefix) {
+			return prefix + "key" // it may be the root
+		}
+	}
+	for _, prefix := range []string{"/v2/keys/", "/v2/history/", "/v2/settings/"} {
 		if key, ok := strings.CutPrefix(p, prefix); ok {
 			return path.Join(prefix, path.Clean("/"+key))
 		}

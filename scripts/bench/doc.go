@@ -19,7 +19,7 @@
 //	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
 //	make bench ARGS=--archive                   what continuous backup costs, and how fast a replay is
-//	make bench ARGS=--usage                     what du and top cost
+//	make bench ARGS=--usage                     what du, top and changes cost
 //	make sizing                                 witan alone, by its numbers of keys and members
 //	bin/bench -h                                all flags
 //

@@ -25,6 +25,8 @@ func usageWorkloads() []workload {
 		top("v2-get", "v2: get", load(get(keyPath))), top("v3-get", "v3: get", loadV3(getV3(false))),
 		top("v2-put", "v2: put", load(put(keyPath))), top("v3-put", "v3: put", loadV3(putV3(v3Keys))),
 		du("v2", restoreWithHistory), du("v3", fillPods),
+		changesWorkload("changes", "the first page of changes, after {keys} were edited", 100_000, 2),
+		changesWorkload("changes-busy", "the same, behind {keys} that change all the time", 1000, 200),
 	}
 }
 
@@ -85,8 +87,41 @@ func restoreWithHistory(ctx context.Context, t *target, p parameters) error {
 	return fill(put(keyPath))(ctx, t, p)
 }
 
-// measureDu returns the measurement of du on all keys of an API, beside a writer at everydayRate.
+// measureDu returns the measurement of du on all keys of an API.
 func measureDu(api string) measurement {
+	return besideWriter(api, func(ctx context.Context, t *target, u turn) error {
+		var usage struct{ Total struct{ Keys int } }
+		err := t.getJSON(ctx, "/"+api+"/usage", &usage)
+		if err == nil && usage.Total.Keys < u.keys {
+			err = fmt.Errorf("du counts %d of %d keys", usage.Total.Keys, u.keys)
+		}
+		return err
+	})
+}
+
+// changesWorkload returns a row that lists the root after so many writes of each key that both the history and the
+// lasting versions are full.
+func changesWorkload(name, label string, keys, writes int) workload {
+	prepare := func(ctx context.Context, t *target, p parameters) (err error) {
+		for i := 0; i < writes && err == nil; i++ {
+			t.keys = 0
+			err = fill(requestTemplate{"PUT", keyPath, fmt.Sprint("value={v}", i)})(ctx, t, p)
+		}
+		return err
+	}
+	list := func(ctx context.Context, t *target, _ turn) error {
+		var page struct{ Changes []struct{} }
+		if err := t.getJSON(ctx, "/v2/changes/", &page); err != nil || len(page.Changes) > 0 {
+			return err
+		}
+		return errors.New("no change is listed")
+	}
+	return workload{name: name, label: "v2: " + label, prepare: prepare, measure: besideWriter("v2", list),
+		parameters: parameters{members: 1, keys: keys, valueSize: sizingValueSize}}
+}
+
+// besideWriter returns the measurement of one task of the member, beside a writer at everydayRate.
+func besideWriter(api string, work func(context.Context, *target, turn) error) measurement {
 	return func(ctx context.Context, t *target, u turn) (s sample, err error) {
 		w, err := t.dialLoneWriter(ctx, api, 0, u)
 		if err != nil {
@@ -96,10 +131,9 @@ func measureDu(api string) measurement {
 		if err := w.once(ctx); err != nil { // it connects
 			return s, err
 		}
-		var usage struct{ Total struct{ Keys int } }
 		latency := newHistogram()
 		err = alongside(func() (err error) {
-			s.task, err = t.observeMember(func() error { return t.getJSON(ctx, "/"+api+"/usage", &usage) })
+			s.task, err = t.observeMember(func() error { return work(ctx, t, u) })
 			return err
 		}, func() error {
 			sent := time.Now()
@@ -107,9 +141,6 @@ func measureDu(api string) measurement {
 			latency.add(time.Since(sent))
 			return cmp.Or(err, pause(ctx, time.Second/everydayRate))
 		})
-		if err == nil && usage.Total.Keys < u.keys {
-			err = fmt.Errorf("du counts %d of %d keys", usage.Total.Keys, u.keys)
-		}
 		s.P50, s.Slowest = microseconds(latency.quantile(0.5)), microseconds(latency.quantile(1))
 		return s, err
 	}

@@ -10,11 +10,8 @@ start_witan 1 --backup-dir backups --backup-continuous
 await "the archive to begin" 'witan verify backups'
 run 'witanctl set /app/db postgres://db1'
 run 'witanctl set /app/workers 8'
-sleep 1 # the moment is cut to seconds
-moment=$(date -u +%FT%TZ)
-sleep 1
 
-step "Just after $moment somebody deletes /app. Other work goes on."
+step "Somebody deletes /app. Other work goes on."
 run 'witanctl rm --recursive /app'
 run 'witanctl set /orders/1 paid'
 run_fails 'witanctl get /app/db'
@@ -25,8 +22,10 @@ all_is_there() {
 }
 
 step "For 30 days the cluster itself has the directory."
-run 'witanctl rollback /app $moment --dry-run'
-run 'witanctl rollback /app $moment'
+run 'witanctl changes /app'
+index=$(witanctl changes /app | awk 'NR == 1 { print $1 }')
+run "witanctl undo /app $index --dry-run"
+run "witanctl undo /app $index"
 all_is_there
 
 step "Later only the archive would have it. Delete it again, and find the first delete there."
@@ -35,7 +34,8 @@ await "the archive to have the delete" 'witan changes --from backups /app | grep
 run 'witan changes --from backups /app'
 
 step "Make a backup of the moment before it, and restore only /app."
-run 'witan replay --from backups --at $moment --to then.wbk'
+moment=$(witan changes --from backups /app | awk '/delete/ && !seen++ { print $1 }')
+run "witan replay --from backups --before $moment --to then.wbk"
 run 'witanctl restore then.wbk /app'
 all_is_there
 

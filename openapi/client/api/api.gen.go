@@ -1420,7 +1420,7 @@ type GetRootParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -1489,7 +1489,7 @@ type HeadRootParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -1643,7 +1643,7 @@ type GetKeyParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -1712,7 +1712,7 @@ type HeadKeyParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -1888,7 +1888,7 @@ type SearchParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -1960,7 +1960,7 @@ type HeadSearchParams struct {
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
@@ -11986,6 +11986,7 @@ type GetRootResponse200Headers struct {
 	XWitanAfter           *string
 	XWitanTime            *string
 	XWitanUnknown         *string
+	XWitanUnknownCauses   *string
 }
 
 // GetRootResponse204Headers the declared response headers of an HTTP 204 response for GetRoot
@@ -12757,6 +12758,7 @@ type GetKeyResponse200Headers struct {
 	XWitanAfter           *string
 	XWitanTime            *string
 	XWitanUnknown         *string
+	XWitanUnknownCauses   *string
 }
 
 // GetKeyResponse204Headers the declared response headers of an HTTP 204 response for GetKey
@@ -14209,14 +14211,15 @@ func (r UpdateMemberResponse) ContentType() string {
 
 // SearchResponse200Headers the declared response headers of an HTTP 200 response for Search
 type SearchResponse200Headers struct {
-	Link           *string
-	XEtcdClusterID *string
-	XEtcdIndex     *int64
-	XRaftIndex     *int64
-	XRaftTerm      *int64
-	XWitanAfter    *string
-	XWitanTime     *string
-	XWitanUnknown  *string
+	Link                *string
+	XEtcdClusterID      *string
+	XEtcdIndex          *int64
+	XRaftIndex          *int64
+	XRaftTerm           *int64
+	XWitanAfter         *string
+	XWitanTime          *string
+	XWitanUnknown       *string
+	XWitanUnknownCauses *string
 }
 
 // SearchResponse400Headers the declared response headers of an HTTP 400 response for Search
@@ -19108,6 +19111,13 @@ func ParseGetRootResponse(rsp *http.Response) (*GetRootResponse, error) {
 			}
 			headers.XWitanUnknown = &value
 		}
+		if values := rsp.Header.Values("X-Witan-Unknown-Causes"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown-Causes", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknownCauses = &value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers GetRootResponse204Headers
@@ -20352,6 +20362,13 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.XWitanUnknown = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Unknown-Causes"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown-Causes", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknownCauses = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
@@ -22484,6 +22501,13 @@ func ParseSearchResponse(rsp *http.Response) (*SearchResponse, error) {
 				return nil, err
 			}
 			headers.XWitanUnknown = &value
+		}
+		if values := rsp.Header.Values("X-Witan-Unknown-Causes"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Witan-Unknown-Causes", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.XWitanUnknownCauses = &value
 		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 400:

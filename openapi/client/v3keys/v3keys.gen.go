@@ -335,7 +335,7 @@ type GetFlatKeysParams struct {
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
@@ -422,7 +422,7 @@ type GetFlatKeyParams struct {
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
@@ -497,7 +497,7 @@ type HeadFlatKeyParams struct {
 	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without a zone it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
