@@ -13,12 +13,12 @@ import (
 
 // The intervals at which a member looks after its lanes to another member.
 const (
-	reopenInterval = time.Second // while a lane is closed
-	pingInterval   = 5 * time.Second
+	reopenInterval = time.Second     // while a lane is closed
+	pingInterval   = 5 * time.Second // while no other traffic brings keepalives
 	// dialInterval is for a trial connection. It finds a firewall that would keep a member out after its restart.
-	dialInterval = 15 * time.Second
+	dialInterval = 20 * time.Second
 	// pingAllInterval is below the idle timeouts of the receiver and of common proxies. In between only one lane is pinged.
-	pingAllInterval = 30 * time.Second
+	pingAllInterval = 40 * time.Second
 )
 
 // KeepConnected keeps all lanes to the members open, until ctx ends. members also returns a channel that is closed
@@ -54,10 +54,12 @@ func (r *remote) keep(ctx context.Context) {
 	tried, pingedAll := time.Now(), time.Now()
 	for ctx.Err() == nil {
 		r.mu.Lock()
-		suspect, failing := r.suspect, r.state.DialErr != nil
+		suspect, failing, quiet := r.suspect, r.state.DialErr != nil, time.Since(r.heard) > 2*keepaliveInterval
 		r.suspect = false
 		r.mu.Unlock()
-		r.ping(ctx, isDue(&pingedAll, pingAllInterval) || suspect) // what has ended one lane has usually ended all
+		if all := isDue(&pingedAll, pingAllInterval) || suspect; all || quiet { // what has ended one lane has usually ended all
+			r.ping(ctx, all)
+		}
 		pause := pingInterval
 		if !r.reopen(ctx) {
 			pause = reopenInterval

@@ -39,7 +39,7 @@ const (
 
 // Link is the state of this member's connections to another member.
 type Link struct {
-	// Err says why the member cannot be reached, or is nil. A member that falls silent is noticed within nine seconds.
+	// Err says why the member cannot be reached, or is nil. A member that falls silent is noticed within about ten seconds.
 	Err error
 	// Since is when Err last became or ceased to be nil.
 	Since time.Time
@@ -74,6 +74,7 @@ type remote struct {
 	open    [lanes]*laneConn     // nil where there is no connection
 	dialing [lanes]chan struct{} // closed when the dial in progress ends; nil without a dial
 	failed  [lanes]time.Time     // when a dial last failed
+	heard   time.Time            // when a keepalive last came
 	suspect bool                 // a lane has broken since all lanes were last pinged
 }
 
@@ -193,6 +194,7 @@ func (r *remote) observe(l lane, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err == nil {
+		r.heard = time.Now()
 		r.setErrLocked(nil)
 		return
 	}
