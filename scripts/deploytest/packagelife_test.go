@@ -3,6 +3,8 @@
 package deploytest
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"testing"
@@ -19,12 +21,12 @@ func TestLongPackageLife(t *testing.T) {
 	isolated(t, func(t *testing.T, dir string) {
 		run(t, "make", "packages", "PACKAGES="+dir+"/new")
 		// The old packages are today's, with the earlier release's server.
-		run(t, "scripts/packages.sh", earlierRelease, runtime.GOARCH, dir+"/old")
-		deb := dir + "/old/witan_" + earlierRelease + "-1_" + runtime.GOARCH + ".deb"
-		run(t, "dpkg-deb", "--raw-extract", deb, dir+"/tree")
+		server, err := filepath.Abs(repository + "/bin/linux-" + runtime.GOARCH + "/witan")
+		must(t, err)
+		defer os.Remove(server)
 		run(t, "go", "-C", run(t, "scripts/release-source.sh", earlierCommit), "build", "-buildvcs=false", "-pgo=off",
-			launch.QuickFlag, launch.QuickStdFlag, "-o", dir+"/tree/usr/bin/witan", "./cmd/witan")
-		run(t, "dpkg-deb", "-Znone", "--build", dir+"/tree", deb)
+			launch.QuickFlag, launch.QuickStdFlag, "-o", server, "./cmd/witan")
+		run(t, "scripts/packages.sh", earlierRelease, runtime.GOARCH, dir+"/old")
 	}, func(t *testing.T, dir string) {
 		s := newSystem(t, "life", dir)
 		boot := func(t *testing.T) {
@@ -56,6 +58,11 @@ func TestLongPackageLife(t *testing.T) {
 		step(t, "go back", func(t *testing.T) {
 			wantText(t, s.sh(t, "dpkg --install /packages/old/*.deb >/dev/null 2>&1; etcd --version"), earlierRelease)
 			boot(t)
+		})
+		step(t, "without the advice, such a boot closes the way back", func(t *testing.T) {
+			s.sh(t, "dpkg --install /packages/new/*.deb; sed -i /MAX_CLUSTER_VERSION/d /etc/etcd/etcd.conf")
+			boot(t)
+			wantText(t, s.server.Log(), "the way back")
 		})
 	})
 }
