@@ -57,6 +57,9 @@ func newFilter(t *Transport) *raftfilter.Filter {
 	if o, ok := t.cfg.Replicas.(observer); ok {
 		cfg.PausesSnapshots = o.PausesSnapshots
 	}
+	if r, ok := t.cfg.Replicas.(remover); ok {
+		cfg.Removed, cfg.Reply = r.Removed, t.reply
+	}
 	if t.cfg.RoundTrip != nil {
 		cfg.RoundTrip = func(member, shard uint64, sent, answered time.Duration) {
 			t.backlogs.answer(remoteReplica{member, shard}, sent)

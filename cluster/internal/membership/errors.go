@@ -28,6 +28,10 @@ var (
 	ErrRolledBack    = errors.New("cluster: the data directory " + olderCopy + " of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
 )
 
+// ErrLeaving means that a member starts while its removal is in progress. It must not serve, and must not exit
+// either: until all groups have dropped it, they may need its vote. See Manager.AwaitRemoval.
+var ErrLeaving = errors.New("cluster: the member is being removed")
+
 // ErrAuthOutdated means that another change of users and roles was committed first.
 var ErrAuthOutdated = errors.New("cluster: users and roles were changed meanwhile")
 

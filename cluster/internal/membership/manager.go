@@ -3,10 +3,7 @@ package membership
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -68,11 +65,11 @@ func (m *Manager) Remove(ctx context.Context, id uint64) error { return m.remove
 // remove takes the instance number of the directory that replaces the member, or 0.
 func (m *Manager) remove(ctx context.Context, id, replacement uint64, strict bool) error {
 	if strict {
-		if err := m.checkReachable(ctx, id); err != nil {
+		if err := m.checkRemoval(ctx, id); err != nil {
 			return err
 		}
 	}
-	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Instance: replacement, Nonce: rand.Uint64(), Strict: strict})
+	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Instance: replacement, Nonce: rand.Uint64()})
 	if err != nil {
 		return err
 	}
@@ -168,55 +165,4 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 			return replica.ErrStopped
 		}
 	}
-}
-
-// checkReachable rejects a removal unless a quorum of the remaining voters is reachable. The table
-// alone would allow removing the second of three members while the third is down.
-func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
-	if r, ok := m.State.Record(leaving); !ok || r.IsLearner {
-		return nil // the state machine rejects an unknown member with the exact reason
-	}
-	var rest []Member
-	for _, member := range m.State.Members() {
-		if member.ID != leaving && !member.IsLearner {
-			rest = append(rest, member)
-		}
-	}
-	reachable := m.countReachable(ctx, rest)
-	if quorum := len(rest)/2 + 1; reachable < quorum && len(rest) > 0 {
-		return &UnsafeChangeError{Unreachable: true, Reason: fmt.Sprintf(
-			"%d members would be left of which %d can be reached, fewer than the quorum of %d; start the others first, or remove those that are down",
-			len(rest), reachable, quorum)}
-	}
-	return nil
-}
-
-// countReachable counts the members that respond on their peer port. This member always counts.
-func (m *Manager) countReachable(ctx context.Context, members []Member) int {
-	ctx, cancel := context.WithTimeout(ctx, max(probeTimeout, m.MetaGroup.ElectionTimeout))
-	defer cancel()
-	answered := make([]bool, len(members))
-	var wg sync.WaitGroup
-	for i, member := range members {
-		wg.Go(func() { answered[i] = member.ID == m.Identity.MemberID || m.isReachable(ctx, member) })
-	}
-	wg.Wait()
-	count := 0
-	for _, ok := range answered {
-		if ok {
-			count++
-		}
-	}
-	return count
-}
-
-// isReachable reports whether a member responds at one of its peer URLs.
-func (m *Manager) isReachable(ctx context.Context, member Member) bool {
-	for _, u := range member.PeerURLs {
-		d, err := m.Dialer.Describe(ctx, u)
-		if err == nil && slices.ContainsFunc(d.Members, func(o peer.Member) bool { return o.ID == member.ID }) {
-			return true
-		}
-	}
-	return false
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/lni/dragonboat/v4"
@@ -99,7 +101,7 @@ func (r *Reconciler) step(ctx context.Context) (s step, pause time.Duration, err
 // quorum harder to reach.
 func (r *Reconciler) deferPromotions(ctx context.Context, p *plan, have *dragonboat.Membership) (deferred bool) {
 	for id := range have.NonVotings {
-		if m, _ := r.Manager.State.Record(id); p.ready[id] && r.Manager.countReachable(ctx, []Member{m.Member}) == 0 {
+		if p.ready[id] && r.Manager.countReachable(ctx, []uint64{id}, 1) == 0 {
 			p.ready[id] = false
 			deferred = true
 		}
@@ -119,6 +121,11 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 	case stepHandOver:
 		return r.handOver(ctx)
 	case stepRemove:
+		if r.Manager.Strict {
+			if err := r.Manager.checkQuorumWithout(ctx, slices.Collect(maps.Keys(have.Nodes)), s.member); err != nil {
+				return err
+			}
+		}
 		return r.Group.Host.SyncRequestDeleteReplica(ctx, r.Group.Shard, s.member, have.ConfigChangeID)
 	case stepReached:
 		if c.Remove { // an addition changes no quorum

@@ -6,7 +6,8 @@ import (
 	"github.com/witan-kv/witan/internal/formats"
 )
 
-// renumber takes the first number that an initial member proposes, and ends the tokens below it.
+// renumber records the index and revision at which a restored cluster starts. The first proposal wins.
+// Older login tokens become invalid.
 func (t *Table) renumber(cmd *command) result {
 	if t.ClusterVersion() < formats.ClusterContinuity {
 		return result{status: versionTooLow, reason: "the cluster's version does not allow a first number"}

@@ -19,7 +19,7 @@ import (
 const removalPoll = 200 * time.Millisecond
 
 // Publish records this start of the member in the table. processNonce must be the same in all calls
-// of one process. Retrying does not help after ErrExpelled, ErrOtherInstance or ErrRolledBack.
+// of one process. Retrying does not help after ErrLeaving, ErrExpelled, ErrOtherInstance or ErrRolledBack.
 func (m *Manager) Publish(ctx context.Context, name string, clientURLs []string, processNonce uint64) error {
 	_, err := m.propose(ctx, &command{
 		Op: opPublish, ID: m.Identity.MemberID, Name: name, ClientURLs: slices.Sorted(slices.Values(clientURLs)),
@@ -27,6 +27,8 @@ func (m *Manager) Publish(ctx context.Context, name string, clientURLs []string,
 		OffersV3: m.Offered >= formats.ClusterGroups, Version: m.Offered,
 	})
 	switch {
+	case errors.Is(err, ErrMemberRemoved) && !m.State.removed(m.Identity.MemberID):
+		return ErrLeaving
 	case errors.Is(err, ErrMemberRemoved), errors.Is(err, ErrNoMember):
 		return m.RemovedError()
 	case err != nil:

@@ -184,8 +184,8 @@ func (t *Table) remove(cmd *command, index uint64) result {
 	return result{status: done, change: index}
 }
 
-// unsafeToRemove returns the reason why a member must not be removed, or "". Even without strict,
-// one started voter must remain to carry out the removal.
+// unsafeToRemove returns the reason why a member must not be removed, or "". One started voter must remain to
+// carry out the removal. Only the entries of releases up to 0.6.0 are strict; see Manager.checkRemoval.
 func (t *Table) unsafeToRemove(r *Record, strict bool) string {
 	started, all := t.count(r.ID)
 	switch quorum := all/2 + 1; {

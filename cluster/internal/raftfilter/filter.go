@@ -30,6 +30,10 @@ type Config struct {
 	MaxUnapplied uint64 // bytes
 	// PausesSnapshots reports whether a member needs a snapshot, and is to get none now. It may be nil.
 	PausesSnapshots func(member, shard uint64) bool
+	// Removed returns the last committed entry of a replica that has stopped at its own removal, and false for any
+	// other replica. Reply sends a message in its place. Both may be nil.
+	Removed func(shard uint64) (commit, term uint64, ok bool)
+	Reply   func(pb.Message)
 }
 
 // Replicas is the state of this member's replicas. peer.Replicas describes the methods.
@@ -159,7 +163,7 @@ func (f *Filter) Receive(messages []pb.Message, check ProposalCheck, now time.Du
 				continue
 			}
 		case pb.RequestPreVote, pb.RequestPreVoteResp:
-			if f.yieldPreVote(m) {
+			if f.answerForRemoved(m); f.yieldPreVote(m) {
 				continue
 			}
 		case pb.TimeoutNow:

@@ -1,8 +1,10 @@
 package raftlog
 
 import (
+	"errors"
 	"sync"
 
+	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
@@ -23,6 +25,24 @@ func (h *Host) Position(shard uint64) (peer.Position, bool) {
 	defer p.mu.RUnlock()
 	at, ok := p.at[shard]
 	return at, ok
+}
+
+// FinalCommit returns the index and term of the last committed entry of a replica that has stopped. ok is false
+// while the replica runs.
+func (h *Host) FinalCommit(shard uint64) (index, term uint64, ok bool) {
+	if _, _, _, err := h.GetLeaderID(shard); !errors.Is(err, dragonboat.ErrShardNotFound) {
+		return 0, 0, false
+	}
+	at, _ := h.Position(shard)
+	var entries []raftpb.Entry
+	err := h.call(func() (err error) {
+		entries, err = (&Log{host: h, shard: shard}).readBatch(at.Commit, at.Commit)
+		return err
+	})
+	if err != nil || len(entries) == 0 {
+		return 0, 0, false
+	}
+	return entries[0].Index, entries[0].Term, true
 }
 
 // started records the state that a replica starts from.

@@ -37,7 +37,8 @@ func (s *starter) catchUp(ctx context.Context) error {
 			return s.dir.Reject(err)
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, replica.ErrStopped): // a group has removed this member
+		case isAny(err, membership.ErrLeaving, replica.ErrStopped): // a replica stops when its group has removed it
+			s.cfg.Waiting("it is being removed, and exits when the other members no longer need it")
 			return s.Members.AwaitRemoval(ctx)
 		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth), errors.As(err, new(rivalError)):
 			return err
@@ -129,7 +130,7 @@ func (s *starter) seedAuth(ctx context.Context) (err error) {
 var errCannotEnableAuth = errors.New("cluster: a cluster key needs auth, which is off, and the cluster's version is too low to enable it for both APIs; " +
 	"first start all members without --cluster-key and --max-cluster-version")
 
-// requireAuth closes a cluster that has no auth, such as one from a backup without users, or from a salvage. It runs
+// requireAuth enables auth if it is off, as after a salvage or the restore of a backup without users. It runs
 // before the member is published, because a published member gives backups even while it starts.
 func (s *starter) requireAuth(ctx context.Context) error {
 	if !s.cfg.RequireAuth || s.Members.State.Auth().Enabled() {
