@@ -108,6 +108,8 @@ func TestLoneMemberGoesOn(t *testing.T) {
 			c.PutData(2, "")
 			c.Config(2).InitialCluster = []cluster.Peer{{Name: c.Config(2).Name, URLs: c.Config(2).AdvertisePeerURLs}}
 			mustRestore(t, c.Config(2), file)
+			c.Restart(2) // before it has served, it would give way
+			c.Stop(2)
 			joinAll(c, 2)
 		},
 		"recovered": func(_ *testing.T, c *clustertest.Cluster) {

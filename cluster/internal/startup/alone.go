@@ -15,7 +15,8 @@ import (
 // cluster that runs at its --join: at its start to any, and while it serves only to one of several members, so that
 // a stray single member cannot stop it. Nothing is recorded, and silence decides nothing.
 //
-// A restored or recovered cluster is exempt, because the cluster that it replaces may still run.
+// What is left of a lost cluster may still run, and must not stop its successor. So a restored member gives way only
+// to a quorum, and only before it has ever served. A recovered member never does: it has removed the others.
 
 // rivalPause is the pause between two checks of a member that serves.
 const rivalPause = 5 * time.Second
@@ -52,6 +53,20 @@ const rivalAdvice = "either cluster may be the stray one, so first see what the 
 	"to keep this cluster and give up the other, stop the members of the other, move their data directories aside, and start this member and then those; " +
 	"to give up this cluster's keys and users, root's password included, move this data directory aside and start again; " +
 	"to keep both, take the other out of --join"
+
+// checkRestoredAlone returns an error if this member comes from a restore, has never served, and must give way.
+func (s *starter) checkRestoredAlone(ctx context.Context) error {
+	if id := s.id; s.cfg.Join != joinOnly || !isFounding(id) || id.Lineage == "" || len(id.Ancestors) > 0 {
+		return nil
+	}
+	err := s.cfg.CheckRestoredAlone(ctx, s.id)
+	if errors.Is(err, bootstrap.ErrRestoredBeside) {
+		return rivalError{fmt.Errorf("%w; to keep the other cluster, move the data directory %s aside and start again, and this member joins it; "+
+			"to keep this backup's data instead, stop all other members, move their data directories aside, and start this member and then those; "+
+			"to keep both, take the other out of --join", err, s.cfg.DataDir)}
+	}
+	return err
+}
 
 // describeDataDir says where the cluster of a lone member comes from, and whether clients have used it.
 func (s *starter) describeDataDir() string {

@@ -60,6 +60,9 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	if err := s.checkNoRival(ctx, 1); err != nil { // before auth is enabled in a directory that was not meant
 		return err
 	}
+	if err := s.checkRestoredAlone(ctx); err != nil {
+		return err
+	}
 	for _, g := range groups {
 		if err := g.DropLogStart(ctx); err != nil {
 			return fmt.Errorf("cluster: group %s: drop the beginning of the log: %w", g.Name(), err)

@@ -30,7 +30,8 @@ func RejectEtcdData(dir string) error {
 	}
 	return fmt.Errorf(`%s is data of etcd, which witan cannot read; choose another directory. To move the keys, leases and users of v3:
   1. while etcd runs: etcdctl snapshot save snapshot.db (if it no longer starts, take %s, which may lack the last writes)
-  2. on each member, with its other flags: witan restore --from snapshot.db --data-dir NEW
+  2. with the member's other flags: witan restore --from snapshot.db --data-dir NEW
+     (with --cluster-key on one member only, which the others join; without a key on each member)
   3. start witan with --data-dir NEW
 witanctl migrate copies the keys of v2 or v3 from a running etcd (docs/migrate.md)`, path, shell.Quote(filepath.Join(dir, "member/snap/db")))
 }

@@ -123,6 +123,9 @@ func (r *restoration) run(ctx context.Context, c *config.Config, version string,
 			"the bump must exceed all that the old cluster has counted since the backup")
 	}
 	printRestored(report, r.from, &cfg, &restored)
+	if c.ClusterKey != "" && len(cfg.InitialCluster) == 1 {
+		fmt.Fprintln(report, "restore no other member: stop the old cluster, start this member, and then start the others with empty data directories")
+	}
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
 		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witanctl --cluster-key FILE user passwd root then sets root's password")
 	}

@@ -25,7 +25,7 @@ func restoreCommand(app *cli.App) *cobra.Command {
 cluster, in the same way as load. They get new indexes, and watchers see them.
 Only the keys of the chosen API are restored, and no users or roles. In v3, a lease
 that has ended is granted again with its id and its full TTL. To make a new cluster
-from a backup, with all of that and its indexes, run "witan restore" on each member.
+from a backup, with all of that and its indexes, see "witan restore --help".
 
 FILE may be a snapshot in etcd's format, if the server's program is beside witanctl
 or on PATH. Jobs and messages keep their order, and in another cluster may get new

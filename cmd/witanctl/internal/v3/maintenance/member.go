@@ -30,12 +30,12 @@ func memberCommand(app *cli.App) *cobra.Command {
 	m.consistency.Bind(list.Flags())
 	add := &cobra.Command{
 		Use: "add NAME --peer-urls URLS", Short: "Add a member and print the settings to start it with",
-		Example: "  witanctl member add infra4 --peer-urls http://10.0.0.4:2380 --learner", PreRunE: one, RunE: m.add,
+		Example: "  witanctl member add infra4 --peer-urls https://10.0.0.4:2380 --learner", PreRunE: one, RunE: m.add,
 	}
 	add.Flags().BoolVar(&m.learner, "learner", false, "it gets the data but no vote, until it is promoted")
 	update := &cobra.Command{
 		Use: "update ID --peer-urls URLS", Short: "Change the peer URLs of a member",
-		Example: "  witanctl member update 8e9e05c52164694d --peer-urls http://10.0.1.4:2380", PreRunE: one, RunE: m.update,
+		Example: "  witanctl member update 8e9e05c52164694d --peer-urls https://10.0.1.4:2380", PreRunE: one, RunE: m.update,
 	}
 	for _, cmd := range []*cobra.Command{add, update} {
 		cmd.Flags().StringVar(&m.peerURLs, "peer-urls", "", "the member's peer `URLs`, separated by commas")
