@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
@@ -29,6 +30,8 @@ type Survivor struct {
 	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
 	// The v3 key space of the v3 API, likewise. Revision is 0 if the directory has none.
 	Revision, FlatKeys, Leases int64
+	// LastWrite is the time of its newest committed write of a key in either API, or zero if its history has none.
+	LastWrite time.Time
 
 	// Missing are the changes that another of the directories has and this one lacks.
 	Missing Changes
@@ -136,7 +139,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 		s.Advertised = id.PeerURLs
 	}
 	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
-	s.Founding = s.open.bootstrapID()
+	s.Founding, s.LastWrite = s.open.bootstrapID(), s.open.lastWrite()
 	s.readPositions()
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -54,6 +55,7 @@ func loadV3(ctx context.Context, stores *groupstore.Config, in source, revision 
 type v3Store interface {
 	Applied() uint64
 	Stats() flat.Stats
+	Times() (timeindex.History, error)
 	Export() (*flat.Export, error)
 	Events(flat.EventQuery) ([]*mvccpb.Event, int64, error)
 }

@@ -126,6 +126,7 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	if s.Revision > 1 || s.Leases > 0 {
 		fmt.Fprintf(w, "  v3 keys: %d, leases: %d; revision %d\n", s.FlatKeys, s.Leases, s.Revision)
 	}
+	fmt.Fprintf(w, "  last write: %s\n", cmp.Or(lastWrite(s), "none in its history"))
 	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
 	fmt.Fprintf(w, "  writes in its log that are not known to be committed: %s\n", describeChanges(s.Undecided))
 	if hasOtherPast(*s) {
@@ -144,6 +145,25 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 		fmt.Fprintf(w, "  it does not start: %s\n", shell.Printable(cause))
 	}
 	printDamage(w, "  ", &s.Damage)
+}
+
+// lastWrite returns the time of s's last write in a form that --since takes, or "".
+func lastWrite(s *offline.Survivor) string {
+	if s.LastWrite.IsZero() {
+		return ""
+	}
+	return s.LastWrite.Local().Format("2006-01-02T15:04:05.000Z07:00")
+}
+
+// adviseArchive sends the operator to the backups, which the lost members may have written after s had stopped.
+func adviseArchive(w io.Writer, s *offline.Survivor) {
+	list := "witan changes ARCHIVE"
+	if since := lastWrite(s); since != "" {
+		list += " --since " + since
+	}
+	fmt.Fprintf(w, "An archive or a backup may be newer. Compare first: %s, or witan verify BACKUP\n", list)
+	fmt.Fprintf(w, "If that shows a v2 index above %d or a v3 revision above %d, a recovery drops those writes, and witan restore keeps them.\n",
+		slices.Max(append([]uint64{0}, s.Indexes...)), s.Revision)
 }
 
 func describeChanges(c offline.Changes) string {
@@ -213,6 +233,7 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 	if best.Damage.UsersLost {
 		fmt.Fprintf(w, "Warning: %s.\n", usersLostWarning)
 	}
+	adviseArchive(w, best)
 	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", applyArgs(best))
 }
 
