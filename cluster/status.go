@@ -141,7 +141,7 @@ func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.members.Identity.ClusterID, Name: n.cfg.Name,
 		Meta: n.groups.Meta, Replicas: n.groups.Replicas, Keys: n.keys, V3: n.groups.V3, Transport: n.members.Transport,
-		Transfers: &n.groups.Transfers, Behind: n.groups.Behind,
+		Transfers: &n.groups.Transfers, Behind: n.groups.Behind, LacksRoom: n.groups.LacksRoom, Restarts: n.parts.Restarts.Recent,
 		Latencies: n.groups.Latency, Members: n.members.State, Position: n.groups.Host.Position, Disk: n.groups.DiskMetrics,
 		Differs: n.parts.Peers.Hashes.Differs, Reaches: n.parts.Monitor.Reaches, Ranks: n.members.Dialer.Ranks,
 	}

@@ -13,6 +13,9 @@ import (
 // catchUpOf describes the snapshots that m gets. Most of that comes from their senders, because a new member
 // has no client URL in the list until it has caught up.
 func catchUpOf(m *Member, members []*Member) (steps []string) {
+	if sender := refusedSender(m, members); sender != nil {
+		return []string{fmt.Sprintf("has refused a snapshot from %s for lack of disk space: it needs about %s free", sender.label(), humanize.IBytes(sender.roomForSnapshots()))}
+	}
 	var behind float64
 	for _, other := range members {
 		sizes := seriesOf(other.metricsText, "witan_snapshot_transfer_size_bytes")
@@ -56,10 +59,14 @@ func (m *Member) CatchUpSummary() string {
 }
 
 // checkCatchUp reports whether its finding explains the state of m. A voter that does not serve remains a problem.
-func (f *Findings) checkCatchUp(m *Member) bool {
+func (f *Findings) checkCatchUp(m *Member, members []*Member) bool {
 	if m.CatchUp == nil {
 		return false
 	}
-	f.add(Warning, m.CatchUpSummary(), "Wait; its log shows the progress. A restart of it or of its leader can begin the transfer again.")
+	advice := "Wait; its log shows the progress. A restart of it or of its leader can begin the transfer again."
+	if refusedSender(m, members) != nil {
+		advice = "Enlarge its disk, or move other files to another disk, such as its old data directory. It tries again by itself."
+	}
+	f.add(Warning, m.CatchUpSummary(), advice)
 	return m.State == StateUnstarted
 }

@@ -47,6 +47,9 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 		f.checkResources(m)
 		f.checkSlowLeader(m)
 		f.checkV3(m)
+		f.checkRoomForReplacement(m, members)
+		f.checkRestarts(m)
+		f.checkNewestBackup(m)
 		f.checkArchive(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
@@ -124,7 +127,7 @@ func (f *Findings) checkReplicas(members []*Member) {
 }
 
 func (f *Findings) checkState(m *Member, members []*Member) {
-	if f.checkCatchUp(m) {
+	if f.checkCatchUp(m, members) {
 		return
 	}
 	switch m.State {

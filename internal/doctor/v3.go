@@ -31,15 +31,17 @@ func (m *Member) v3() *V3Space {
 	if _, has := m.metrics["witan_v3_revision"]; !has {
 		return nil
 	}
-	gauge := func(name string) uint64 { return uint64(m.metrics["witan_v3_"+name]) }
+	gauge := func(name string) uint64 { return uint64(m.metrics[name]) }
 	s := &V3Space{
-		Revision: gauge("revision"), Compacted: gauge("compacted_revision"), Keys: gauge("keys"), Leases: gauge("leases"),
-		LiveBytes: gauge("live_bytes"), HistoryBytes: gauge("history_bytes"), QuotaBytes: gauge("quota_bytes"), Alarms: []string{},
+		Revision: gauge("witan_v3_revision"), Compacted: gauge("witan_v3_compacted_revision"),
+		Keys: gauge("witan_v3_keys"), Leases: gauge("witan_v3_leases"),
+		LiveBytes: gauge("witan_v3_live_bytes"), HistoryBytes: gauge("witan_v3_history_bytes"),
+		QuotaBytes: gauge("witan_v3_quota_bytes"), Alarms: []string{},
 	}
-	if gauge("no_space") > 0 {
+	if gauge("witan_v3_no_space") > 0 {
 		s.Alarms = append(s.Alarms, "NOSPACE")
 	}
-	if gauge("corrupt") > 0 {
+	if gauge("witan_v3_corrupt") > 0 {
 		s.Alarms = append(s.Alarms, "CORRUPT")
 	}
 	return s

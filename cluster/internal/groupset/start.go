@@ -93,6 +93,7 @@ func (s *Set) Start(ctx context.Context) {
 	}
 	s.wg.Go(func() { s.Keys.RunMerger(ctx) })
 	s.wg.Go(func() { raftgroup.Reclaim(ctx, s.raftGroups, s.Disk, s.Log) })
+	s.wg.Go(func() { s.watchRefusals(ctx) })
 	s.wg.Go(func() { s.askWhileCatchingUp(ctx) })
 	s.wg.Go(func() { s.gainGroups(ctx) })
 	s.wg.Go(func() { s.watchQuorum(ctx) })

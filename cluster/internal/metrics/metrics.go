@@ -83,8 +83,10 @@ type Source struct {
 	Members  *membership.State
 	Position func(shard uint64) (peer.Position, bool) // in the raft log
 	Disk     func() Disk
+	Restarts func() int
 
 	Transfers *catchup.Transfers
+	LacksRoom func(member uint64) bool             // for a snapshot
 	Behind    func(member uint64) (entries uint64) // after a snapshot
 	Differs   func(member uint64) bool
 	Reaches   func(member uint64) bool
@@ -138,6 +140,7 @@ func collectDisk(s samples, d Disk) {
 func (m *Source) collectMembers(s samples) {
 	s.with("name", m.Name).with("member_id", peer.Target(m.Meta.Self)).with("cluster_id", peer.Target(m.ClusterID)).
 		flag("witan_member_info", "Always 1 once the member has started. The labels name it.", true)
+	s.gauge("witan_recent_restarts", "Restarts of this member in the last 30 minutes.", float64(m.Restarts()))
 	members := m.Members.Members()
 	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
 	s.flag("witan_is_learner", "Whether this member is a learner, which does not vote.", m.Members.IsLearner(m.Meta.Self))
@@ -159,6 +162,7 @@ func (m *Source) collectMembers(s samples) {
 		s.counter("witan_peer_received_bytes_total", "Bytes of raft messages and snapshots received from the peer.", traffic.ReceivedBytes)
 		s.counter("witan_peer_send_failures_total", "Raft messages of any kind that could not be sent to the peer.", traffic.Failed)
 		s.gauge("witan_peer_catch_up_entries", "Log entries that the peer still lacks after a snapshot from this member.", float64(m.Behind(other.ID)))
+		s.flag("witan_peer_snapshot_refused", "Whether the peer has refused its last snapshot for lack of disk space.", m.LacksRoom(other.ID))
 		s.out <- m.Latencies.roundTripsTo(other.ID)
 	}
 }

@@ -10,7 +10,11 @@ func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort
 	}
 	if !sending {
 		t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Receive, Group: g.Entry, Peer: member})
-		return func(data []byte) { _, _ = t.Write(data) }, t.End
+		return func(data []byte) { _, _ = t.Write(data) }, func(complete bool) {
+			if t.End(complete); complete {
+				h.Groups.Refusals.Own.Store(false)
+			}
+		}
 	}
 	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: member, Total: h.Groups.SnapshotBytes(g)})
 	stop := h.Groups.WatchReceiver(g, member, abort)
@@ -20,6 +24,7 @@ func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort
 	}
 	return chunk, func(complete bool) {
 		stop()
+		h.Groups.Refusals.Sent.Wake()
 		if t.End(complete); !complete {
 			g.Followers.Failed(member)
 		}

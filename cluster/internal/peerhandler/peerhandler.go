@@ -64,7 +64,7 @@ func (h *Handler) DescribeData() peer.Data {
 
 // Poll responds to membership.Poll.
 func (h *Handler) Poll(subject string) []byte {
-	if !h.Life.Reached(lifecycle.Serving) {
+	if !h.Life.Reached(lifecycle.Serving) && subject != groupset.RefusalSubject {
 		return nil
 	}
 	var response any
@@ -75,10 +75,12 @@ func (h *Handler) Poll(subject string) []byte {
 		response = h.Groups.HistoryRoom()
 	case leadership.UnreachedSubject:
 		response = leadership.Unreached(h.Members)
+	case groupset.RefusalSubject:
+		response = h.Groups.Refusals.Own.Load()
 	default:
 		return nil
 	}
-	body, _ := json.Marshal(response) // it has only numbers
+	body, _ := json.Marshal(response) // it has only numbers and flags
 	return body
 }
 

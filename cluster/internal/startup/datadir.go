@@ -50,6 +50,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	if err := s.dir.CheckNotRejected(); err != nil { // after Save, which lets --force-new-cluster count again
 		return err
 	}
+	if s.id.Published {
+		s.Restarts = datadir.RecordRestart(dir)
+	}
 	s.warnOfIgnoredFlags()
 	s.cfg.Log.Info().Str("cluster", peer.Target(s.id.ClusterID)).Str("member", peer.Target(s.id.MemberID)).
 		Str("name", s.cfg.Name).Int("groups", s.id.Groups).Bool("restart", s.id.Started).Msg("starting member")

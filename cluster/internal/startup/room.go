@@ -15,6 +15,7 @@ var errNoSnapshotRoom = errors.New("cluster: no room for a snapshot")
 
 // makeRoom is called when this member has rejected a snapshot.
 func (s *starter) makeRoom() {
+	s.Groups.Refusals.Own.Store(true)
 	s.Groups.FreeGarbage()
 	select {
 	case s.noRoom <- struct{}{}:

@@ -66,6 +66,7 @@ type Config struct {
 // Parts are the running parts of a member. Callers must not change the fields.
 type Parts struct {
 	Started  time.Time
+	Restarts datadir.Restarts
 	Life     *lifecycle.State
 	Groups   *groupset.Set
 	Members  *membership.Manager

@@ -35,6 +35,15 @@ func (d Dir) Stat(_ context.Context, name string) error {
 	return err
 }
 
+// Size implements sizer.
+func (d Dir) Size(_ context.Context, name string) (int64, error) {
+	info, err := os.Stat(d.Path(name))
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
 // Remove implements Target. It also removes the folders that become empty.
 func (d Dir) Remove(_ context.Context, name string) error {
 	err := os.Remove(d.Path(name))

@@ -1,7 +1,10 @@
 package backups
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -46,9 +49,27 @@ func (s *Scheduler) check(ctx context.Context, name string) error {
 		_, err := io.CopyN(io.Discard, f, 1)
 		return err
 	}
-	if err := s.verify(ctx, f); err != nil {
-		return err
+	in := &failingReader{r: f}
+	if err := s.verify(ctx, in); err != nil {
+		return cmp.Or(in.failure, ctx.Err(), fmt.Errorf("%w: %w", errDamaged, err))
 	}
 	s.lastGood = verified{name, time.Now().Add(s.interval)}
 	return nil
+}
+
+// errDamaged means that the fault is in a file's content, and not in the way to it.
+var errDamaged = errors.New("its content is invalid")
+
+// failingReader remembers that its source has failed.
+type failingReader struct {
+	r       io.Reader
+	failure error
+}
+
+func (f *failingReader) Read(p []byte) (int, error) {
+	n, err := f.r.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		f.failure = err
+	}
+	return n, err
 }

@@ -16,6 +16,8 @@ type backupMetrics struct {
 	newest         atomic.Pointer[time.Time] // when the newest good backup was made; nil if none is known
 	failures       atomic.Uint64
 	retentionFails atomic.Bool
+
+	missing, damaged atomic.Bool // the newest backup; see lookAtNewest
 }
 
 // register adds the metrics to /metrics. Members without scheduled backups have none.
@@ -23,6 +25,8 @@ func (m *backupMetrics) register(o *observe.Observer, interval time.Duration) {
 	o.Gauge("witan_backup_interval_seconds", "The value of --backup-interval.", interval.Seconds)
 	o.Gauge("witan_backup_last_success_timestamp_seconds", "When the newest good backup was made; 0 if none is known.", m.timestamp)
 	o.Gauge("witan_backup_age_seconds", "Age of the newest good backup; +Inf if none is known.", m.age)
+	o.Gauge("witan_backup_newest_missing", "1 while the file of the newest backup is gone.", func() float64 { return oneIf(m.missing.Load()) })
+	o.Gauge("witan_backup_newest_damaged", "1 while the newest backup is cut short or damaged.", func() float64 { return oneIf(m.damaged.Load()) })
 	o.Gauge("witan_backup_retention_failing", "1 while the last attempt to remove old backups has failed.",
 		func() float64 { return oneIf(m.retentionFails.Load()) })
 	o.Register(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "witan_backup_failures_total", Help: "Scheduled backups that have failed."},

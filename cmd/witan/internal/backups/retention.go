@@ -132,15 +132,15 @@ func oldestFirst(all []stored, now time.Time) {
 	})
 }
 
-// newestAge returns the age of the newest backup that is not dated after now.
-func newestAge(all []stored, now time.Time) (age time.Duration, found bool) {
+// newestBefore returns the newest backup that is not dated after now.
+func newestBefore(all []stored, now time.Time) (newest stored, found bool) {
 	oldestFirst(all, now)
 	for _, b := range slices.Backward(all) {
 		if !b.created.After(now) {
-			return now.Sub(b.created), true
+			return b, true
 		}
 	}
-	return 0, false
+	return stored{}, false
 }
 
 // splitLost separates the backups with changes that the cluster has lost: those that are ahead of it, or once were.

@@ -54,6 +54,7 @@ type Scheduler struct {
 	log        zerolog.Logger
 	metrics    backupMetrics
 	lastGood   verified // only Run uses it
+	newest     watched  // likewise
 }
 
 // NewScheduler returns a Scheduler for node and registers its metrics. Run starts it.
@@ -79,17 +80,13 @@ func (s *Scheduler) Run(ctx context.Context) {
 		source.Close()
 		wait = s.due(ctx, present, time.Now())
 	}
-	for next, saved := time.After(wait), false; ; {
+	for next, saved := time.After(wait), false; ctx.Err() == nil; {
 		var pruneAgain <-chan time.Time
 		if !present.created.IsZero() && !s.tryPrune(ctx, present, saved) {
 			pruneAgain = time.After(retryInterval)
 		}
-		select {
-		case <-next:
-		case <-pruneAgain:
+		if !s.await(ctx, next, pruneAgain) {
 			continue
-		case <-ctx.Done():
-			return
 		}
 		made, err := s.save(ctx)
 		switch {
@@ -105,6 +102,22 @@ func (s *Scheduler) Run(ctx context.Context) {
 			s.log.Info().Str("file", s.target.Path(made.name)).Msg("a scheduled backup was made")
 		}
 		present, next, saved = cmp.Or(made, present), time.After(wait), err == nil
+	}
+}
+
+// await watches the newest backup until one of the times has come or ctx ends, and reports whether it is next.
+func (s *Scheduler) await(ctx context.Context, next, other <-chan time.Time) bool {
+	for {
+		select {
+		case <-next:
+			return true
+		case <-other:
+			return false
+		case <-ctx.Done():
+			return false
+		case <-time.After(s.lookInterval()):
+			s.lookAtNewest(ctx)
+		}
 	}
 }
 
@@ -139,10 +152,12 @@ func (s *Scheduler) due(ctx context.Context, present stored, now time.Time) time
 			s.log.Warn().Str("file", s.target.Path(b.name)).Msg("a backup is dated in the future")
 		}
 	}
-	age, found := newestAge(own, now)
+	newest, found := newestBefore(own, now)
 	if !found {
 		return 0
 	}
+	age := now.Sub(newest.created)
+	s.newest = watched{name: newest.name}
 	s.metrics.setNewest(now.Add(-age))
 	return max(s.interval-age, 0)
 }
@@ -205,7 +220,13 @@ func (s *Scheduler) save(ctx context.Context) (stored, error) {
 	defer source.Close()
 	made := newStored(s.prefix, source.Info().Index, source.Info().Revision, source.Info().Time).withFounding(s.origin.Founding)
 	made.name += s.recipients.Suffix()
-	return made, s.target.Save(ctx, made.name, func(file io.Writer) error {
-		return s.recipients.Encrypt(file, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
+	var counted countingWriter
+	err = s.target.Save(ctx, made.name, func(file io.Writer) error {
+		counted = countingWriter{w: file}
+		return s.recipients.Encrypt(&counted, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
 	})
+	if err == nil {
+		s.watchSaved(made.name, counted.bytes)
+	}
+	return made, err
 }

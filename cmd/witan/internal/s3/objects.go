@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"context"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -45,10 +46,19 @@ func (l *Location) listOnce(ctx context.Context, prefix string) (names []string,
 
 // Stat returns nil if the object with the given name below l exists.
 func (l *Location) Stat(ctx context.Context, name string) error {
+	_, err := l.Size(ctx, name)
+	return err
+}
+
+// Size returns the size of the object with the given name below l. The error is fs.ErrNotExist if there is none.
+func (l *Location) Size(ctx context.Context, name string) (int64, error) {
 	ctx, cancel := withRequestTimeout(ctx)
 	defer cancel()
-	_, err := l.client.StatObject(ctx, l.bucket, l.key(name), minio.StatObjectOptions{})
-	return l.wrap("look for "+name+" in", err)
+	info, err := l.client.StatObject(ctx, l.bucket, l.key(name), minio.StatObjectOptions{})
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = fs.ErrNotExist
+	}
+	return info.Size, l.wrap("look for "+name+" in", err)
 }
 
 // Remove deletes the object with the given name below l.
