@@ -18,6 +18,29 @@ groups:
           summary: '{{ $labels.instance }} runs but has not joined its cluster.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanmembernotstarted
 
+      # A member counts its restarts, also those between two scrapes. The start time covers gateways and failing starts.
+      - alert: WitanMemberRestarting
+        expr: >-
+          (last_over_time(witan_recent_restarts[10m]) > 3 or changes(process_start_time_seconds{job=~".*witan.*"}[30m]) > 3)
+          and changes(process_start_time_seconds[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps restarting.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanmemberrestarting
+
+      # A clone or a recovered member keeps the id of its cluster, and shows only as a second leader.
+      - alert: WitanTwoClusters
+        expr: >-
+          witan_member_info and on (job) (
+            count by (job) (count by (job, cluster_id) (witan_member_info)) > 1
+            or sum by (job) (witan_group_is_leader{group="meta"}) > 1
+          )
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The job {{ $labels.job }} has several clusters: {{ $labels.instance }} is in cluster {{ $labels.cluster_id }}.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witantwoclusters
+
       - alert: WitanNoLeader
         expr: witan_has_leader == 0
         for: 30s
@@ -210,12 +233,14 @@ groups:
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witangatewaywithoutmembers
 
       # A member without a leader may have stale keys. Services whose names are protected share one alert.
+      # The Prometheus Operator gives each target the label service, and witan's own then becomes exported_service.
       - alert: WitanServiceDown
         expr: >-
           count by (job, service) (
-            (witan_service_instances == 0 or witan_unnamed_services{state="down"} > 0)
+            label_replace(witan_service_instances == 0, "service", "$1", "exported_service", "(.+)")
             and on (job, instance) witan_has_leader == 1
           )
+          or count by (job) (witan_unnamed_services{state="down"} > 0 and on (job, instance) witan_has_leader == 1)
         for: 2m
         labels: { severity: warning }
         annotations:

@@ -365,3 +365,58 @@ tests:
       - expr: *down
         eval_time: 7m
         exp_samples: [{ labels: '{}', value: 1 }]
+
+  - name: WitanServiceDown under the Prometheus Operator
+    interval: 1m
+    input_series:
+      - { series: 'witan_has_leader{job="witan", instance="a", service="witan"}', values: 1x30 }
+      - { series: 'witan_service_instances{job="witan", instance="a", service="witan", exported_service="shop"}', values: 0x30 }
+      - { series: 'witan_service_instances{job="witan", instance="a", service="witan", exported_service="mail"}', values: 0x30 }
+      - { series: 'witan_service_instances{job="witan", instance="a", service="witan", exported_service="good"}', values: 1x30 }
+      - { series: 'witan_unnamed_services{job="witan", instance="a", service="witan", state="down"}', values: 1x30 }
+    promql_expr_test:
+      - expr: *down
+        eval_time: 2m
+        exp_samples: [{ labels: '{service="shop"}', value: 1 }, { labels: '{service="mail"}', value: 1 }, { labels: '{}', value: 1 }]
+
+  - name: WitanMemberRestarting
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{job="witan", instance="bad"}', values: 0 1 2 3 4x30 }
+      - { series: 'process_start_time_seconds{job="witan", instance="fast"}', values: 0x3 1x30 }
+      - { series: 'witan_recent_restarts{job="witan", instance="fast"}', values: 0x3 5x30 }
+      - { series: 'process_start_time_seconds{job="witan", instance="good"}', values: 0 1 2 3x30 }
+      - { series: 'witan_recent_restarts{job="witan", instance="good"}', values: 0 1 2 3x30 }
+      - { series: 'process_start_time_seconds{job="other", instance="good"}', values: 0+1x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 3m
+      - expr: *fired
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="WitanMemberRestarting", instance="bad"}', value: 1 }
+          - { labels: '{alertname="WitanMemberRestarting", instance="fast"}', value: 1 }
+      - expr: ALERTS
+        eval_time: 15m
+
+  - name: WitanTwoClusters
+    interval: 1m
+    input_series:
+      - { series: 'witan_member_info{job="witan", instance="old", cluster_id="a"}', values: 1x30 }
+      - { series: 'witan_member_info{job="witan", instance="restored", cluster_id="b"}', values: 1x30 }
+      - { series: 'witan_member_info{job="witan-2", instance="recovered", cluster_id="c"}', values: 1x30 }
+      - { series: 'witan_group_is_leader{job="witan-2", instance="recovered", group="meta"}', values: 1x30 }
+      - { series: 'witan_group_is_leader{job="witan-2", instance="other", group="meta"}', values: 1x30 }
+      - { series: 'witan_member_info{job="witan-3", instance="good", cluster_id="d"}', values: 1x30 }
+      - { series: 'witan_member_info{job="witan-3", instance="next", cluster_id="d"}', values: 1x30 }
+      - { series: 'witan_group_is_leader{job="witan-3", instance="good", group="meta"}', values: 1 0x30 }
+      - { series: 'witan_group_is_leader{job="witan-3", instance="next", group="meta"}', values: 1x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="WitanTwoClusters", instance="old"}', value: 1 }
+          - { labels: '{alertname="WitanTwoClusters", instance="restored"}', value: 1 }
+          - { labels: '{alertname="WitanTwoClusters", instance="recovered"}', value: 1 }

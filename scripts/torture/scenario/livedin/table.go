@@ -1,6 +1,7 @@
 package livedin
 
 import (
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/links"
@@ -36,6 +37,13 @@ var Rows = []Row{
 		steps:  []step{kill(0, 1, 2), spawn(0)},
 		alerts: []string{"WitanMemberNotStarted"},
 		cure:   []step{start(1, 2)},
+	},
+	{
+		Name:    "crash-loop",
+		steps:   slices.Repeat([]step{kill(2), start(2)}, 4),
+		alerts:  []string{"WitanMemberRestarting"},
+		finding: `m2 keeps restarting: 4 times`,
+		cure:    []step{rejoin(2)}, // or doctor would report it for ten minutes
 	},
 	{
 		Name: "firewall", needs: proxies,
@@ -160,6 +168,7 @@ var Rows = []Row{
 	{
 		Name:    "init-again",
 		steps:   []step{stop(0), initAgain, startAlone(0)},
+		alerts:  []string{"WitanTwoClusters"},
 		finding: twoClusters,
 		cure:    []step{rejoin(0)},
 	},
