@@ -93,7 +93,7 @@ func (m *Manager) Promote(ctx context.Context, id uint64) error {
 		return result{status: st}.err()
 	case !r.IsLearner: // so the command is never sent below the version that has learners
 		return ErrNotLearner
-	case !r.Started() || !m.inSync(ctx, r.Member):
+	case !r.Started() || !m.inSync(ctx, id):
 		return ErrLearnerNotReady
 	}
 	if _, err := m.propose(ctx, &command{Op: opPromote, ID: id, Strict: m.Strict}); err != nil {
@@ -125,13 +125,14 @@ func (m *Manager) AwaitVote(ctx context.Context, id uint64) error {
 }
 
 // inSync asks a member whether it keeps up with the leaders of all groups.
-func (m *Manager) inSync(ctx context.Context, member Member) bool {
+func (m *Manager) inSync(ctx context.Context, id uint64) bool {
+	if id == m.Identity.MemberID {
+		return m.InSync()
+	}
 	ctx, cancel := context.WithTimeout(ctx, max(probeTimeout, m.MetaGroup.ElectionTimeout))
 	defer cancel()
-	return slices.ContainsFunc(member.PeerURLs, func(u string) bool {
-		d, err := m.Dialer.Describe(ctx, u)
-		return err == nil && d.Member == member.ID && d.InSync
-	})
+	inSync, _, err := m.Transport.Examine(ctx, id)
+	return err == nil && inSync
 }
 
 // VotesEverywhere reports whether a member is a voter of all groups, as far as this one has applied them.

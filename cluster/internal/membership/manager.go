@@ -36,6 +36,8 @@ type Manager struct {
 	Log       zerolog.Logger
 	// Barrier commits an entry without effect in a group with a store. See settle.
 	Barrier func(ctx context.Context, shard uint64) error
+	// InSync reports whether this member keeps up with the leaders of all groups.
+	InSync func() bool
 
 	MaxLearners *int // nil means no limit
 	Offered     int  // the newest cluster version that this member lets the cluster rise to

@@ -73,7 +73,7 @@ func (m *Manager) countReachable(ctx context.Context, members []uint64, enough i
 	defer cancel()
 	responds := make(chan bool)
 	for _, id := range members {
-		go func() { responds <- id == m.Identity.MemberID || m.Transport.Probe(ctx, id) == nil }()
+		go func() { responds <- id == m.Identity.MemberID || m.Transport.Check(ctx, id) == nil }()
 	}
 	for range members {
 		if <-responds {
