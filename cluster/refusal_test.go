@@ -18,16 +18,19 @@ func TestSenderShowsRefusedSnapshot(t *testing.T) {
 		c := prepareJoinOnly(t, 2)
 		c.Config(0).SnapshotCount = 10
 		c.Restart(0)
-		putMegabytes(t, c.Nodes[0], 15, 15)
+		putMegabytes(t, c.Nodes[0], 12, 2)
 		time.Sleep(10 * time.Second)
 		disk := simtest.NewDisk(t, c.Config(1).DataDir, size)
 		disk.Leave(int64(datadir.LowWater(2, size) / 2))
 		c.Host(0).SetLink(c.Host(1), simtest.Link{BytesPerSecond: 20 << 20})
 		joiner := begin(t, c, 1)
-		for _, name := range []string{"witan_snapshot_transfer_bytes", "witan_snapshot_transfer_size_bytes", "witan_peer_snapshot_refused"} {
+		positive := func(name string) {
 			poll.Until(t, name+" is positive", func() bool { return sumGauge(t, c.Nodes[0], name) > 0 })
 		}
+		positive("witan_peer_snapshot_refused")
 		disk.Leave(size)
+		positive("witan_snapshot_transfer_bytes")
+		positive("witan_snapshot_transfer_size_bytes")
 		joiner.serves()
 		poll.Until(t, "the refusal is over", func() bool { return sumGauge(t, c.Nodes[0], "witan_peer_snapshot_refused") == 0 })
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/store"
 )
 
 func TestSurveyFindsLastWrite(t *testing.T) {
@@ -20,7 +21,9 @@ func TestSurveyFindsLastWrite(t *testing.T) {
 			switch c.Restart(0); api {
 			case "v2":
 				want = time.Now()
-				mustPut(t, c.Nodes[0], fmt.Sprint("/", i), "v")
+				if _, err := c.Nodes[0].Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(fmt.Sprint("/", i)), Time: want.UnixMilli()}, 0); err != nil {
+					t.Fatal(err)
+				}
 			case "v3":
 				want = time.Now()
 				nodetest.V3Put(t, nodetest.Space(t, c.Nodes[0]), "k", "v", 0)

@@ -16,7 +16,8 @@ import (
 // To doctor a misspelled metric is 0, which is healthy. So each name and label in its source must be in a real scrape.
 func TestDoctorReadsRealMetrics(t *testing.T) {
 	t.Parallel()
-	m := witantest.Start(t, "--backup-dir", t.TempDir(), "--backup-continuous", "--listen-dns", witantest.FreeAddr(t), "--auto-tls")
+	m := witantest.Start(t, "--backup-dir", t.TempDir(), "--backup-continuous", "--listen-dns", witantest.FreeAddr(t))
+	g := witantest.StartGateway(t, m, "--auto-tls") // for the metrics of TLS
 	begin(t, "POST", m.URL+"/v2/members", `{"peerURLs":["http://`+witantest.FreeAddr(t)+`"]}`, "Content-Type: application/json")
 	begin(t, "POST", m.URL+"/v3/kv/put", `{"key":"aw=="}`)
 	// These exist only during a transfer. TestSenderShowsRefusedSnapshot in cluster sees them.
@@ -29,7 +30,7 @@ func TestDoctorReadsRealMetrics(t *testing.T) {
 		t.Fatalf("found only %q and %q", names, labels)
 	}
 	poll.UntilNil(t, func() (err error) {
-		scrape := transfer + get(m.URL+"/metrics")
+		scrape := transfer + get(m.URL+"/metrics") + get(g.URL+"/metrics")
 		for _, name := range names {
 			if !strings.Contains(scrape, name+" ") && !strings.Contains(scrape, name+"{") {
 				err = errors.Join(err, fmt.Errorf("a member has no metric %s", name))

@@ -88,7 +88,7 @@ type Set struct {
 // New returns a Set that has opened nothing. The steps of the stop work on it at any stage of the start.
 func New(c Config, d Deps) *Set {
 	s := &Set{Config: c, Deps: d, Keys: new(v2groups.Keyspace), changed: make(chan struct{})}
-	s.Refusals.Sent = wakeup.New()
+	s.Refusals.sent = wakeup.New()
 	s.Transfers.Log, s.Transfers.Waiting, s.Transfers.Incoming = d.Log, d.Waiting, wakeup.New()
 	s.cutOff.Store(new(make(chan struct{})))
 	return s

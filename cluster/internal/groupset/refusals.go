@@ -22,10 +22,19 @@ const refusalPause = 5 * time.Second
 
 // Refusals says which members have no room for a snapshot.
 type Refusals struct {
-	Own  atomic.Bool   // this member has refused a snapshot, and received none since
-	Sent wakeup.Signal // a transfer from this member has ended
+	Own atomic.Bool // this member has refused a snapshot, and received none since
 
+	sent  wakeup.Signal // a transfer from this member has ended
 	peers atomic.Pointer[map[uint64]bool]
+}
+
+// TransferEnded is called after each snapshot to or from this member.
+func (r *Refusals) TransferEnded(sending, complete bool) {
+	if sending {
+		r.sent.Wake() // a small snapshot looks complete even if it was refused
+	} else if complete {
+		r.Own.Store(false)
+	}
 }
 
 // LacksRoom reports whether another member refuses its snapshots.
@@ -38,7 +47,7 @@ func (s *Set) LacksRoom(member uint64) bool {
 func (s *Set) watchRefusals(ctx context.Context) {
 	for again := (<-chan time.Time)(nil); ; {
 		select {
-		case <-s.Refusals.Sent:
+		case <-s.Refusals.sent:
 		case <-again:
 		case <-ctx.Done():
 			return

@@ -4,17 +4,14 @@ import "github.com/witan-kv/witan/cluster/internal/catchup"
 
 // BeginSnapshot implements the transport's observer. Snapshots of the meta group are too small to follow.
 func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort func()) (chunk func([]byte), end func(complete bool)) {
+	ended := func(complete bool) { h.Groups.Refusals.TransferEnded(sending, complete) }
 	g := h.Groups.ByShard(shard)
 	if g == nil {
-		return nil, nil
+		return nil, ended
 	}
 	if !sending {
 		t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Receive, Group: g.Entry, Peer: member})
-		return func(data []byte) { _, _ = t.Write(data) }, func(complete bool) {
-			if t.End(complete); complete {
-				h.Groups.Refusals.Own.Store(false)
-			}
-		}
+		return func(data []byte) { _, _ = t.Write(data) }, func(complete bool) { t.End(complete); ended(complete) }
 	}
 	t := h.Groups.Transfers.Begin(catchup.Progress{Step: catchup.Send, Group: g.Entry, Peer: member, Total: h.Groups.SnapshotBytes(g)})
 	stop := h.Groups.WatchReceiver(g, member, abort)
@@ -24,7 +21,7 @@ func (h *Handler) BeginSnapshot(sending bool, member, shard, index uint64, abort
 	}
 	return chunk, func(complete bool) {
 		stop()
-		h.Groups.Refusals.Sent.Wake()
+		ended(complete)
 		if t.End(complete); !complete {
 			g.Followers.Failed(member)
 		}
