@@ -53,14 +53,14 @@ type link struct {
 	writing bool // a frame is on its way, so more keepalives are due
 }
 
-// newLink starts a link. Its observers get nil for each keepalive, and at last the error that ends the link.
-func newLink(conn net.Conn, keepalives bool, observers ...func(error)) *link {
+// newLink starts a link. observe gets nil for each keepalive, and at last the error that ends the link.
+func newLink(conn net.Conn, keepalives bool, observe func(error)) *link {
 	l := &link{Conn: conn, keepalives: keepalives, gone: make(chan struct{})}
-	go l.listen(observers)
+	go l.listen(observe)
 	return l
 }
 
-func (l *link) listen(observers []func(error)) {
+func (l *link) listen(observe func(error)) {
 	defer close(l.gone)
 	defer l.Conn.Close()
 	var b [64]byte
@@ -69,10 +69,7 @@ func (l *link) listen(observers []func(error)) {
 		if err == nil && !l.keepalives {
 			err = errors.New("peer: unexpected data from the receiver")
 		}
-		for _, observe := range observers {
-			observe(err)
-		}
-		if err != nil {
+		if observe(err); err != nil {
 			return
 		}
 		l.gotKeepalive()

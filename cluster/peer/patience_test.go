@@ -36,7 +36,7 @@ func TestSlowLinkIsNotDead(t *testing.T) {
 				near, far := net.Pipe()
 				defer far.Close()
 				in := inbound{conn: slowConn{far}, keepalives: kind == "keepalives"}
-				l := newLink(near, in.keepalives)
+				l := newLink(near, in.keepalives, func(error) {})
 				defer l.close()
 				send := func() error { return l.send(frame) }
 				if kind == "snapshot" {
