@@ -105,9 +105,9 @@ EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 PRODUCT := ./scripts/torture/simulation $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal)
 
 # These packages are left to make check. The tests of the first line import the server, which Go compiles again for each
-# package. Those of the second line test libraries and rare settings, and each links most of the server.
+# package. Those of the second line test libraries and rare cases, and each links most of the server.
 COSTLY := $(addprefix ./httpapi/internal/,nameserver services v3api) ./cluster/offline ./cluster/internal/v3group \
-  $(addprefix ./cluster/,discovery internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard ./cmd/witan/internal/s3
+  $(addprefix ./cluster/,discovery internal/changetest internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard ./cmd/witan/internal/s3
 test compile: PKG = $(call EXCEPT,./scripts/repotest $(PRODUCT),$(COSTLY))
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
@@ -179,6 +179,10 @@ SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./s
 simulate: ## check the guarantees under random faults, for hours of simulated time (ARGS="-seed 7 -seeds 1 -simulate 10m")
 	$(SIMULATE) -run 'TestPromises|TestMajority|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
 
+.PHONY: every-step
+every-step: ## restart each member at each step of each change of members, in simulated time (ARGS="-groups 4")
+	$(QUICK) $(LEAN) go test -count=1 -vet=off -timeout 0 ./cluster/internal/changetest -all-steps $(ARGS)
+
 .PHONY: mutants
 mutants: ## put faults into the server, and fail unless the simulation finds each
 	$(SIMULATE) -run TestMutants -mutants
@@ -214,7 +218,7 @@ check-tests:
 	@scripts/parts.sh test-whole test-large
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
-PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest firefox deadclients simulate mutants fuzz \
+PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest firefox deadclients simulate every-step mutants fuzz \
   $$(bin/torture list | awk '{ print "torture-" $$1 }')
 
 .PHONY: long
