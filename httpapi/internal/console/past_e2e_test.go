@@ -102,15 +102,17 @@ func TestE2ETimesAreInTheBrowsersZone(t *testing.T) {
 	}
 	p := openPage(t, witantest.Start(t).URL, "#/none")
 	p.cdp("Emulation.setTimezoneOverride", params{"timezoneId": "America/St_Johns"}, nil)
+	p.expectStatus(http.StatusBadRequest) // the server's error repeats the time as it has read it
 	for typed, want := range map[string]string{
-		"2025-01-10 9:02":       "2025-01-10T09:02-03:30",
+		"2025-01-10 9:02":       "2025-01-10T09:02:00-03:30",
 		"2025-07-10T14:02:03.5": "2025-07-10T14:02:03.5-02:30",
 		"2025-11-02 01:30":      "is ambiguous",
 		"2025-03-09 02:30":      "does not exist",
-		"2025-11-02 01:30Z":     "2025-11-02 01:30Z",
+		"2025-11-02 01:30Z":     "2025-11-02T01:30:00Z",
+		"yesterday 14:02":       "T14:02:00-0",
 	} {
 		var got string
-		if p.eval(`import("./views/past/moment.js").then((m) => m.withZone(`+quote(typed)+`)).catch(String)`, &got); !strings.Contains(got, want) {
+		if p.eval(`import("./views/past/moment.js").then((m) => m.findMoment("v2", "/", `+quote(typed)+`)).catch((e) => e.body.cause)`, &got); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", typed, got, want)
 		}
 	}

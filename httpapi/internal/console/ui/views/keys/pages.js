@@ -26,7 +26,7 @@ import { compareKeys } from "./paths.js";
  * @property {number} position the index or revision that it shows
  * @property {string} [next] the key after which the next page begins
  * @property {boolean} [missing] v2 has no such directory
- * @property {string[]} [unknown] see unknownIn
+ * @property {import("../value/subtree.js").Gap[]} [unknown]
  */
 
 /**

@@ -1,4 +1,4 @@
-// Turns a typed time into an index or a revision. The server parses it, but does not know the browser's time zone.
+// Turns a typed time into an index or a revision. Only the server parses it, in the browser's time zone.
 
 import { hasStatus, keyPath, send } from "../../core/api.js";
 import { printable } from "../../core/bytes.js";
@@ -6,10 +6,13 @@ import { formatTime } from "../../core/format.js";
 import { notice } from "../../core/widgets.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
+/** @typedef {import("../value/subtree.js").Gap} Gap */
 /** @typedef {{position: number, time?: string}} Moment an index or a revision, and in RFC 3339 the time that chose it */
 
-const MINUTE = 60_000, DAY = 1440 * MINUTE;
-const WITHOUT_ZONE = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)?$/i;
+const MINUTE = 60_000;
+
+/** @type {() => string} such as "Europe/Berlin" */
+export const zoneName = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {(date: Date) => string} the browser's offset from UTC at that date, such as "+02:00" */
 function offsetAt(date) {
@@ -17,23 +20,10 @@ function offsetAt(date) {
   return (behind > 0 ? "-" : "+") + new Date(Math.abs(behind) * MINUTE).toISOString().slice(11, 16);
 }
 
-/** @type {(text: string) => string} gives a time of day today's date and the browser's zone, where it lacks them */
-export function withZone(text) {
-  const [, day = formatTime(new Date()).slice(0, 10), clock, seconds = ""] = WITHOUT_ZONE.exec(text) ?? [];
-  if (!clock) return text;
-  const wall = `${day}T${clock.padStart(5, "0")}${seconds.replace(",", ".")}`, near = Date.parse(`${wall}Z`);
-  if (Number.isNaN(near)) return text; // the server says what is wrong
-  // Date would silently choose an offset where daylight saving time begins or ends.
-  const candidates = [...new Set([near - DAY, near + DAY].map((time) => wall + offsetAt(new Date(time))))];
-  const valid = candidates.filter((time) => time.endsWith(offsetAt(new Date(time))));
-  if (valid.length === 1) return valid[0];
-  throw new Error(`${text} ${valid.length ? "is ambiguous" : "does not exist"}, because the clocks were changed. Use ${candidates.join(" or ")}.`);
-}
-
 /** @type {(api: Api, dir: string, text: string, signal: AbortSignal) => Promise<Moment>} a bare number is an index or a revision */
 export async function findMoment(api, dir, text, signal) {
   if (/^[1-9]\d{0,15}$/.test(text)) return { position: Number(text) };
-  const query = { atTime: withZone(text), prefix: api === "v3", keysOnly: true, limit: 1, partial: api === "v2" || undefined };
+  const query = { atTime: `${text}[${zoneName()}]`, prefix: api === "v3", keysOnly: true, limit: 1, partial: api === "v2" || undefined };
   const { headers } = await send({ path: keyPath(api, dir), query }, signal).catch((error) => (hasStatus(error, 404) ? error : Promise.reject(error)));
   const time = headers.get("X-Witan-Time");
   if (!time) throw new Error("The member that answers runs an older release, which cannot go back by time. Enter an index instead.");
@@ -49,6 +39,16 @@ export function formatMoment(api, { position, time }) {
   return time ? `${formatTime(new Date(time))} ${offsetAt(new Date(time))} (${number})` : number;
 }
 
-/** @type {(keys: Set<string>, fate: string) => HTMLElement | false} */
-export const unknownNotice = (keys, fate) =>
-  keys.size > 0 && notice("warn", `Keys whose past is unknown are ${fate}, at or below: ${printable([...keys].join(", "))}`);
+/** @type {(gaps: Gap[], cause: string) => string} */
+const named = (gaps, cause) => [...new Set(gaps.filter((gap) => gap.cause === cause).map(({ key }) => printable(key)))].join(", ");
+
+/** @type {(gaps: Gap[]) => string} empty unless versions are lost */
+export const lossOf = (gaps) => named(gaps, "lost") &&
+  `Versions were evicted or forgotten at or below: ${named(gaps, "lost")}. Only the archive or a backup can have them; see “witan replay”.`;
+
+/** @type {(gaps: Gap[], fate: string) => HTMLElement[]} */
+export function unknownNotices(gaps, fate) {
+  const notes = [["unkept", "Keys"], ["expiring", "Expiring keys"]].filter(([cause]) => named(gaps, cause))
+    .map(([cause, keys]) => notice("warn", `${keys} whose past is unknown are ${fate}, at or below: ${named(gaps, cause)}`));
+  return lossOf(gaps) ? [notice("bad", `This is incomplete. ${lossOf(gaps)}`), ...notes] : notes;
+}

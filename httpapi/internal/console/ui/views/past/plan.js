@@ -4,23 +4,23 @@ import { fetchJSON, hasStatus, keyPath } from "../../core/api.js";
 import { formatBytes } from "../../core/format.js";
 import { may } from "../../core/session.js";
 import { dirOf } from "../keys/paths.js";
-import { LARGEST_DUMP } from "../value/dumpfile.js";
+import { LARGEST_DUMP, below } from "../value/dumpfile.js";
 import { sameValue } from "../value/store.js";
 import { checkNames, readSubtree } from "../value/subtree.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../value/subtree.js").Item} Item */
-/** @typedef {{items: Map<string, Item>, expiring: Set<string>, unknown: Set<string>}} State a directory precedes its content; expiring also covers the ancestors */
+/** @typedef {{items: Map<string, Item>, expiring: Set<string>, unknown: import("../value/subtree.js").Gap[]}} State a directory precedes its content; expiring also covers the ancestors */
 
 const ITEM_BYTES = 200; // about what a key takes in memory besides its name and value
 
 /** @type {(api: Api, key: string) => string[]} the key, and in v2 the directories above it */
-const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [key, ...withAncestors(api, dirOf(api, key))]);
+export const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [key, ...withAncestors(api, dirOf(api, key))]);
 
 /** @type {(api: Api, dir: string, at: number | undefined, signal: AbortSignal) => Promise<State>} at an index or a revision, or now */
 export async function readState(api, dir, at, signal) {
   /** @type {State} */
-  const state = { items: new Map(), expiring: new Set(), unknown: new Set() };
+  const state = { items: new Map(), expiring: new Set(), unknown: [] };
   let size = 0;
   try {
     for (const key of withAncestors(api, dir).slice(1).reverse().filter((above) => may(api, "read", above))) {
@@ -28,7 +28,7 @@ export async function readState(api, dir, at, signal) {
       if (node.expiration) state.expiring.add(key);
     }
     for await (const { items, unknown = [] } of readSubtree(api, dir, signal, at)) {
-      for (const key of unknown) state.unknown.add(key);
+      state.unknown.push(...unknown);
       if (api === "v2") checkNames(items);
       for (const item of items) {
         state.items.set(item.key, item);
@@ -58,9 +58,11 @@ const same = (a, b) => sameKind(a, b) && sameValue(a?.value, b?.value) && (a?.le
  */
 export function plan(api, then, now, withExpiring) {
   /** @type {(key: string) => boolean} */
-  const stays = (key) => !withExpiring && withAncestors(api, key).some((k) => then.expiring.has(k) || now.expiring.has(k));
+  const expires = (key) => withAncestors(api, key).some((k) => then.expiring.has(k) || now.expiring.has(k));
+  const stays = (/** @type {string} */ key) => !withExpiring && expires(key);
   /** @type {(key: string) => boolean} it may have existed then, which is impossible below a value */
-  const unknown = (key) => !then.items.has(key) && ["/", ...withAncestors(api, key)].some((k) => then.unknown.has(k))
+  const unknown = (key) => !then.items.has(key)
+    && then.unknown.some((gap) => `${key}/`.startsWith(below(gap.key)) && (gap.cause !== "expiring" || expires(key)))
     && withAncestors(api, key).every((k) => !then.items.has(k) || then.items.get(k)?.dir);
   const occupied = new Set([...now.items.keys()].filter((key) => stays(key) || unknown(key)).flatMap((key) => withAncestors(api, key)));
   const removals = [], writes = [];

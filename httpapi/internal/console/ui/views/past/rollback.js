@@ -9,7 +9,7 @@ import { errorNotice, messageOf, toast } from "../../core/widgets.js";
 import { ROOT } from "../keys/paths.js";
 import { changeList } from "../value/import.js";
 import { apply } from "../value/merge.js";
-import { formatMoment, unknownNotice } from "./moment.js";
+import { formatMoment, lossOf, unknownNotices } from "./moment.js";
 import { plan, readState } from "./plan.js";
 
 /** @typedef {import("../value/merge.js").Change} Change */
@@ -44,6 +44,10 @@ export async function rollBack(api, dir, moment) {
         expiring.disabled = false;
         fill(progress);
       }
+      if (lossOf(then?.unknown ?? [])) {
+        compare();
+        throw new Error(`Made ${total}, but not all keys are back.`);
+      }
       toast(written ? "Brought back" : "Nothing was changed");
       return go(href("keys", { api, dir }));
     },
@@ -60,7 +64,7 @@ export async function rollBack(api, dir, moment) {
       then ??= await readState(api, dir, moment.position, signal);
       const { changes, left } = plan(api, then, await readState(api, dir, undefined, signal), expiring.checked);
       signal.throwIfAborted();
-      fill(preview, unknownNotice(then.unknown, "left alone"), describe((shown = changes), left));
+      fill(preview, unknownNotices(then.unknown, "left alone"), describe((shown = changes), left));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, compare));
     }
@@ -68,7 +72,7 @@ export async function rollBack(api, dir, moment) {
 }
 
 /** @type {(changes: Change[], left: number) => import("../../core/dom.js").Leaf[]} */
-function describe(changes, left) {
+export function describe(changes, left) {
   const keys = changes.filter((change) => !change.dir);
   const created = keys.filter((change) => !change.old).length, deleted = keys.filter((change) => change.remove).length;
   const counts = `${formatCount(created, "key")} will be created, ${formatCount(keys.length - created - deleted)} overwritten and ${formatCount(deleted)} deleted.`;

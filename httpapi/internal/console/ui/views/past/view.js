@@ -1,4 +1,4 @@
-// A directory as it was at a typed time. It need not exist any more.
+// The changes of a directory, or how it was at a typed time. It need not exist any more.
 
 import { hasStatus } from "../../core/api.js";
 import { fill, h } from "../../core/dom.js";
@@ -14,7 +14,8 @@ import { below } from "../value/dumpfile.js";
 import { keyInput, typedKey } from "../value/fields.js";
 import { concealed } from "../value/secrets.js";
 import { summaryOf, viewer } from "../value/viewer.js";
-import { findMoment, formatMoment, queryAt, unknownNotice } from "./moment.js";
+import { batchNotice, changesCard } from "./changes.js";
+import { findMoment, formatMoment, queryAt, unknownNotices, zoneName } from "./moment.js";
 import { rollBack } from "./rollback.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
@@ -27,26 +28,27 @@ const failure = (error, retry) => errorNotice((hasStatus(error, 400) && error.bo
 /** @type {import("../../core/router.js").Mount} */
 export function mount(root, params, signal) {
   const api = params.api === "v3" ? "v3" : "v2", dir = clean(api, below(params.dir ?? "")), { at } = params;
-  const path = keyInput(dir), time = h("input", { value: at, required: true, placeholder: "10m", autocomplete: "off", autocapitalize: "off" });
+  const path = keyInput(dir), time = h("input", { value: at, required: api === "v3", placeholder: "10m", autocomplete: "off", autocapitalize: "off" });
   const form = h("form", { class: "row past-form" }, field("Directory", path), field("Time", time), h("button", {}, "Show"),
-    h("small", {}, `Such as 10m, 2d, 14:02 or 2026-12-29 14:02, in the zone ${Intl.DateTimeFormat().resolvedOptions().timeZone}. `,
-      `A bare number is ${api === "v2" ? "an index" : "a revision"}.`));
+    h("small", {}, `Such as 10m, 2d, 14:02 or 2026-12-29 14:02, in the zone ${zoneName()}. `,
+      `A bare number is ${api === "v2" ? "an index" : "a revision"}.`, api === "v2" && " Without a time, the changes are listed."));
   const result = h("div");
   path.required = false; // the root of v3 has no name
   form.onsubmit = (event) => {
     event.preventDefault();
-    const address = href("past", { api, dir: typedKey(api, path), at: time.value.trim() });
+    const address = href("past", { api, dir: typedKey(api, path), at: time.value.trim() || undefined });
     if (address === location.hash) load(); // "10m" is a later moment now
     else go(address);
   };
   fill(root, pageHeader(`Earlier keys of ${api}`, h("a", { class: "button", href: href("keys", { api, dir }) }, icon("back"), "Back to the present")), form, result);
-  if (!at) time.focus();
+  if (!at && api === "v3") time.focus();
   load();
 
   /** @returns {Promise<unknown>} */
   async function load() {
     if (!mayBelow(api, "read", dir)) return fill(result, readable(api).length ? empty("You may not read all keys of this directory") : noAccess(api, "keys"));
-    if (!at) return fill(result, empty("Enter a time", "You will see the directory as it was then, even if it has been deleted since, and can bring it back."));
+    if (!at && api === "v2") return fill(result, changesCard(dir, signal));
+    if (!at) return fill(result, empty("Enter a time", "You will see the directory as it was then, even if it has been deleted since, and can bring it back. “witanctl v3 changes” lists its revisions."));
     fill(result, h("p", { class: "empty" }, "Loading…"));
     return fill(result, await findMoment(api, dir, at, signal).then((moment) => listing(api, dir, moment, signal), failure));
   }
@@ -56,9 +58,12 @@ export function mount(root, params, signal) {
 function listing(api, dir, moment, signal) {
   /** @type {(other: string) => string} names the moment itself, since an age would drift */
   const link = (other) => href("past", { api, dir: other, at: moment.time ?? moment.position });
-  const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div"), gaps = h("div", { hidden: true }), allUnknown = new Set();
+  const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div"), gaps = h("div", { class: "stack", hidden: true });
+  /** @type {import("./moment.js").Gap[]} */
+  const allUnknown = [];
   const bringBack = h("button", { class: "primary", hidden: true, onclick: () => rollBack(api, dir, moment) }, "Bring back…");
   readMore();
+  if (api === "v2" && !moment.time) batchNotice(dir, moment.position, signal).then((warning) => warning && gaps.before(warning));
   return h("section", { class: "card" },
     h("div", { class: "card-header" }, h("nav", { class: "crumbs", "aria-label": "Directory" }, breadcrumbs({ api, dir }, link)), bringBack),
     h("div", { class: "card-body stack" }, notice("info", `As it was at ${formatMoment(api, moment)}`), gaps, rows, end));
@@ -70,9 +75,9 @@ function listing(api, dir, moment, signal) {
     try {
       const only = api === "v2" && { encoding: "base64", hidden: true, maxBytes: 4 << 20 };
       const { entries, next, missing, unknown = [] } = await readPage(api, dir, { ...queryAt(api, moment), after, limit: ROWS, keysOnly: false, ...only }, signal);
-      for (const key of unknown) allUnknown.add(key);
-      fill(gaps, unknownNotice(allUnknown, "left out"));
-      gaps.hidden = !allUnknown.size;
+      allUnknown.push(...unknown);
+      fill(gaps, unknownNotices(allUnknown, "left out"));
+      gaps.hidden = !allUnknown.length;
       rows.append(...entries.map(row));
       bringBack.hidden = !rows.firstChild || !mayBelow(api, "write", dir);
       fill(end, next ? h("button", { onclick: () => readMore(next) }, "Show more")

@@ -74,8 +74,8 @@ export async function compare(api, target, nodes, signal) {
   return [...changes.values()];
 }
 
-/** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} skips the keys that others have changed, and then fails */
-export async function apply(api, changes, wrote) {
+/** @type {(api: Api, changes: Change[], wrote: (count: number) => void, maySkip?: boolean) => Promise<void>} skips the keys that others have changed, and then fails */
+export async function apply(api, changes, wrote, maySkip = true) {
   /** @type {Map<string, Promise<string>>} by their id, or for keys that have only a TTL by that */
   const leases = new Map();
   /** @type {(change: Change) => Promise<Change>} */
@@ -96,6 +96,7 @@ export async function apply(api, changes, wrote) {
       wrote((start += batch.length));
       most = Math.min(most + Math.ceil(most / 8), MOST_CHANGES[api]);
     } catch (error) {
+      if (error instanceof Conflict && !maySkip) throw new Error("Someone else has just changed one of the keys. Try again.");
       if (error instanceof Conflict && batch.length === 1) {
         const { key } = batch[0];
         skipped.push(printable(key));

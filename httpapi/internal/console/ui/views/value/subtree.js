@@ -5,7 +5,8 @@ import { fromBase64, percentDecode, toBytes, toKey } from "../../core/bytes.js";
 import { entryOf } from "./store.js";
 
 /** @typedef {import("./store.js").Entry & {key: string}} Item */
-/** @typedef {{items: Item[], position: number, more: boolean, unknown?: string[]}} Page position is the index or revision; see unknownIn */
+/** @typedef {{items: Item[], position: number, more: boolean, unknown?: Gap[]}} Page position is the index or revision */
+/** @typedef {{key: string, cause: string}} Gap a key at or below which a listing of v2's past may lack keys */
 /** @typedef {(dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} Reader */
 
 /** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
@@ -17,10 +18,13 @@ export const valueOfV3 = (kv) => (kv.valueBase64 ? fromBase64(kv.valueBase64) : 
 /** @type {(api: import("./store.js").Api, dir: string, signal?: AbortSignal, at?: number) => AsyncGenerator<Page>} now, or at a past position */
 export const readSubtree = (api, dir, signal, at) => (api === "v2" ? readTree : readFlat)(dir, signal, at);
 
-/** @type {(response: Response) => string[]} the keys at or below which a listing of v2's past may lack keys */
-export const unknownIn = (response) => response.headers.get("X-Witan-Unknown")?.split(",").map((key) => percentDecode(key)) ?? [];
+/** @type {(response: Response) => Gap[]} */
+export function unknownIn({ headers }) {
+  const causes = headers.get("X-Witan-Unknown-Causes")?.split(",");
+  return headers.get("X-Witan-Unknown")?.split(",").map((key, i) => ({ key: percentDecode(key), cause: causes?.[i] ?? "unkept" })) ?? [];
+}
 
-/** @type {(items: Item[]) => void} for keys of v2, whose names come in JSON */
+/** @type {(items: {key: string}[]) => void} for keys of v2, whose names come in JSON */
 export function checkNames(items) {
   const odd = items.find(({ key }) => key.includes("\ufffd"));
   if (odd) throw new Error(`The name of the key ${odd.key} is not UTF-8, so it cannot be read exactly.`);

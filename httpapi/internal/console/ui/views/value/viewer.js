@@ -53,6 +53,7 @@ export function viewer(value, label, format = formatsOf(value)[0]) {
     fill(pre);
     const parts = part.length <= MOST_MARKED && COLORS[format]?.(part);
     for (const node of parts ? colored(parts) : visible(part)) pre.append(node);
+    if (format !== "Hex" && shown >= size && /[\t\p{Zs}]$/u.test(part)) pre.append(h("span", { class: "escape ends-blank" }));
     more.hidden = shown >= size;
     fill(more, `Show more (${Math.floor(100 * shown / size)}% shown)`);
   }
@@ -74,5 +75,5 @@ export function summaryOf(key, value) {
   while (end > SUMMARY - 3 && end < value.length && value[end] >> 6 === 2) end--; // not within a character
   const text = toText(value.subarray(0, end));
   if (text === undefined || text.includes("\0")) return description("binary");
-  return h("span", { class: "mono" }, printable(text.replace(/^\ufeff/, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : ""));
+  return h("span", { class: "mono" }, printable(text.replace(/^\ufeff|\r?\n$/g, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : ""));
 }

@@ -1,0 +1,53 @@
+//go:build e2e
+
+package console_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EUndoAChange(t *testing.T) {
+	t.Parallel()
+	url := witantest.Start(t).URL
+	put := func(keyAndQuery string) { send(t, http.MethodPut, url+"/v2/keys/shop/"+keyAndQuery, "") }
+	put("db/host?value=db1")
+	put("db/password?value=hunter2")
+	send(t, http.MethodPost, url+"/v2/batch", `{"ops":[{"op":"set","key":"/shop/db/host","value":"db2"},{"op":"delete","key":"/shop/db/password"}]}`)
+	put("port?value=80")
+	put("port%20?value=80%20")
+	p := openPage(t, url, "#/past?dir=/shop&at=6")
+	p.see("inside the batch from 6 to 7")
+	p.open("#/past?dir=/shop&at=9")
+	p.see(`port\x20`, `80\x20`)
+
+	p.open("#/keys?api=v2&dir=/shop")
+	p.click("Earlier")
+	p.click("- db/password")
+	p.see("db1", "db2", "Complete since the cluster began")
+	p.gone("hunter2")
+	p.shot("changes")
+	p.click("Undo this change")
+	dialog := p.within("dialog")
+	dialog.see("1 key will be created, 1 overwritten and 0 deleted")
+	put("db/host?value=db3")
+	dialog.click("Undo")
+	dialog.see("later changes of /shop/db/host")
+	put("db/host?value=db2")
+	p.confirm("Undo")
+	p.open("#/past?dir=/shop/db&at=now")
+	p.see("db1", "password")
+
+	put("db/password?value=new")
+	send(t, http.MethodPost, url+"/v2/forget/shop/db/password", "")
+	p.open("#/past?dir=/shop")
+	p.see("~ db/password")
+	p.eval(`document.querySelector(".past-change:nth-last-child(2)").open = true`, nil)
+	p.click("Go back to here")
+	dialog.see("This is incomplete", "2 deleted")
+	dialog.click("Bring back")
+	dialog.see("Made 2 changes, but not all keys are back", "archive")
+	p.shot("changes-lost")
+}
