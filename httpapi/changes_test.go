@@ -1,8 +1,11 @@
 package httpapi_test
 
 import (
+	"encoding/json"
 	"errors"
+	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -80,5 +83,54 @@ func TestForgetWaitsForItsClusterVersion(t *testing.T) {
 		c.Config(0).MaxClusterVersion = formats.ClusterRetention
 		c.Restart(0)
 		apitest.Expect(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), "POST /v2/forget/k", "", 400, "needs cluster version 5")
+	})
+}
+
+// Forget drops the history, through which the caches of these routes follow their keys.
+func TestWaitersCarryOnAfterForget(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		poll.Until(t, "the version has risen", func() bool { return c.Nodes[0].Status().Upgrade.Cluster == formats.Cluster })
+		a := apitest.ServeMember(t, c, 0, httpapi.Config{Now: time.Now})
+		do := func(line, body string) (result struct{ ID, View string }) {
+			method, target, _ := strings.Cut(line, " ")
+			resp, text := apitest.Request(t, a, method, "/v2/"+target, body)
+			if err := json.Unmarshal([]byte(text), &result); err != nil || resp.StatusCode > http.StatusCreated {
+				t.Errorf("%s: %s: %s", line, resp.Status, text)
+			}
+			return result
+		}
+		write := func(value string) {
+			do("PUT keys/app/k?value="+value, "")
+			do("POST topics/t", value)
+			do("POST queues/depth/jobs", value)
+			do("PUT services/web/"+value, value+":80")
+		}
+		write("first")
+		do("GET queues/depth", "")
+		do("GET services/web", "")
+		write("second")
+		lock, view := do("POST locks/l?ttl=1h", "").ID, do("GET settings/app", "").View
+		var waiters sync.WaitGroup
+		for line, want := range map[string]string{
+			"GET keys/app/k?": "third", "GET settings/app?view=" + view: "third", "GET topics/t?after=now": "third",
+			"POST queues/q/claims?ttl=1h": "third", "POST locks/l?ttl=1h": "token",
+		} {
+			waiters.Go(func() {
+				method, target, _ := strings.Cut(line, " ")
+				if _, got := apitest.Request(t, a, method, "/v2/"+target+"&wait=true", ""); !strings.Contains(got, want) {
+					t.Errorf("%s: %s", line, got)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		do("POST forget/?recursive=true", "")
+		write("third")
+		do("POST queues/q/jobs", "third")
+		do("DELETE locks/l/"+lock, "")
+		waiters.Wait()
+		apitest.Expect(t, a, "GET /v2/queues/depth", "", 200, `":3,`)
+		apitest.Expect(t, a, "GET /v2/services/web", "", 200, "third")
 	})
 }

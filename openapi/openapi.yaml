@@ -1761,14 +1761,14 @@ paths:
       summary: End the earlier values of a key on all members
       x-curl: |
         $ curl -X POST http://127.0.0.1:2379/v2/forget/app/password
-        {"index":…}
+        {"index":…,"known":…}
       description: |
         The key need not exist any more, and its present value stays. The event history of its group is dropped, so a watcher that is behind gets error 401.
         Other keys keep their lasting versions. It needs root and cluster version 5, and may be repeated. Not in etcd.
       parameters:
         - name: recursive
           in: query
-          description: Also all keys below it. Without this, a directory is error 102.
+          description: Also all keys below it. Without this, a directory is error 102, even if it has been deleted.
           schema: { type: boolean }
       responses:
         '200':
@@ -1782,10 +1782,11 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [index]
+                required: [index, known]
                 properties:
                   index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
-              example: { index: 815 }
+                  known: { type: boolean, description: "If false, this member knew no such key, now or earlier. Check its spelling." }
+              example: { index: 815, known: true }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/NotRoot' }
         '403': { $ref: '#/components/responses/Error' }

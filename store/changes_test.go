@@ -112,3 +112,13 @@ func TestChangesWithoutDetailsOrVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestGapOfADirectoryWithoutDetailsIsALoss(t *testing.T) {
+	s := openLasting(t, "", &LastingOptions{Age: month, Details: func() bool { return false }})
+	then := setAll(t, s, "/app/k", "a")
+	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/app/lock"), HasTTL: true})
+	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/app/dir"), Dir: true})
+	s.keeper.log.LoseBelow("/app/dir", s.Frontier(), changelist.Lost)
+	mustClose(t, s)
+	wantGaps(t, openLasting(t, s.opt.Dir, s.opt.Lasting), "/app", then, "[{/app/dir lost} {/app/lock unkept}]")
+}

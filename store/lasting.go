@@ -214,7 +214,12 @@ func (s *Store) loadVersions() error {
 	if log == nil {
 		log = lasting.New(h.Frontier, s.opt.lastingLimit())
 	}
-	log.Infer(equalVersions, func(path string) bool { return s.skipped(Key{path: path}) != "" })
+	// 0.6.0 stored no causes. Nearly all gaps at single keys come from TTLs, but that of a directory may hide any key.
+	log.Infer(equalVersions, func(path string, parent bool) bool {
+		now, _, err := v.record(Key{path: path}, h.Frontier)
+		wasDir := slices.ContainsFunc(log.Changes(path), func(c lasting.Change) bool { return c.Old != "" && c.Old[0]&recordDir != 0 })
+		return s.skipped(Key{path: path}) != "" || err == nil && !parent && !now.dir && !wasDir
+	})
 	s.keeper.log = log
 	log.EndCommand(h.Frontier, v.timeOfEvent(h.Newest))
 	if o != nil {

@@ -95,8 +95,13 @@ type ForgetOptions struct {
 
 // Forget ends the earlier values of a key on all members, for good. The present value stays. Watchers that are behind
 // get [ErrHistoryCleared], whatever their key. It may be repeated, and needs root and cluster version 5.
-func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) error {
-	return c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, url.Values{"recursive": {strconv.FormatBool(orZero(opts).Recursive)}}, nil)
+// known is false if the member knew no such key, now or earlier, which suggests a typo.
+func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (known bool, _ error) {
+	var result struct {
+		Known bool `json:"known"`
+	}
+	err := c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, url.Values{"recursive": {strconv.FormatBool(orZero(opts).Recursive)}}, &result)
+	return result.Known, err
 }
 
 // callWithKey calls one of the two routes of this file, which older members lack too.

@@ -27,7 +27,7 @@ END
 loops_printed() {
   local loop
   for loop in curl python node; do
-    await "$* from $loop" "[ \"\$(grep '^{' $loop.log | sed -E 's/.*(db[0-9]).*/\1/' | xargs)\" = '$*' ]"
+    await "$* from $loop" "[ \"\$(grep '^{' $loop.log | sed -E 's/.*(db[0-9]).*/\1/' | uniq | xargs)\" = '$*' ]"
   done
   say "ok: each loop has printed $*"
 }
@@ -42,7 +42,6 @@ fi
 run 'witanctl load --prune shop.yaml /shop'
 run 'curl -fsS $url/v2/settings/shop'
 expect '"exists":true,"values":\{"db/host":"db1","db/port":"5432"\}'
-when=$(jq .index <<<"$out")
 
 step "Three loops, env and a template follow it"
 serve='witanctl env /shop --cache shop.cache --splay 3s -- ./server'
@@ -59,13 +58,15 @@ loops_printed db1 db2
 await_log env 'uses db2:5432'
 retry 'grep db2 shop.conf'
 
-step "Somebody deletes the directory. The programs keep their settings, and a rollback brings back the first version"
+step "Somebody deletes the directory. The programs keep their settings, and undo brings it back"
 run 'witanctl rm --recursive /shop'
 await_log env 'keeps its variables'
 stop env
-run 'witanctl history /shop/db/host'
-run 'witanctl rollback /shop $when'
-loops_printed db1 db2 db1
+run 'witanctl changes /shop'
+index=$(awk '/- db.host/ { print $1; exit }' <<<"$out")
+run 'witanctl undo /shop $index'
+run 'curl -fsS $url/v2/settings/shop'
+expect '"db/host":"db2"'
 [ -z "${EXAMPLE_ENV-}" ] || exit 0
 
 step "The member dies. The server still starts, with the last settings that it had"
@@ -79,7 +80,7 @@ for loop in curl python node; do await_log $loop '^[^{]'; done
 step "The member is back, and all follow it again"
 start_member 1
 retry 'witanctl set /shop/db/host db3'
-loops_printed db1 db2 db1 db3
+loops_printed db1 db2 db3
 await_log cached 'uses db3:5432'
 for loop in curl python node; do
   assert "$loop has paused after each error" "[ \$(grep -c '^[^{]' $loop.log) -le $SECONDS ]"

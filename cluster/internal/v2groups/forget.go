@@ -38,9 +38,11 @@ func (k *Keyspace) forget(ctx context.Context, cmd *store.Command) (Response, er
 	return a, k.WaitClosed(ctx, a.Index)
 }
 
-// dropTails keeps the events that the store has forgotten from watchers that are behind.
-func (g *Group) dropTails() {
+// finishForget keeps the events that the store has forgotten from watchers that are behind. It also flushes: after a
+// crash, a member without a quorum may not know that the command was committed, and would serve the values again.
+func (g *Group) finishForget() {
 	if g.Hub.DropTail(); g.merger != nil {
 		g.merger.hub.DropTail()
 	}
+	_ = g.Store.Flush() // a store that has failed stops the member
 }

@@ -76,7 +76,7 @@ func (g *Group) publish(results []store.Result) {
 		g.merger.publish(g.ID, frontier, events)
 	}
 	if forgot {
-		g.dropTails()
+		g.finishForget()
 	}
 }
 

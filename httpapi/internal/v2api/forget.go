@@ -1,9 +1,13 @@
 package v2api
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
@@ -12,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -39,10 +44,46 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 		return reply.NewV2Error(apierror.V2InvalidForm, `this route takes no body; put "recursive" into the query`)
 	}
 	defer clientconn.CancelOnDisconnect(r)()
+	known, dir, err := s.lastSeen(r.Context(), cmd.Key)
+	if err != nil {
+		return err
+	}
+	if dir && !cmd.Recursive {
+		return &store.Error{Code: store.CodeNotFile, Cause: cmd.Key.String()}
+	}
 	result, err := s.backend.Do(r.Context(), cmd, 0)
 	if err != nil {
 		return err
 	}
-	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d}`+"\n", result.Index))
+	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, known))
 	return nil
+}
+
+// lastSeen reports whether this member knows a key in the present or the past, and whether it last was a directory.
+// So a typo or a deleted directory does not pass for a success. The command in the log cannot tell, because the
+// members' pasts differ. For the same reason an unknown key is forgotten all the same.
+func (s *Server) lastSeen(ctx context.Context, key store.Key) (known, dir bool, _ error) {
+	now, err := s.backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
+	if closeTree(now); err == nil {
+		return true, now.Event.Node.Dir, nil
+	} else if _, missing := errors.AsType[*store.Error](err); !missing {
+		return false, false, err
+	}
+	list, err := s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1}})
+	for err == nil && list.Changes != nil && len(list.Changes.Rows) == 0 && list.Changes.Next != 0 {
+		list, err = s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1, Before: list.Changes.Next}})
+	}
+	if err != nil {
+		return false, false, err
+	}
+	if list.Changes != nil && len(list.Changes.Rows) > 0 {
+		first := list.Changes.Rows[0].Edits[0]
+		return true, first.Key != key.String() || cmp.Or(first.New, first.Old).Dir, nil
+	}
+	past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &store.RevisionQuery{Limit: 1}}) // it may have had a TTL
+	if err != nil || len(past.History.Revisions) == 0 {
+		return false, false, err
+	}
+	last := past.History.Revisions[0].Event.Node
+	return true, last.Dir && last.Key == key, nil
 }

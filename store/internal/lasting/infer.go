@@ -9,17 +9,16 @@ import (
 )
 
 // Infer fills in, after Load, what a journal without details lacks. equal compares the values of two versions, and
-// unkept reports whether a path is in a directory that keeps none.
+// excused reports whether the gap at a path is no loss, given whether the log has paths below it.
 //
-// A batch then ends at its last change that is kept. A gap at a single key counts as unkept, as 0.6.0 treated it,
-// since nearly all such keys had a TTL. The gap of a directory counts as lost.
-func (l *Log) Infer(equal func(a, b string) bool, unkept func(path string) bool) {
+// A batch then ends at its last change that is kept.
+func (l *Log) Infer(equal func(a, b string) bool, excused func(path string, parent bool) bool) {
 	if l.details {
 		return
 	}
 	var all []*Change
 	l.nodes[""].walk(func(n *node) {
-		if n.path != "" && (len(n.children) == 0 || unkept(n.path)) {
+		if n.path != "" && n.lost.any() > l.floor && excused(n.path, len(n.children) > 0) {
 			n.lost[changelist.Lost] = min(n.lost.any(), l.nodes[parent(n.path)].lost[changelist.Lost])
 		}
 		for i := range n.changes {

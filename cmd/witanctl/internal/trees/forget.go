@@ -3,18 +3,17 @@ package trees
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-const stillHeld = `These still hold the bytes: earlier backups and dumps, the archive, mirrors, and clients' caches.
-So do the members' files, until the raft log is cut and the store is compacted.`
+const stillHeld = `These still hold the bytes: earlier backups and dumps, the archive, and clients' caches.
+So do the members' files, until the raft log is cut and the store is compacted.
+The target of a mirror has a past of its own: run the command there too.`
 
 func forgetCommand(app *cli.App) *cobra.Command {
 	var recursive, yes bool
@@ -51,28 +50,20 @@ dropped, so watchers that are behind read their keys again. In v3, use compactio
 
 func forget(ctx context.Context, app *cli.App, c *client.Client, key string, recursive, yes bool) error {
 	what := cli.Printable(key)
-	errDir := cli.Usagef("%s is or was a directory; add --recursive", what)
-	// The members' pasts may differ, so the command in the log cannot tell a typo or a deleted directory.
-	page, err := kvclient.V2(c).Changes(ctx, key, client.ChangesOptions{Limit: 1, Quorum: true})
-	if err != nil {
-		return err
-	}
-	switch otherapi.Found(ctx, len(page.Changes) > 0); {
-	case len(page.Changes) == 0:
-		app.Warnf("Warning: no change of %s is listed. Unless it had a TTL, check its spelling.", what)
-	case !recursive && slices.ContainsFunc(page.Changes[0].Keys, func(k client.ChangedKey) bool { return k.Key != key || k.Old != nil && k.Old.Dir }):
-		return errDir
-	}
 	if recursive {
 		what += " and all keys below it"
 	}
 	if !yes && !app.Confirm(ctx, "Forget the earlier values of "+what+", for good?") {
 		return cli.Plainf("Nothing was changed.")
 	}
-	if err := c.Forget(ctx, key, &client.ForgetOptions{Recursive: recursive}); errors.Is(err, client.ErrNotFile) {
-		return errDir
+	known, err := c.Forget(ctx, key, &client.ForgetOptions{Recursive: recursive})
+	if errors.Is(err, client.ErrNotFile) {
+		return cli.Usagef("%s is or was a directory; add --recursive", what)
 	} else if err != nil {
 		return err
+	}
+	if otherapi.Found(ctx, known); !known {
+		return cli.Failf(cli.ExitServer, "no key %s is known, now or earlier; check its spelling", cli.Printable(key))
 	}
 	return app.Result(map[string]any{"key": key, "recursive": recursive},
 		"Forgot the earlier values of %s. Present values stay. A member that is cut off forgets when it catches up.\n%s", what, stillHeld)
