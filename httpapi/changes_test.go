@@ -103,7 +103,7 @@ func TestWaitersCarryOnAfterForget(t *testing.T) {
 		}
 		write := func(value string) {
 			do("PUT keys/app/k?value="+value, "")
-			do("POST topics/t", value)
+			do("POST topics/t/messages", value)
 			do("POST queues/depth/jobs", value)
 			do("PUT services/web/"+value, value+":80")
 		}
@@ -114,7 +114,7 @@ func TestWaitersCarryOnAfterForget(t *testing.T) {
 		lock, view := do("POST locks/l?ttl=1h", "").ID, do("GET settings/app", "").View
 		var waiters sync.WaitGroup
 		for line, want := range map[string]string{
-			"GET keys/app/k?": "third", "GET settings/app?view=" + view: "third", "GET topics/t?after=now": "third",
+			"GET keys/app/k?": "third", "GET settings/app?view=" + view: "third", "GET topics/t/messages?after=now": "third",
 			"POST queues/q/claims?ttl=1h": "third", "POST locks/l?ttl=1h": "token",
 		} {
 			waiters.Go(func() {
