@@ -121,10 +121,8 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 	case stepHandOver:
 		return r.handOver(ctx)
 	case stepRemove:
-		if r.Manager.Strict {
-			if err := r.Manager.checkQuorumWithout(ctx, slices.Collect(maps.Keys(have.Nodes)), s.member); err != nil {
-				return err
-			}
+		if err := r.checkRemoval(ctx, have, s.member); err != nil {
+			return err
 		}
 		return r.Group.Host.SyncRequestDeleteReplica(ctx, r.Group.Shard, s.member, have.ConfigChangeID)
 	case stepReached:
@@ -137,6 +135,21 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 		return err
 	}
 	return fmt.Errorf("cluster: there is no step %q", s.kind)
+}
+
+// checkRemoval repeats the check of the request for this group. No client may be waiting any more, so it logs a failure.
+func (r *Reconciler) checkRemoval(ctx context.Context, have *dragonboat.Membership, leaving uint64) error {
+	m := r.Manager
+	if !m.Strict {
+		return nil
+	}
+	err := m.checkQuorumWithout(ctx, slices.Collect(maps.Keys(have.Nodes)), leaving)
+	if err != nil && ctx.Err() == nil && m.Transport.AllowLog(leaving) {
+		m.Log.Warn().Str("member", peer.Target(leaving)).
+			Str("help", "keep that member running, and start the members that are down; if they are lost for good, see Two machines in docs/recovery.md").
+			Msg("a removal waits, because too few of the remaining voters respond")
+	}
+	return err
 }
 
 var errNoSuccessor = errors.New("cluster: no other voter takes the leadership over")

@@ -61,7 +61,8 @@ func (s *starter) checkRestoredAlone(ctx context.Context) error {
 	}
 	err := s.cfg.CheckRestoredAlone(ctx, s.id)
 	if errors.Is(err, bootstrap.ErrRestoredBeside) {
-		return rivalError{fmt.Errorf("%w; to keep the other cluster, move the data directory %s aside and start again, and this member joins it; "+
+		return rivalError{fmt.Errorf("%w; stop its service until you have chosen, because a restart while the other cluster is down would serve; "+
+			"to keep the other cluster, move the data directory %s aside and start again, and this member joins it; "+
 			"to keep this backup's data instead, stop all other members, move their data directories aside, and start this member and then those; "+
 			"to keep both, take the other out of --join", err, s.cfg.DataDir)}
 	}

@@ -81,8 +81,8 @@ func alarms(r *pb.AlarmResponse) output.Result {
 func moveLeaderCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "move-leader ID",
-		Short:   "Make another member the leader of v3's keys",
-		Long:    "Make another member the leader of v3's keys. The present leader must be among --endpoints.",
+		Short:   "Make another member the leader",
+		Long:    "Give all groups of the leader to another member. The present leader must be among --endpoints.",
 		Example: "  witanctl move-leader 8e9e05c52164694d",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
