@@ -60,6 +60,7 @@ type Config struct {
 type Client struct {
 	config   Config
 	monitors monitors
+	direct   sync.Map    // by endpoint: see isDirect
 	admitted atomic.Bool // the password was accepted last time
 
 	mu        sync.Mutex

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"time"
@@ -16,14 +17,15 @@ import (
 // Behind a load balancer, the probes of stall.go reach other members than the one that holds a watch. So only the
 // watch's own connection can show that its member lives.
 //
-// A watch begins as a plain long poll, which costs a member least and leaves the connection reusable. If that stays
-// silent, a stream with heartbeats from the same index replaces it. A stream that stays silent is replaced too: its
-// member is frozen, or it is etcd, which sends no heartbeats.
+// A watch begins as a plain long poll, which costs a member least and leaves the connection reusable. At a member's
+// own URL that is all. Elsewhere, a poll that stays silent gets a second request beside it: a stream with heartbeats,
+// from the same index. Once heartbeats have come, silence is a failure.
 //
-// The old request is given up only when the new one is accepted. On a quiet key in a busy cluster, the index may
-// have left the history, and then the old request is the only way to miss nothing. For the same reason a watch does
-// not simply end after a time. Polls with "timeout" would move the index along, but they send no header in advance,
-// so each attempt that meets the frozen member again would cost a whole poll.
+// The poll is given up only when the stream has delivered a byte. etcd sends no heartbeats, and a proxy that buffers
+// passes no stream. And on a quiet key in a busy cluster, the index may have left the history, so that the poll is
+// the only way to miss nothing. For the same reason a watch does not simply end after a time. Polls with "timeout"
+// would move the index along, but they send no header in advance, so each attempt that meets the frozen member again
+// would cost a whole poll.
 const (
 	heartbeatInterval = 10 * time.Second
 	silenceLimit      = 2 * heartbeatInterval
@@ -36,6 +38,7 @@ var errReplaced = errors.New("the request was replaced")
 type watchConn struct {
 	watcher  *watcher
 	resp     *http.Response
+	body     io.Reader
 	endpoint *url.URL
 	loop     context.Context // of the whole watch
 	cancel   context.CancelCauseFunc
@@ -60,7 +63,7 @@ func (w *watcher) send(loop, attempt context.Context, stream bool) (*watchConn, 
 	}
 	ctx, cancel := context.WithCancelCause(loop)
 	defer context.AfterFunc(attempt, func() { cancel(nil) })()
-	resp, endpoint, err := w.client.failOver(req.WithContext(ctx)) //nolint:bodyclose // CheckResponse or close does
+	resp, endpoint, err := w.client.failOver(req.WithContext(ctx))
 	if err == nil {
 		err = CheckResponse(resp)
 	}
@@ -68,7 +71,7 @@ func (w *watcher) send(loop, attempt context.Context, stream bool) (*watchConn, 
 		cancel(nil)
 		return nil, err
 	}
-	return &watchConn{watcher: w, resp: resp, endpoint: endpoint, loop: loop, cancel: cancel, stream: stream}, nil
+	return &watchConn{watcher: w, resp: resp, body: resp.Body, endpoint: endpoint, loop: loop, cancel: cancel, stream: stream}, nil
 }
 
 func (c *watchConn) close() {
@@ -92,7 +95,7 @@ func (c *watchConn) Read(p []byte) (int, error) {
 		}
 		failure <- err
 	})
-	n, err := c.resp.Body.Read(p)
+	n, err := c.body.Read(p)
 	if endSilence(); !timer.Stop() {
 		if err := <-failure; err != nil {
 			return 0, err
@@ -115,21 +118,34 @@ func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 		c.watcher.client.demote(c.endpoint)
 		return nil, fmt.Errorf("nothing has arrived for %s", silenceLimit)
 	}
-	for {
+	if c.watcher.client.isDirect(c.endpoint) {
+		return nil, nil
+	}
+	for silence.Err() == nil {
 		switch next, err := c.watcher.open(c.loop, silence, true); {
-		case silence.Err() != nil:
-			if next != nil {
-				next.close()
-			}
-			return nil, nil
-		case err == nil:
+		case err == nil && next.delivers(silence):
 			return next, nil
+		case err == nil:
+			next.close()
 		case errors.Is(err, ErrHistoryCleared) && c.watcher.rereads:
 			return nil, err
-		case errors.Is(err, ErrHistoryCleared), !sleep(silence, maxBackoff):
+		case errors.Is(err, ErrHistoryCleared):
 			return nil, nil
 		case !IsTemporary(err):
 			sleep(silence, silenceLimit)
 		}
+		sleep(silence, maxBackoff)
 	}
+	return nil, nil
+}
+
+// delivers reports whether a byte of the body arrives in time. If not, c is of no more use.
+func (c *watchConn) delivers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, silenceLimit)
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { c.cancel(nil) })
+	first := make([]byte, 1)
+	_, err := io.ReadFull(c.body, first)
+	c.body = io.MultiReader(bytes.NewReader(first), c.body)
+	return stop() && err == nil
 }

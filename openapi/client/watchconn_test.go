@@ -24,6 +24,7 @@ type balancer struct {
 func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp := &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: http.NoBody}
 	if !r.URL.Query().Has("wait") {
+		resp.Body = io.NopCloser(strings.NewReader(`{"members":[{"clientURLs":["http://own","http://shared"]},{"clientURLs":["http://shared"]}]}`))
 		return resp, nil
 	}
 	script := b.scripts[min(int(b.watches.Add(1)), len(b.scripts))-1]
@@ -62,7 +63,8 @@ func TestWatchDistrustsSilence(t *testing.T) {
 		"a frozen stream":                    {[]string{"", "_.", "!"}, 39},
 		"the frozen member again":            {[]string{"", "hang", "!"}, 13},
 		"heartbeats keep a stream":           {[]string{"", "_._._._._!"}, 55},
-		"etcd has no heartbeats":             {[]string{"", "", "", "!"}, 50},
+		"etcd has no heartbeats":             {[]string{"", "", "", "!"}, 54},
+		"a proxy buffers streams":            {[]string{"_____!", "", ""}, 45},
 		"a cleared index keeps the request":  {[]string{"_____!", "cleared"}, 45},
 		"an event overtakes the replacement": {[]string{"__!", "hang", "hang", "hang"}, 18},
 	} {
@@ -83,4 +85,15 @@ func TestAwaitChangeEndsIfSilenceCannotBeChecked(t *testing.T) {
 		c := must(client.New(client.Config{Transport: &balancer{scripts: []string{"", "cleared"}}}))
 		wantError(t, c.AwaitChange(testContext(t), "k", 6), nil)
 	})
+}
+
+func TestWatchAtAMembersOwnURLStaysOneRequest(t *testing.T) {
+	for endpoint, requests := range map[string]int32{"own": 1, "shared": 2} {
+		synctest.Test(t, func(t *testing.T) {
+			b := &balancer{scripts: []string{"___!", ""}}
+			c := must(client.New(client.Config{Endpoints: []string{endpoint}, Transport: b}))
+			wantError(t, c.AwaitChange(testContext(t), "k", 6), nil)
+			wantEqual(t, b.watches.Load(), requests)
+		})
+	}
 }
