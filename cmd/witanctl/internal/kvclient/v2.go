@@ -142,7 +142,14 @@ func convert[From, To any](items iter.Seq2[From, error], to func(From) To) iter.
 }
 
 func (s v2) AwaitChange(ctx context.Context, root string, index uint64) (err error) {
-	reachable := func(err error) bool { return !errors.As(err, new(*client.UnavailableError)) }
+	const maxRejections = 8 // some seconds of them: a proxy responds even when no member does
+	rejections := 0
+	reachable := func(err error) bool {
+		if errors.As(err, new(*client.Error)) {
+			rejections++
+		}
+		return rejections < maxRejections && !errors.As(err, new(*client.UnavailableError))
+	}
 	for _, err = range s.client.Watch(ctx, root, &client.WatchOptions{Recursive: true, Since: index + 1, Snapshot: true, Retry: reachable}) {
 		break
 	}

@@ -98,7 +98,10 @@ func loadEnvCache(path string, want envOrigin) (variables, time.Time, error) {
 	if err := checkWriters(info); err != nil {
 		return nil, time.Time{}, err
 	}
-	sameCluster := slices.ContainsFunc(c.Endpoints, func(endpoint string) bool { return slices.Contains(want.Endpoints, endpoint) })
+	sameCluster := slices.ContainsFunc(c.Endpoints, func(endpoint string) bool {
+		endpoint = strings.TrimSuffix(endpoint, "/")
+		return slices.Contains(want.Endpoints, endpoint) || slices.Contains(want.Endpoints, endpoint+"/")
+	})
 	if !sameCluster || c.API != want.API || c.Dir != want.Dir || c.NamePrefix != want.NamePrefix {
 		return nil, time.Time{}, fmt.Errorf("it was saved for %q of the API %q at %q, with the name prefix %q; all of these must match, and one endpoint is enough",
 			c.Dir, c.API, strings.Join(c.Endpoints, ","), c.NamePrefix)

@@ -27,6 +27,8 @@ var (
 	firstComment = regexp.MustCompile(`(?m)^([ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*=(?:[ \t]*[^\s"'].*?)??[ \t]+)#`)
 	// innerHash matches a value without quotes that has a "#" in its first word.
 	innerHash = regexp.MustCompile(`(?m)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=(?:[ \t]*[^\s"'#]+)?#`)
+	// quotedValue matches a name, its value in quotes unless they stay open, and any text that follows them.
+	quotedValue = regexp.MustCompile(`(?ms)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')[ \t\pZ]*([^\s#])?|["'])`)
 	// quotedInput matches the end of the parser's errors, which may show a secret.
 	quotedInput = regexp.MustCompile(`(?s)(quoted value|variable name) .*`)
 
@@ -47,6 +49,9 @@ func VariableName(key string) string {
 
 // decodeEnv reads a .env file. The last value of a name counts.
 func (l *loader) decodeEnv(text string) (map[string]value, error) {
+	if err := checkQuotes(text); err != nil {
+		return nil, err
+	}
 	marked := firstComment.ReplaceAllString(strings.ReplaceAll(text, "$", dollarMark), "${1}"+commentMark+"#")
 	variables, err := dotenv.UnmarshalWithLookup(marked+"\n", func(name string) (string, bool) {
 		l.warnf(`%.60q has no "=", and is left out`, name)
@@ -55,7 +60,7 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	if err != nil {
 		return nil, errors.New(strings.Replace(quotedInput.ReplaceAllString(err.Error(), "$1"), `"\x00"`, `"$"`, 1))
 	}
-	entries := map[string]value{}
+	entries, passed := map[string]value{}, map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		text, commented := strings.CutSuffix(variables[name], commentCut)
 		if commented {
@@ -67,8 +72,15 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 			return nil, errors.New(`a line has no name before its "="`)
 		case name[0] == '_' && l.Layout == V2:
 			l.warnf("env will not pass %q, because v2 hides names that begin with _", name)
+			continue
+		case passed[VariableName(name)] != "":
+			l.warnf("env will refuse these keys, because both %q and %q become %s; remove one", passed[VariableName(name)], name, VariableName(name))
 		case VariableName(name) != name:
 			l.warnf("env will pass %q as %s", name, VariableName(name))
+		}
+		passed[VariableName(name)] = name
+		if strings.HasPrefix(text, "`") {
+			l.warnf("the value of %q keeps its backticks, which Node would take for quotes", name)
 		}
 	}
 	for _, match := range innerHash.FindAllStringSubmatch(text, -1) {
@@ -77,4 +89,15 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 		}
 	}
 	return entries, nil
+}
+
+// checkQuotes fails unless each quoted value ends with its quote. The parser would take the rest for the next name.
+func checkQuotes(text string) error {
+	for _, at := range quotedValue.FindAllStringSubmatchIndex(text, -1) {
+		if open, goesOn := at[4] < 0, at[6] >= 0; open || goesOn {
+			line := 1 + strings.Count(text[:at[0]], "\n")
+			return errorAt(line, `the value of %q does not end with its closing quote; a quote inside it is written \" or \'`, text[at[2]:at[3]])
+		}
+	}
+	return nil
 }

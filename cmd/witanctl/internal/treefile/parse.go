@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
@@ -95,6 +96,9 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 	if !o.Plain {
 		var start replay // what it takes to tell the format is read twice
 		if format, err = detect(read(io.TeeReader(in, &start))); err != nil {
+			if chosen == "yaml" && o.Syntax == "" && syntaxOfExtension(o.Name) == "" && strings.Contains(err.Error(), "not YAML") {
+				err = fmt.Errorf("%w; %s", err, syntaxAdvice)
+			}
 			return nil, err
 		}
 		in = io.MultiReader(&start.Buffers, in)

@@ -11,7 +11,7 @@ import (
 // readPlain reads a document whose maps and lists are directories. Everything else is a value.
 func (l *loader) readPlain(root value) error {
 	if root.each == nil {
-		return errors.New("expected a dump, or a JSON or YAML map of keys to values; for TOML, .properties or .env, add --syntax")
+		return errors.New("expected a dump, or a JSON or YAML map of keys to values; " + syntaxAdvice)
 	}
 	return l.addPlain("/", root, false)
 }

@@ -46,7 +46,9 @@ func TestSettingsArriveAsTheirProgramsReadThem(t *testing.T) {
 
 func TestSettingsErrorsShowNoValue(t *testing.T) {
 	for input, want := range map[string]string{
-		".env|A=1\nB=\"secret":           "unterminated quoted value",
+		".env|A=1\nB=\"secret":           `line 2: the value of "B" does not end`,
+		`.env|A="a"secret`:               "closing quote",
+		"Pipfile|[a]\nb=1":               "--syntax",
 		".env|A=1\n$B=secret":            `line 2: unexpected character "$"`,
 		".env|=secret":                   "no name",
 		".env|# A=1":                     "empty",
@@ -67,6 +69,8 @@ func TestWarningsOfChangedNames(t *testing.T) {
 		"m: {/api/: 1}":       `becomes "api"`,
 		"/a/b: 1\nc/d: 2":     "[]",
 		".env|http_proxy=a":   `"http_proxy" as HTTP_PROXY`,
+		".env|a=1\nA=1":       `both "A" and "a"`,
+		".env|A=`a`":          "backticks",
 		".env|_A=a":           `not pass "_A"`,
 		".env|A=1\nB":         `"B" has no "="`,
 		".env|A=a#b":          `keeps its "#"`,

@@ -19,6 +19,8 @@ import (
 // Syntaxes are the values of Options.Syntax.
 var Syntaxes = []string{"json", "yaml", "toml", "properties", "env"}
 
+const syntaxAdvice = "for TOML, .properties or .env, add --syntax"
+
 var (
 	// jsonStart matches the start of what is meant as JSON, valid or not: brackets and a string, or a comment.
 	jsonStart = regexp.MustCompile(`^\s*(//\s|/\*[\s*]|\{\s*(["}]|/[/*])|\[[\s\[]*(["\]]|/[/*]|\{\s*(["}]|/[/*])))`)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -83,12 +84,6 @@ a dump keeps its id: it is used if it exists, and else granted for the time left
   witanctl dump /app | witanctl --endpoints http://staging:2379 load -
   witanctl dump /app | witanctl v3 load -`,
 		Args: cobra.RangeArgs(1, 2),
-		PreRunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("document") && l.Document < 1 {
-				return cli.Usagef("--document counts from 1")
-			}
-			return nil
-		},
 		RunE: withSpace(app, l.load),
 	}
 	l.bind(cmd)
@@ -96,10 +91,19 @@ a dump keeps its id: it is used if it exists, and else granted for the time left
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
 	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, yaml, toml, properties or env (default: by the name, or else by the first characters)")
-	cmd.Flags().IntVar(&l.Document, "document", 0, "load the document with this `number`, from 1; empty documents do not count")
+	cmd.Flags().Func("document", "load the document with this `number`, from 1; empty documents do not count", l.setDocument)
 	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
 	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
 	return cmd
+}
+
+func (l *loader) setDocument(text string) error {
+	number, err := strconv.Atoi(text)
+	if err != nil || number < 1 || l.Document != 0 {
+		return errors.New("give one number, which counts from 1; load several documents one after the other")
+	}
+	l.Document = number
+	return nil
 }
 
 func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) error {
@@ -144,7 +148,7 @@ func warn(app *cli.App, file *treefile.File) {
 // warnOfLeftovers names the lists that a merge turns into a mix of old and new items.
 func warnOfLeftovers(app *cli.App, p *plan.Plan) {
 	for _, list := range slices.Sorted(maps.Keys(p.Leftovers)) {
-		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; --prune removes all such keys.", list, p.Leftovers[list])
+		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; to replace the list, remove it first, or use --prune if the file has all keys of the directory.", list, p.Leftovers[list])
 	}
 }
 
