@@ -63,7 +63,7 @@ func (p *producers) addJobs(c *call) error {
 			return apierror.Newf(apierror.TooLarge, "jobs[%d] is %d bytes, more than --max-value-bytes %d allows", i, len(values[i]), limit)
 		}
 	}
-	ids, err := p.push(c, "", values...)
+	ids, err := p.push(c, values...)
 	if err != nil {
 		return err
 	}

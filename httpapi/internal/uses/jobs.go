@@ -40,15 +40,15 @@ type producers struct{ depths coord.Depths }
 
 func (p *producers) addJob(c *call) error {
 	value := c.body()
-	ids, err := p.push(c, value, value)
+	ids, err := p.push(c, value)
 	if err != nil {
 		return err
 	}
 	return c.created(ids[0], item{ID: ids[0]})
 }
 
-// push reads the options of a request that adds jobs, and adds them. body is "" for a batch.
-func (p *producers) push(c *call, body string, values ...string) ([]string, error) {
+// push reads the options of a request that adds jobs, and adds them.
+func (p *producers) push(c *call, values ...string) ([]string, error) {
 	q := c.queue()
 	q.Once = c.once()
 	delay, _ := c.duration("delay", 0)
