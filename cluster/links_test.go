@@ -132,6 +132,12 @@ func TestMembersRestartWhileDNSIsSilent(t *testing.T) {
 			writeThrough(t, c.Nodes...)
 			time.Sleep(5 * time.Second)
 		}
+		during := sumGauge(t, c.Nodes[0], "witan_peer_dns_outage")
+		hosts[0].silent.Store(false)
+		time.Sleep(40 * time.Second)
+		if after := sumGauge(t, c.Nodes[0], "witan_peer_dns_outage"); during != 2 || after != 0 {
+			t.Errorf("the outage is reported for %v peers, and after its end for %v", during, after)
+		}
 	})
 }
 

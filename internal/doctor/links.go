@@ -10,6 +10,9 @@ import (
 
 // checkLinks finds the members that run, and that m cannot connect to. checkState reports those that do not run.
 func (f *Findings) checkLinks(m *Member, members []*Member) {
+	if m.metrics["witan_peer_dns_outage"] > 0 {
+		f.add(Warning, m.label()+" gets no response from DNS, and uses the last addresses of its peers", "Repair DNS before you restart a member.")
+	}
 	for _, to := range members {
 		if heard, _ := peersOn(to, members); to == m || !to.Responded() && heard == nil {
 			continue
@@ -30,6 +33,25 @@ func (f *Findings) checkLinks(m *Member, members []*Member) {
 		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // releases up to 0.6.0 say no more
 			f.add(Warning, fmt.Sprintf("%s has no contact with %s", m.label(), to.label()),
 				"If that lasts, check the firewalls, routes and DNS between their peer URLs, in both directions. Until then the loss of another member can stop the cluster.")
+		}
+	}
+}
+
+// markCutOff corrects the reason of the members whose link to a working leader is broken. From where they stand,
+// the cluster has no quorum.
+func markCutOff(members []*Member) {
+	broken := func(from, to *Member) bool {
+		failure, fails := seriesOnPeer(from, "witan_peer_connect_error", to)
+		return fails && failure.labels["connected"] != "true"
+	}
+	for _, leader := range members {
+		if leader.State != StateReady || !slices.ContainsFunc(leader.Replicas(), func(r Replica) bool { return r.Leader == leader.ID }) {
+			continue
+		}
+		for _, m := range members {
+			if m.ready.failsOnly("leader", "quorum") && (broken(m, leader) || broken(leader, m)) {
+				m.Reason, m.cutOff = "it is cut off from the leader "+leader.label(), true
+			}
 		}
 	}
 }

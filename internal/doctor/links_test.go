@@ -15,6 +15,7 @@ func TestBrokenLinks(t *testing.T) {
 		"one direction":    {missesB + blocked, missesA, "a cannot connect to b at http://b:2380: no answer"},
 		"only new":         {strings.Replace(blocked, "false", "true", 1), "#", "before you restart"},
 		"an older release": {missesB, "#", "a has no contact with b"},
+		"no DNS":           {`witan_peer_dns_outage{peer_id="b0"} 1`, "#", "Repair DNS"},
 		"b is down":        {missesB + blocked, "", ""},
 	} {
 		a := &Member{Identity: Identity{ID: "a0", Name: "a"}, State: StateReady}
@@ -28,6 +29,17 @@ func TestBrokenLinks(t *testing.T) {
 		f.checkLinks(b, []*Member{a, b})
 		if len(f) != min(len(tc.want), 1) || len(f) == 1 && !strings.Contains(f[0].What+f[0].Advice, tc.want) {
 			t.Errorf("%s: found %v, want %q", name, f, tc.want)
+		}
+	}
+}
+
+func TestCutOffFromTheLeader(t *testing.T) {
+	for connected, want := range map[string]string{"false": "it is cut off from the leader a", "true": "no quorum"} {
+		a := &Member{Identity: Identity{ID: "a0", Name: "a"}, State: StateReady, Groups: []Replica{{Leader: "a0"}}}
+		b := &Member{State: StateUnready, Reason: "no quorum", ready: readinessOf(Response{Body: []byte(`{"checks":[{"name":"quorum"}]}`)})}
+		b.readMetrics(`witan_peer_connect_error{connected="` + connected + `",peer_id="a0"} 1`)
+		if markCutOff([]*Member{a, b}); b.Reason != want {
+			t.Errorf("the reason is %q, want %q", b.Reason, want)
 		}
 	}
 }

@@ -48,6 +48,7 @@ type Member struct {
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
+	cutOff      bool  // see markCutOff
 	namesake    bool  // another member has its name
 	ready       readiness
 	metricsText string

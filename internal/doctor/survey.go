@@ -34,6 +34,7 @@ func Survey(ctx context.Context, asker Asker, list []Identity) []*Member {
 	slices.SortStableFunc(members, func(a, b *Member) int { return strings.Compare(a.Name, b.Name) })
 	measureLag(members)
 	markSlow(members)
+	markCutOff(members)
 	for _, m := range members {
 		m.CatchUp = catchUpOf(m, members)
 	}

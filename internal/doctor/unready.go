@@ -34,6 +34,8 @@ func (f *Findings) checkUnready(m *Member, members []*Member) {
 		return // checkResources reports it
 	case m.ready.fails("shutdown"):
 		advice = "Start it again when it has stopped."
+	case m.cutOff:
+		advice = "The cluster has a quorum. Repair the connection that a warning below names."
 	case slowDisk(m):
 		advice = "Its disk is slow, so it confirms reads too late. Check what else uses that disk."
 	case m.leaderless:

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"net/url"
 	"sync"
 	"time"
 
@@ -38,7 +39,7 @@ type Cache struct {
 
 type entry struct {
 	address string // IP:PORT
-	warned  bool   // of the present outage
+	outage  bool   // see InUse
 }
 
 // New returns an empty Cache, which logs once for each name and outage.
@@ -50,6 +51,17 @@ func (c *Cache) Suggest(name string, from net.Addr) {
 	if c != nil && isName(name) {
 		c.record(name, from, false)
 	}
+}
+
+// InUse reports whether DNS has given no response for the host of a URL since it last led to a connection.
+func (c *Cache) InUse(rawURL string) bool {
+	u, err := url.Parse(rawURL)
+	if c == nil || err != nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.names[u.Host].outage
 }
 
 func isName(address string) bool {
@@ -142,8 +154,8 @@ func (c *Cache) dialName(ctx context.Context, name string, dial DialFunc) (net.C
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e, known := c.names[name]; known && !e.warned && IsOutage(err) {
-		c.names[name] = entry{address: e.address, warned: true}
+	if e, known := c.names[name]; known && !e.outage && IsOutage(err) {
+		c.names[name] = entry{address: e.address, outage: true}
 		c.log.Warn().Err(err).Str("name", name).Str("address", e.address).Msg("DNS gives no response; a member's last address is used")
 	}
 	return nil, err
