@@ -233,3 +233,23 @@ func TestPriorityCutsNoMemberOff(t *testing.T) {
 		expectOnlyLeader(t, c.Nodes[1])
 	})
 }
+
+func TestRemovalNeedsLinksBetweenTheRest(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		letLeadAll(t, c.Nodes[0])
+		time.Sleep(5 * time.Second)
+		c.Host(1).SetLink(c.Host(2), simtest.Link{Firewall: simtest.DropAll})
+		time.Sleep(15 * time.Second)
+		for i, n := range c.Nodes {
+			if err := n.RemoveMember(t.Context(), c.Nodes[0].Status().ID); err == nil || !strings.Contains(err.Error(), "would be left") {
+				t.Fatalf("the removal through m%d: %v", i, err)
+			}
+		}
+		writeThrough(t, c.Nodes...)
+		if err := c.Nodes[0].RemoveMember(t.Context(), c.Nodes[2].Status().ID); err != nil {
+			t.Errorf("the removal of an end of the link: %v", err)
+		}
+	})
+}

@@ -79,7 +79,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster", "leadrank usage sampling cluster/internal/... offline peer auth store watch v3kv v3auth archive lastaddr", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership v2groups raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob strictjson groupid v3group etcdsnap v3auth startindex storefiles pipe archive keyrange largerev timeindex", "it needs no Node"},
 	{"cluster/internal/startup", "authlease bootstrap datadir groupid groupset hashcheck healthlog leadership lifecycle membership metrics peerhandler replica startindex upgrade offline peer store store/flat wakeup", "it returns finished parts, and serves no request"},
-	{"cluster/internal/peerhandler", "sampling catchup authlease datadir groupid groupset hashcheck lifecycle membership replica upgrade peer store leadership", "it serves other members, and starts nothing"},
+	{"cluster/internal/peerhandler", "sampling catchup authlease datadir groupid groupset hashcheck lifecycle membership replica upgrade peer store", "it serves other members, and starts nothing"},
 	{"cluster/internal/hashcheck", "datadir groupid groupset lifecycle membership replica wakeup", "it only compares; startup stops the member"},
 	{"cluster/internal/groupset", "coord service pipe wakeup catchup authlease datadir groupid groupstore leadership lifecycle membership metrics raftgroup raftlog replica sweeper upgrade v2groups v3group strictjson v3kv store store/backup archive", "it knows neither the peer port nor the order of the start"},
 	{"cluster/internal/etcdsnap", "v3auth store/backup store/flat", "it only reads or writes a file; of store/flat it uses the limits"},

@@ -31,20 +31,12 @@ const (
 	mainEscapeAfter = 5
 )
 
-// UnreachedSubject is the subject of the poll to which members respond with Unreached. It is part of the peer protocol.
-const UnreachedSubject = "unreached"
-
-// Unreached returns the members that this member cannot reach.
-func Unreached(m *membership.Manager) []uint64 {
-	return slices.DeleteFunc(m.Directory.OtherIDs(), func(id uint64) bool { return m.Transport.Link(id).Err == nil })
-}
-
 // wellConnected removes the candidates that cannot reach a voter which this member reaches. Earlier releases do not tell.
 func (b *Balancer) wellConnected(ctx context.Context, candidates []uint64) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, b.ElectionTimeout)
 	defer cancel()
 	reached := func(id uint64) bool { return !b.Members.State.IsLearner(id) && b.Members.Transport.Link(id).Err == nil }
-	for id, unreached := range membership.Poll[[]uint64](ctx, b.Members, slices.Clone(candidates), UnreachedSubject, nil) {
+	for id, unreached := range membership.Poll[[]uint64](ctx, b.Members, slices.Clone(candidates), membership.UnreachedSubject, nil) {
 		if slices.ContainsFunc(unreached, reached) {
 			candidates = slices.DeleteFunc(candidates, func(other uint64) bool { return other == id })
 		}

@@ -64,6 +64,9 @@ func (m *Manager) checkQuorumWithout(ctx context.Context, voters []uint64, leavi
 			"%d members would be left of which %d can be reached, fewer than the quorum of %d; start the others first, or remove those that are down; "+
 				"a new member counts only once it votes", len(rest), reachable, quorum)}
 	}
+	if !slices.Contains(rest, m.Identity.MemberID) && !m.couldElect(ctx, rest) { // or else the count has shown it
+		return &UnsafeChangeError{Unreachable: true, Reason: "the members that would be left cannot reach each other; witanctl doctor names the broken link"}
+	}
 	return nil
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/cluster/internal/hashcheck"
-	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
@@ -73,8 +72,8 @@ func (h *Handler) Poll(subject string) []byte {
 		response = membership.LogEndsOf(h.Groups.Replicas()...)
 	case groupset.HistoryRoomSubject:
 		response = h.Groups.HistoryRoom()
-	case leadership.UnreachedSubject:
-		response = leadership.Unreached(h.Members)
+	case membership.UnreachedSubject:
+		response = h.Members.Unreached()
 	case groupset.RefusalSubject:
 		response = h.Groups.Refusals.Own.Load()
 	default:
