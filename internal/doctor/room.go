@@ -28,7 +28,7 @@ func (f *Findings) checkRoomForReplacement(m *Member, members []*Member) {
 	if free+m.SizeBytes < needed {
 		where, advice, free = "even without its old data", "Enlarge the disk or delete keys.", free+m.SizeBytes
 	}
-	f.add(Warning, fmt.Sprintf("a replacement of %s would not fit its disk %s: a snapshot needs about %s, and would find %s",
+	f.add(Warning, fmt.Sprintf("a replacement of %s may not fit its disk %s: a snapshot needs about %s, and would find %s",
 		m.label(), where, humanize.IBytes(needed), humanize.IBytes(free)), advice+seeSizes)
 }
 

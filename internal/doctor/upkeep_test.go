@@ -15,7 +15,7 @@ func TestRoomRestartsAndBackups(t *testing.T) {
 	for metrics, want := range map[string]string{
 		v2 + "210": "",
 		v3 + "210": "",
-		v2 + "200": "a replacement of a would not fit its disk beside its old data: a snapshot needs about 210 B, and would find 200 B",
+		v2 + "200": "a replacement of a may not fit its disk beside its old data: a snapshot needs about 210 B, and would find 200 B",
 		v3 + "100": "even without its old data: a snapshot needs about 210 B, and would find 190 B",
 
 		v2 + "900\nwitan_peer_snapshot_refused{peer_id=\"b\"} 1": "b has refused a snapshot from a for lack of disk space: it needs about 210 B free. Enlarge",
