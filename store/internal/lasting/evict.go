@@ -1,7 +1,6 @@
 package lasting
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/witan-kv/witan/internal/changelist"
@@ -25,9 +24,9 @@ const modestRatio = 4
 
 // victim is a change that Shrink may drop, or a node after its last change.
 type victim struct {
-	index        uint64
-	node         *node // nil once it is chosen
-	bytes, order int32
+	index uint64
+	node  *node // nil once it is chosen
+	bytes int
 }
 
 // Shrink cuts the log to three quarters of limit if it is larger than limit.
@@ -41,27 +40,37 @@ func (l *Log) Shrink(limit int, now uint64) {
 	victims := make([]victim, 0, l.measure(root))
 	l.cuts, l.recentCuts = [2]uint64{now, l.cuts[0]}, min(l.recentCuts+1, floodCuts)
 	root.rank(false, &victims)
-	slices.SortFunc(victims, func(a, b victim) int {
-		if a.index == b.index {
-			return int(a.order - b.order)
-		}
-		return cmp.Compare(a.index, b.index)
-	})
+	order := byAge(victims, now)
 	var bytes [modest + 1]int
 	for _, v := range victims {
-		bytes[v.node.tier] += int(v.bytes)
+		bytes[v.node.tier] += v.bytes
 	}
 	excess, held := l.size-room, 0
 	for round := range modest + 1 {
 		held += bytes[round]
 		for i := 0; i < len(victims) && excess > 0 && held > room/4; i++ {
-			if v := &victims[i]; v.node != nil && v.node.tier <= round {
+			if v := &victims[order[i]]; v.node != nil && v.node.tier <= round {
 				v.node.doomed++
-				excess, held, v.node = excess-int(v.bytes), held-int(v.bytes), nil
+				excess, held, v.node = excess-v.bytes, held-v.bytes, nil
 			}
 		}
 	}
 	l.cut(root)
+}
+
+// byAge returns the positions of the victims, the oldest first, and equals in their order. Writes wait for it, and
+// plain numbers sort several times as fast as structs.
+func byAge(victims []victim, now uint64) []uint64 {
+	const positionBits, oldest = 24, 1<<40 - 1
+	order := make([]uint64, len(victims))
+	for i, v := range victims {
+		order[i] = (oldest-min(now-min(v.index, now), oldest))<<positionBits | uint64(i)
+	}
+	slices.Sort(order)
+	for i := range order {
+		order[i] &= 1<<positionBits - 1
+	}
+	return order
 }
 
 // measure sets the sizes of a subtree, and finds the keys that have changed before each of two cuts.
@@ -105,7 +114,7 @@ func (n *node) rank(small bool, victims *[]victim) (newest uint64) {
 		n.tier = max(n.tier, child.tier)
 	}
 	list := func(index uint64, bytes int) {
-		*victims = append(*victims, victim{index: index, node: n, bytes: int32(bytes), order: int32(len(*victims))})
+		*victims = append(*victims, victim{index: index, node: n, bytes: bytes})
 		newest = max(newest, index)
 	}
 	for i := range n.changes {
