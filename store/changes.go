@@ -67,7 +67,7 @@ func (sc *changeScan) collect(log *lasting.Log, h *head) {
 		}
 		if sc.lost = max(sc.lost, k.Lost); q.All || own {
 			sc.lost = max(sc.lost, k.Unkept)
-		} else if k.Unkept > max(k.Lost, log.Floor(), q.Index) {
+		} else if k.Unkept > max(k.Lost, log.Floor(), q.Index) && (k.Busy || sc.store.skipped(Key{path: k.Path}) == k.Path) {
 			sc.page.NoteBusy(k.Path)
 		}
 		if steps++; steps%keysPerUnlock == 0 || len(sc.keys) == cap(sc.keys) {

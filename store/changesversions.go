@@ -83,6 +83,7 @@ func (sc *changeScan) addKept(edits []keptEdit) (err error) {
 			if e.New, err = sc.keptState(k, row.Index); err != nil {
 				return err
 			}
+			e.New.Expires = e.New.Expires || e.New.Unknown && last.Expires
 		}
 		several = several || first.Above > 0 || first.Action == 0 || first.Removes && e.Old.Dir
 		row.Edits = append(row.Edits, e)

@@ -132,7 +132,7 @@ func (s *Store) keepVersion(r *replacement, e *Event, c lasting.Change) {
 	if c.User != s.keeper.user {
 		s.keeper.user = strings.Clone(c.User)
 	}
-	c.OldIndex, c.Equal, c.User = r.old.version, r.equal, s.keeper.user
+	c.OldIndex, c.Equal, c.Expires, c.User = r.old.version, r.equal, !r.lasting && !c.Removes, s.keeper.user
 	if c.Equal && log.Extend(path, c) || !log.Admits(path, c.Index, r.old.version, len(r.old.value)) {
 		return
 	}

@@ -27,6 +27,9 @@ func (s *Store) revisionsView(k Key, q RevisionQuery) (v view, p keyPast, err er
 		}
 		p.since = max(log.KnownFrom(k.path), h.LoadedAt)
 		p.sinceTime = log.TimeOf(p.since, h.HistoryStart())
+		if i := slices.IndexFunc(p.changes[k], func(c lasting.Change) bool { return c.Index == p.since }); i >= 0 {
+			p.sinceTime = p.changes[k][i].Time
+		}
 	})
 	if err != nil {
 		return v, p, err

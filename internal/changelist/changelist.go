@@ -24,7 +24,7 @@ type Query struct {
 	Limit  int    // the most rows, at least 1
 	All    bool   // also the rows of busy keys
 
-	// What the caller may not read: a value at the key itself, or the keys below it.
+	// What is left out, for example for permissions: a value at the key itself, or the keys below it.
 	WithoutKey, WithoutBelow bool
 }
 
@@ -59,7 +59,7 @@ type Edit struct {
 type State struct {
 	Value        string
 	Dir, Expires bool
-	Unknown      bool // nothing more is known, for example because the value was forgotten
+	Unknown      bool // the version was forgotten or is not kept
 }
 
 // Matters reports whether a list shows e. It leaves out expiring keys, and writes of an equal value.

@@ -39,7 +39,7 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 		return cluster.Answer{}, denied(ctx, "read", r.Key, r.Recursive)
 	}
 	if r.Changes != nil {
-		r.Changes.WithoutKey, r.Changes.WithoutBelow = !reads.Node, !reads.Below
+		r.Changes.WithoutKey, r.Changes.WithoutBelow = r.Changes.WithoutKey || !reads.Node, !reads.Below
 		return b.getChanges(ctx, r)
 	}
 	a, err := b.Backend.Get(ctx, r)

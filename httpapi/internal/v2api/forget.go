@@ -1,10 +1,10 @@
 package v2api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 
 	"github.com/witan-kv/witan/cluster"
@@ -44,7 +44,7 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 		return reply.NewV2Error(apierror.V2InvalidForm, `this route takes no body; put "recursive" into the query`)
 	}
 	defer clientconn.CancelOnDisconnect(r)()
-	known, dir, err := s.lastSeen(r.Context(), cmd.Key)
+	known, dir, err := s.lookBack(r.Context(), cmd.Key)
 	if err != nil {
 		return err
 	}
@@ -59,30 +59,25 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// lastSeen reports whether this member knows a key in the present or the past, and whether it last was a directory.
+// lookBack reports whether this member knows a key in the present or the past, and whether it is or was a directory.
 // So a typo or a deleted directory does not pass for a success. The command in the log cannot tell, because the
 // members' pasts differ. For the same reason an unknown key is forgotten all the same.
-func (s *Server) lastSeen(ctx context.Context, key store.Key) (known, dir bool, _ error) {
+func (s *Server) lookBack(ctx context.Context, key store.Key) (known, dir bool, _ error) {
 	now, err := s.backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
-	if closeTree(now); err == nil {
-		return true, now.Event.Node.Dir, nil
-	} else if _, missing := errors.AsType[*store.Error](err); !missing {
-		return false, false, err
+	closeTree(now)
+	if _, missing := errors.AsType[*store.Error](err); err != nil && !missing || now.Tree != nil {
+		return true, true, err
 	}
-	list, err := s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1}})
-	for err == nil && list.Changes != nil && len(list.Changes.Rows) == 0 && list.Changes.Next != 0 {
-		list, err = s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1, Before: list.Changes.Next}})
+	for before := uint64(math.MaxUint64); before != 0; {
+		list, err := s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1, Before: before, All: true, WithoutKey: true}})
+		if err != nil || list.Changes == nil || len(list.Changes.Rows) > 0 {
+			return true, list.Changes != nil, err
+		}
+		before = list.Changes.Next
 	}
-	if err != nil {
-		return false, false, err
-	}
-	if list.Changes != nil && len(list.Changes.Rows) > 0 {
-		first := list.Changes.Rows[0].Edits[0]
-		return true, first.Key != key.String() || cmp.Or(first.New, first.Old).Dir, nil
-	}
-	past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &store.RevisionQuery{Limit: 1}}) // it may have had a TTL
+	past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &store.RevisionQuery{Limit: 1}}) // it has expiring keys too
 	if err != nil || len(past.History.Revisions) == 0 {
-		return false, false, err
+		return now.Event != nil, false, err
 	}
 	last := past.History.Revisions[0].Event.Node
 	return true, last.Dir && last.Key == key, nil

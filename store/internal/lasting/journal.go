@@ -27,8 +27,9 @@ const (
 const (
 	flagRemoves = 1 << iota
 	flagContinues
-	flagEqual // this and the next only with details
+	flagEqual // from here on only with details
 	flagForgotten
+	flagExpires
 )
 
 // Off is the journal of a store that has stopped keeping versions. A journal cannot be empty.
@@ -155,6 +156,9 @@ func (l *Log) appendChange(b []byte, path string, c *Change) []byte {
 	if c.Equal && l.details {
 		flags |= flagEqual
 	}
+	if c.Expires && l.details {
+		flags |= flagExpires
+	}
 	if c.Forgotten {
 		flags |= flagForgotten
 	}
@@ -223,7 +227,8 @@ func (l *Log) readChange(n *node, in *wire.Reader) {
 	c := Change{
 		Action: in.Byte(), Index: in.Uvarint(), OldIndex: in.Uvarint(), Time: int64(in.Uvarint()), Above: uint16(in.Uvarint()),
 		Old: strings.Clone(in.Text()), User: strings.Clone(in.Text()),
-		Removes: flags&flagRemoves != 0, Continues: flags&flagContinues != 0, Equal: flags&flagEqual != 0, Forgotten: flags&flagForgotten != 0,
+		Removes: flags&flagRemoves != 0, Continues: flags&flagContinues != 0,
+		Expires: flags&flagExpires != 0, Equal: flags&flagEqual != 0, Forgotten: flags&flagForgotten != 0,
 	}
 	if l.details {
 		c.Lead, c.Trail = uint16(in.Uvarint()), uint16(in.Uvarint())

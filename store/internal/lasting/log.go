@@ -38,6 +38,7 @@ type Change struct {
 	Removes   bool
 	Continues bool // the event before it is of the same batch
 	Equal     bool // the new version has the value of Old
+	Expires   bool // the new version has a TTL, and so may not be kept
 	Forgotten bool // the key existed, but Old has been erased
 
 	Lead, Trail uint16 // by how much the first and the last index of its batch differ from Index

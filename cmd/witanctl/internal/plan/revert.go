@@ -30,7 +30,7 @@ func Revert(ctx context.Context, s kvclient.Client, root string, change *client.
 	for _, k := range change.Keys {
 		switch n := now[k.Key]; {
 		case has(n, k.Old), n == nil && k.Old.Dir && k.Old.Expires: // its keys bring an expired directory back
-		case !has(n, k.New), occupied[k.Key] && k.Old != nil && !k.Old.Dir:
+		case !has(n, k.New) && !expired(n, k), occupied[k.Key] && k.Old != nil && !k.Old.Dir:
 			r.Conflicts = append(r.Conflicts, k.Key)
 		case k.Old == nil:
 			if !n.Dir || !occupied[k.Key] && k.Key != root {
@@ -74,10 +74,19 @@ func (r *Reversal) readPresent(ctx context.Context, s kvclient.Client, change *c
 		}
 		return nil
 	})
+	if _, own := now[r.wanted.Root]; kvclient.IsDenied(err) && own && len(now) == 1 { // a role may have just that key
+		now[r.wanted.Root], err = s.Get(ctx, r.wanted.Root)
+	}
 	if kvclient.IsMissing(err) {
 		err = nil
 	}
 	return now, occupied, err
+}
+
+// expired reports whether a value is gone after k gave it a TTL. That is k's own effect, and no later change.
+// The expiry of a directory has a row of its own, with its keys.
+func expired(n *treefile.Node, k client.ChangedKey) bool {
+	return n == nil && k.New.Expires && !k.Old.Dir
 }
 
 // has reports whether a node is in a state. nil stands for no key.

@@ -3,7 +3,9 @@ package trees
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -57,7 +59,7 @@ func findChange(ctx context.Context, app *cli.App, s kvclient.Client, root, text
 	see := fmt.Sprintf("see: %s changes %s", app.Program(), cli.ShellQuote(root))
 	index, err := strconv.ParseUint(text, 10, 63)
 	if err != nil || index == 0 {
-		return nil, cli.Usagef("%q is not the %s of a change; %s", text, app.IndexName(), see)
+		return nil, cli.Usagef("%q is not the %s of a change; give the directory, and then a number from '%s changes DIR'", text, app.IndexName(), app.Program())
 	}
 	page, err := s.Changes(ctx, root, client.ChangesOptions{Index: index, Values: true, Quorum: true})
 	if err != nil {
@@ -86,18 +88,22 @@ func findChange(ctx context.Context, app *cli.App, s kvclient.Client, root, text
 
 func undo(ctx context.Context, r *review, s kvclient.Client, root string, change *client.Change) error {
 	app := r.app
-	for _, k := range change.Keys {
-		if !app.V3() && strings.Contains(k.Key, "\ufffd") {
-			return fmt.Errorf("the name of %s may not be UTF-8, so it cannot be read exactly; nothing was changed", cli.Printable(k.Key))
+	var inexact error // JSON replaces the bytes of a name that is not UTF-8, so a write would go to another key
+	change.Keys = slices.DeleteFunc(change.Keys, func(k client.ChangedKey) bool {
+		if app.V3() || !strings.Contains(k.Key, "\ufffd") {
+			return false
 		}
-	}
+		app.Warnf("Skipped %s", cli.Printable(k.Key))
+		inexact = errors.New("the undo is incomplete: the names of the skipped keys may not be UTF-8, and cannot be read exactly")
+		return true
+	})
 	reversal, err := plan.Revert(ctx, s, root, change)
 	if err != nil {
 		return err
 	}
 	if len(reversal.Conflicts) > 0 {
 		return cli.WithHint(fmt.Errorf("nothing was changed, because of later changes of %s", listKeys(reversal.Conflicts)),
-			fmt.Sprintf("undo those first, or revert all later changes too: %s rollback %s %d", app.Program(), cli.ShellQuote(root), change.FirstIndex-1))
+			fmt.Sprintf("undo those changes first; see: %s changes %s", app.Program(), cli.ShellQuote(reversal.Conflicts[0])))
 	}
 	if len(reversal.Expiring) > 0 {
 		app.Warnf("Keys that would expire again are left alone: %s", listKeys(reversal.Expiring))
@@ -106,5 +112,5 @@ func undo(ctx context.Context, r *review, s kvclient.Client, root string, change
 	if change.Incomplete {
 		lost = []string{root}
 	}
-	return cmp.Or(r.carryOut(ctx, s, reversal.Plan), failIfLost(app, "undo", lost))
+	return cmp.Or(r.carryOut(ctx, s, reversal.Plan), failIfLost(app, "undo", lost), inexact)
 }

@@ -69,13 +69,19 @@ function rowOf(dir, { index, time, user, keys }, signal, reload) {
   details.addEventListener("toggle", open, { once: true });
   return details;
 
-  /** Reads the values only now. */
+  /** @returns {Promise<Row>} with its values */
+  async function read() {
+    const row = (await readChanges(dir, { index, values: true, encoding: "base64" }, signal)).changes.find((c) => c.index === index);
+    if (!row) throw new Error("This change is no longer known.");
+    return row;
+  }
+
+  /** Shows the diff. */
   async function open() {
     try {
-      const row = (await readChanges(dir, { index, values: true, encoding: "base64" }, signal)).changes.find((c) => c.index === index);
-      if (!row) throw new Error("This change is no longer known.");
+      const row = await read();
       fill(body, mayBelow("v2", "write", dir) && h("div", { class: "row" },
-        h("button", { class: "primary", onclick: () => undo(dir, row, reload) }, "Undo this change"),
+        h("button", { class: "primary", onclick: () => undo(dir, index, read, reload) }, "Undo this change"),
         h("button", { onclick: () => rollBack("v2", dir, { position: index, time }) }, "Go back to here")),
       row.keys.slice(0, MOST_KEYS).map((k) => h("div", {}, h("div", { class: "mono" }, label(k)),
         k.old?.unknown || k.new?.unknown ? h("small", {}, "A value was forgotten, or is not kept.")

@@ -32,7 +32,8 @@ function revert(dir, { keys, incomplete }, now) {
   for (const { key, old: before, new: after } of keys) {
     const old = now.get(key), inPlace = !!before && !before.dir === !old?.dir;
     if (has(old, before) || (!old && before?.dir && before.expires)) continue;
-    if (!has(old, after) || (occupied.has(key) && before && !before.dir)) conflicts.push(key);
+    const expired = !old && after?.expires && !before?.dir;
+    if (!(expired || has(old, after)) || (occupied.has(key) && before && !before.dir)) conflicts.push(key);
     else if (before?.unknown) lost.push(key);
     else if (before?.expires) left++;
     else if (before || !old?.dir || !(occupied.has(key) || key === dir)) {
@@ -45,24 +46,24 @@ function revert(dir, { keys, incomplete }, now) {
   return { changes: [...removals.reverse(), ...writes], left, gaps: lost.map((key) => ({ key, cause: "lost" })) };
 }
 
-/** @type {(dir: string, row: Row, wrote: () => void) => Promise<void>} */
-export async function undo(dir, row, wrote) {
+/** @type {(dir: string, index: number, read: () => Promise<Row>, wrote: () => void) => Promise<void>} */
+export async function undo(dir, index, read, wrote) {
   const preview = h("div", { class: "stack", role: "status" }, "Comparing…"), closed = new AbortController();
-  const compare = async () => revert(dir, row, (await readState("v2", dir, undefined, closed.signal)).items);
+  const compare = async () => revert(dir, await read(), (await readState("v2", dir, undefined, closed.signal)).items);
   let shown = false, written = 0;
   compare().then(({ changes, left, gaps }) => {
     shown = true;
     fill(preview, unknownNotices(gaps, "left alone"), describe(changes, left));
   }, (error) => fill(preview, errorNotice(error)));
   await openDialog({
-    title: `Undo change ${row.index} of ${printable(dir)}`,
+    title: `Undo change ${index} of ${printable(dir)}`,
     wide: true,
     danger: true,
     action: "Undo",
     content: [h("p", {}, "Later changes stay."), preview],
     async submit() {
       if (!shown) return false;
-      const { changes, gaps } = await compare(); // a key may have changed while the dialog was open
+      const { changes, gaps } = await compare(); // a key may have been changed or forgotten while the dialog was open
       await apply("v2", changes, (count) => (written = count), false);
       if (gaps.length) throw new Error("The rest is undone, but not all keys are back.");
       return toast(written ? "Undone" : "Nothing was changed");
