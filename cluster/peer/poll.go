@@ -91,7 +91,7 @@ func (t *Transport) poll(ctx context.Context, member uint64, subject string, ove
 		ctx, cancel = context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 	}
-	question, answers := pollMessage{ID: rand.Uint64(), Subject: subject}, make(chan []byte, 1)
+	question, answers := pollMessage{ID: rand.Uint64(), Subject: subject}, make(chan []byte, 1) //nolint:gosec // the id is no secret
 	t.polls.Store(pollID{member, question.ID}, answers)
 	defer t.polls.Delete(pollID{member, question.ID})
 	for range 2 {
