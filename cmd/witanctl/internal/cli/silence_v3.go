@@ -25,6 +25,24 @@ const probeAfter = 10 * time.Second
 // ErrSilentWatch ends a watch of the v3 API whose member gives no sign of life.
 var ErrSilentWatch = status.Error(codes.Unavailable, "the watch has fallen silent")
 
+type watchObserverKey struct{}
+
+// OnWatchOutage returns a context whose watch calls report once its streams have only failed for probeAfter. A proxy
+// without members keeps its connection and rejects each stream, and clientv3 tries again for ever, in silence.
+func OnWatchOutage(ctx context.Context, report func(error)) context.Context {
+	var since atomic.Pointer[time.Time]
+	return context.WithValue(ctx, watchObserverKey{}, func(err error) {
+		switch first := since.Load(); {
+		case err == nil:
+			since.Store(nil)
+		case first == nil:
+			since.Store(new(time.Now()))
+		case time.Since(*first) >= probeAfter:
+			report(err)
+		}
+	})
+}
+
 // probeWatches returns the interceptor for the streams of one client.
 func probeWatches() grpc.StreamClientInterceptor {
 	doublings := new(atomic.Int32)
@@ -80,7 +98,11 @@ func (w *probedWatch) probe() {
 func (w *probedWatch) RecvMsg(m any) error {
 	r := m.(*pb.WatchResponse)
 	for {
-		if err := w.receive(r); err != nil {
+		err := w.receive(r)
+		if observe, ok := w.ctx.Value(watchObserverKey{}).(func(error)); ok {
+			observe(err)
+		}
+		if err != nil {
 			return err
 		}
 		start := w.start.Load()

@@ -62,3 +62,19 @@ func TestSilentWatchFails(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyRepeatedFailuresAreAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var outage error
+		ctx := OnWatchOutage(t.Context(), func(err error) { outage = err })
+		for i, probes := range []int{0, 1, 0} { // that each stream responds to
+			stream, _ := probeWatches()(ctx, nil, nil, pb.Watch_Watch_FullMethodName,
+				func(ctx context.Context, _ *grpc.StreamDesc, _ *grpc.ClientConn, _ string, _ ...grpc.CallOption) (grpc.ClientStream, error) {
+					return &freezingStream{ctx: ctx, left: probes, responses: make(chan *pb.WatchResponse, 1)}, nil
+				})
+			if err := stream.RecvMsg(&pb.WatchResponse{}); err == nil || (outage != nil) != (i == 2) {
+				t.Errorf("stream %d: %v, and the outage is %v", i, err, outage)
+			}
+		}
+	})
+}

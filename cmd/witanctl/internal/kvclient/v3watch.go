@@ -27,6 +27,7 @@ func (s *v3) watch(ctx context.Context, part keyrange.Range, askProgress bool, o
 	return func(yield func(clientv3.WatchResponse, error) bool) {
 		ctx, stop := context.WithCancelCause(clientv3.WithRequireLeader(ctx))
 		defer stop(nil)
+		ctx = cli.OnWatchOutage(ctx, stop)
 		watcher := clientv3.NewWatcher(s.client)
 		defer watcher.Close()
 		go func() { stop(s.awaitOutage(ctx)) }()
