@@ -132,13 +132,17 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 	}
 	switch m.State {
 	case StateUnstarted:
-		f.add(Warning, m.label()+" was added but has never started", "Start it, or: witanctl member remove "+shell.Quote(m.ID))
+		f.add(Warning, m.label()+" was added but has never started", roomHint(members)+"Start it, or: witanctl member remove "+shell.Quote(m.ID))
 	case StateUnreachable:
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:
 		f.checkUnready(m, members)
 	case StateReachable:
 		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from outside: witanctl doctor")
+	}
+	if m.metrics["witan_is_leaving"] > 0 {
+		f.add(Warning, "the removal of "+m.label()+" is unfinished, and that member takes no writes",
+			"Keep it running until it exits, because the others may need its vote. Start the members that are down, and repair broken links.")
 	}
 	if m.Lag > maxLag {
 		f.add(Warning, fmt.Sprintf("%s is %d log entries behind", m.label(), m.Lag), "If that does not shrink, check its disk and its network.")

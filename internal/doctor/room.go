@@ -42,3 +42,14 @@ func refusedSender(m *Member, members []*Member) *Member {
 	}
 	return nil
 }
+
+// roomHint is advice for a member that seems never to have started. It may have exited with a full disk, unless there is little data.
+func roomHint(members []*Member) string {
+	const little = 64 << 20
+	for _, m := range members {
+		if needed := m.roomForSnapshots(); needed > uint64(m.metrics["witan_disk_required_bytes"])+little {
+			return "If it has exited while it joined, check its disk: it needs about " + humanize.IBytes(needed) + " free. "
+		}
+	}
+	return ""
+}

@@ -21,6 +21,7 @@ func TestRoomRestartsAndBackups(t *testing.T) {
 		v2 + "900\nwitan_peer_snapshot_refused{peer_id=\"b\"} 1": "b has refused a snapshot from a for lack of disk space: it needs about 210 B free. Enlarge",
 		v2 + "900\nwitan_peer_snapshot_refused{peer_id=\"b\"} 0": "",
 
+		"witan_is_leaving 1":            "the removal of a is unfinished",
 		"witan_recent_restarts 3":       "",
 		"witan_recent_restarts 4":       "a keeps restarting: 4 times",
 		"witan_backup_newest_missing 1": "the newest backup of a is missing",
@@ -34,5 +35,14 @@ func TestRoomRestartsAndBackups(t *testing.T) {
 		if len(f) != min(len(want), 1) || want != "" && (f[0].Severity != Warning || !strings.Contains(f[0].What+". "+f[0].Advice, want)) {
 			t.Errorf("%q: found %v, want %q", metrics, f, want)
 		}
+	}
+}
+
+func TestUnstartedMemberIsToldItsRoom(t *testing.T) {
+	running, added := new(Member), &Member{State: StateUnstarted}
+	running.readMetrics("witan_v3_live_bytes 104857600")
+	var f Findings
+	if f.checkState(added, []*Member{added, running}); len(f) != 1 || !strings.Contains(f[0].Advice, "needs about 200 MiB") {
+		t.Errorf("found %v", f)
 	}
 }

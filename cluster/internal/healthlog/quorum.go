@@ -43,7 +43,8 @@ const RestoredAdvice = "stop the members without data, run witan restore on them
 
 // OtherBootstrapAdvice is what to do when members have the same cluster id but different data.
 const OtherBootstrapAdvice = "the cluster was founded again with the same flags or by a recovery, and the two foundings have different keys; nothing is deleted or merged; " +
-	"stop all members, see what each data directory holds with witan recover DIR, and move those of the unwanted founding away"
+	"to keep a cluster that serves, move only the data directories of the other founding aside, and start those members again; " +
+	"otherwise stop all members, see what each data directory holds with witan recover DIR, and move those of the unwanted founding away"
 
 // quorumState is the memory of checkQuorum during one leaderless period.
 type quorumState struct {

@@ -145,6 +145,8 @@ func (m *Source) collectMembers(s samples) {
 	s.gauge("witan_recent_restarts", "Restarts of this member in the last 30 minutes.", float64(m.Restarts()))
 	members := m.Members.Members()
 	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
+	self, _ := m.Members.Record(m.Meta.Self)
+	s.flag("witan_is_leaving", "Whether the removal of this member has begun.", self.Leaving)
 	s.flag("witan_is_learner", "Whether this member is a learner, which does not vote.", m.Members.IsLearner(m.Meta.Self))
 	for _, other := range members {
 		if other.ID == m.Meta.Self {
