@@ -132,6 +132,9 @@ func (n *Node) Healthy(ctx context.Context) error {
 	return replica.ReadIndexAll(ctx, n.groups.Replicas())
 }
 
+// Leaving reports whether the removal of this member has begun. It takes no writes from then on.
+func (n *Node) Leaving() bool { return n.members.CheckStaying() != nil }
+
 // CaughtUp reports whether the member has caught up with its cluster since it started.
 func (n *Node) CaughtUp() bool { return n.parts.Life.Reached(lifecycle.Serving) }
 

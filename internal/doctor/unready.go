@@ -32,6 +32,8 @@ func (f *Findings) checkUnready(m *Member, members []*Member) {
 	switch {
 	case m.ready.failsOnly("disk") && m.metrics["witan_read_only"] > 0:
 		return // checkResources reports it
+	case m.ready.failsOnly("staying"):
+		return // the warning about its removal has the advice
 	case m.ready.fails("shutdown"):
 		advice = "Start it again when it has stopped."
 	case m.cutOff:

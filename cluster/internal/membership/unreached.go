@@ -9,9 +9,13 @@ import (
 // UnreachedSubject is the subject of the poll to which members respond with Unreached. It is part of the peer protocol.
 const UnreachedSubject = "unreached"
 
-// Unreached returns the members that this member cannot reach.
+// Unreached returns the members that this member cannot reach. A link counts only once a dial has failed: just
+// after a start, or after one connection has closed, it is about to work.
 func (m *Manager) Unreached() []uint64 {
-	return slices.DeleteFunc(m.Directory.OtherIDs(), func(id uint64) bool { return m.Transport.Link(id).Err == nil })
+	return slices.DeleteFunc(m.Directory.OtherIDs(), func(id uint64) bool {
+		link := m.Transport.Link(id)
+		return link.Err == nil || link.DialErr == nil
+	})
 }
 
 // couldElect reports whether one of the voters has links in both directions to a majority of them. A link counts

@@ -20,8 +20,9 @@ import (
 const healthTimeout = time.Second
 
 const (
-	healthyBody = `{"health":"true"}`
-	lowDisk     = "the disk is nearly full, so writes are refused"
+	healthyBody  = `{"health":"true"}`
+	lowDisk      = "the disk is nearly full, so writes are refused"
+	beingRemoved = "the member is being removed, so writes are refused; keep it running until it exits"
 )
 
 func (s *Server) healthy(ctx context.Context) error {
@@ -46,6 +47,11 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	}
 	if readOnly && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
 		http.Error(w, `{"health":"false","reason":"`+lowDisk+`"}`, http.StatusServiceUnavailable)
+		return
+	}
+	// The removal may need this member's vote, so a probe that could restart the member passes.
+	if s.leaving() && query.Get("serializable") != "true" && !probe.FromKubelet(r) {
+		http.Error(w, `{"health":"false","reason":"`+beingRemoved+`"}`, http.StatusServiceUnavailable)
 		return
 	}
 	if query.Get("serializable") != "true" && s.healthy(r.Context()) != nil {

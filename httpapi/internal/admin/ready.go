@@ -14,6 +14,8 @@ import (
 // readiness has the probe.Check.Failure of each condition of a member's /readyz.
 type readiness struct {
 	shutdown, started, leader, quorum, disk, corruption, learner func() string
+
+	leaving bool
 }
 
 // serve responds to /readyz and its checks. A learner is ready, because it serves all requests.
@@ -24,6 +26,7 @@ func (c *readiness) serve(w http.ResponseWriter, r *http.Request) {
 		probe.Check{Name: "leader", Failure: c.leader, PartOf: probe.LinearizableRead},
 		probe.Check{Name: "quorum", Failure: c.quorum, PartOf: probe.LinearizableRead},
 		probe.Check{Name: "disk", Failure: c.disk, Optional: probe.MayKill(r)},
+		probe.Check{Name: "staying", Failure: probe.Unless(!c.leaving, beingRemoved), Optional: probe.MayKill(r), Quiet: true},
 		probe.Check{Name: probe.DataCorruption, Failure: c.corruption, Quiet: true},
 		probe.Check{Name: probe.NonLearner, Failure: c.learner, Optional: true, Quiet: true},
 		probe.Check{Name: probe.SerializableRead, Failure: probe.Pass, Quiet: true}, // a member whose store fails exits
@@ -46,8 +49,15 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 		disk:       probe.Unless(!s.backend.ReadOnly(), lowDisk),
 		corruption: probe.Unless(s.alarm(nil) != pb.AlarmType_CORRUPT.String(), "alarm activated: CORRUPT"),
 		learner:    probe.Unless(!s.isLearner() && !s.awaitsVote(r), "not supported for learner"),
+		leaving:    s.leaving(),
 	}
 	c.serve(w, r)
+}
+
+// leaving reports whether the member refuses writes because its removal has begun.
+func (s *Server) leaving() bool {
+	member, ok := s.backend.(interface{ Leaving() bool })
+	return ok && member.Leaving()
 }
 
 func (s *Server) isLearner() bool {
