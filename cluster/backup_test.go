@@ -118,6 +118,7 @@ func (w *writeLog) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
 // TestBackupUnderLoad takes a backup while all members write, and restores it
 // into clusters of other sizes and other numbers of groups.
 func TestBackupUnderLoad(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	var (
 		w          *writeLog

@@ -244,6 +244,7 @@ func TestForcedMemberExpelsOnlyItsBootstrap(t *testing.T) {
 // Snapshots do not hold the bootstrap id. A member that gets one learns the id from the others, and
 // a recovery compares directories even if none has it.
 func TestBootstrapBehindSnapshot(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{SnapshotCount: 2})

@@ -127,6 +127,7 @@ func TestSlowFollowerNeedsNoSnapshot(t *testing.T) {
 
 // The store comes from member 0, which does not lead.
 func TestFetchedStoreNeedsNoSnapshot(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := startLaggard(t, 1, false)

@@ -78,6 +78,7 @@ func TestTTLsAreExactWhileTheClockRests(t *testing.T) {
 }
 
 func TestTTLsKeepTimeOnSlowDisks(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {

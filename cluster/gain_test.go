@@ -149,6 +149,7 @@ func TestHealthCoversTheV3Group(t *testing.T) {
 }
 
 func TestAddedGroupIsVerifiedAndRecovered(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})

@@ -58,6 +58,7 @@ func expectNoMoves(t *testing.T, n *cluster.Node) {
 }
 
 func TestQuietClusterNeedsNoNewConnection(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
@@ -116,6 +117,7 @@ func startTapped(t *testing.T, suffix string) (c *clustertest.Cluster, hosts []*
 }
 
 func TestMembersRestartWhileDNSIsSilent(t *testing.T) {
+	simtest.Long(t)
 	// Comparisons of URLs use the resolver of the process. Its first lookup makes channels, which must belong to no bubble.
 	defer func(r *net.Resolver) { net.DefaultResolver = r }(net.DefaultResolver)
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}

@@ -151,6 +151,7 @@ func TestFormerLeadersWriteDoesNotLandLate(t *testing.T) {
 }
 
 func TestBrokenSnapshotLeavesNoFile(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, SnapshotCount: 20})

@@ -49,6 +49,7 @@ func TestRenewalsPassWritesOnASlowLink(t *testing.T) {
 
 // An idle leader does not announce itself, so the first entries must start that in time.
 func TestLeaderStaysKnownWhenAnIdleLinkFills(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})

@@ -12,6 +12,7 @@ import (
 
 // The founder returns with a copy from before the others joined, and takes writes while they are down.
 func TestCopyOfTheOnlyVoterHarmsNobody(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	t.Run("alone", func(t *testing.T) { testCopyOfTheOnlyVoter(t, false) })
 	t.Run("with a learner", func(t *testing.T) { testCopyOfTheOnlyVoter(t, true) })

@@ -20,6 +20,7 @@ import (
 
 // A burst that is many times the budget is held back, and small calls on its connection go on.
 func TestBurstOfLargePuts(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const puts, size, putTime = 80, 150 << 10, 20 * time.Millisecond

@@ -231,6 +231,7 @@ func expectRejection(t *testing.T, answer string, status int, cause string, what
 
 // TestHead checks that HEAD returns the same headers as GET on every route.
 func TestHead(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "1")

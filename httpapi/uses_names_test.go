@@ -35,6 +35,7 @@ func (p usesPort) leaveNames(pattern string, n int) {
 }
 
 func TestUnusedNames(t *testing.T) {
+	simtest.Long(t)
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		u := &usesCluster{T: t, Cluster: clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})}
