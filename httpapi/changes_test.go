@@ -50,7 +50,13 @@ func TestChangesAndForget(t *testing.T) {
 		}
 		defer behind.Close()
 		apitest.Expect(t, a, "POST /v2/forget/shop", "", 403, `"errorCode":102`)
-		apitest.Expect(t, a, "POST /v2/forget/shop/password", "", 200, "index")
+		apitest.Expect(t, a, "POST /v2/forget/shop/typo", "", 200, `"known":false`)
+		apitest.Expect(t, a, "GET /v2/events?since="+leaked, "", 200, "hunter2")
+		apitest.Expect(t, a, "PUT /v2/keys/shop/brief?value=x&ttl=1", "", 201, "")
+		time.Sleep(2 * time.Second)
+		for _, key := range []string{"password", "password", "brief"} {
+			apitest.Expect(t, a, "POST /v2/forget/shop/"+key, "", 200, `"known":true`)
+		}
 		if e, err := behind.Next(t.Context()); !errors.Is(err, watch.ErrEnded) {
 			t.Errorf("a watcher that is behind got %v, %v", e, err)
 		}
@@ -82,7 +88,7 @@ func TestForgetWaitsForItsClusterVersion(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{})
 		c.Config(0).MaxClusterVersion = formats.ClusterRetention
 		c.Restart(0)
-		apitest.Expect(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), "POST /v2/forget/k", "", 400, "needs cluster version 5")
+		apitest.Expect(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), "POST /v2/forget/?recursive=true", "", 400, "needs cluster version 5")
 	})
 }
 

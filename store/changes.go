@@ -83,7 +83,7 @@ func (sc *changeScan) collect(log *lasting.Log, h *head) {
 			sc.busy[k.Path] = true
 		}
 	}
-	sc.floor = max(log.Floor(), h.LoadedAt)
+	sc.floor, sc.page.Traced = max(log.Floor(), h.LoadedAt), log.Has(sc.top.path)
 	sc.page.SinceTime = log.TimeOf(max(sc.floor, sc.lost), h.HistoryStart())
 }
 

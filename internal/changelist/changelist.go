@@ -30,9 +30,10 @@ type Query struct {
 
 // Page is one page of a list. Its work is bounded, so it may be short or empty though Next is not 0.
 type Page struct {
-	Rows []Row    // newest first
-	Next uint64   // Query.Before of the next page, or 0
-	Busy []string // some of the keys whose rows are left out
+	Rows   []Row    // newest first
+	Next   uint64   // Query.Before of the next page, or 0
+	Busy   []string // some of the keys whose rows are left out
+	Traced bool     // the key or one below it has been written, even if no row shows that
 
 	// Since is the index above which no row is missing, or 0 if none is at all. SinceTime is a time from which
 	// that holds, in Unix milliseconds, or 0.
@@ -92,6 +93,7 @@ func (p *Page) NoteBusy(key string) {
 // Merge adds another group's page for the same query. The result ends where either page ends.
 func (p *Page) Merge(other *Page, limit int) {
 	p.Next, p.Since, p.SinceTime = max(p.Next, other.Next), max(p.Since, other.Since), max(p.SinceTime, other.SinceTime)
+	p.Traced = p.Traced || other.Traced
 	p.Rows = slices.DeleteFunc(append(p.Rows, other.Rows...), func(r Row) bool { return r.Index < p.Next })
 	slices.SortFunc(p.Rows, func(a, b Row) int { return cmp.Compare(b.Index, a.Index) })
 	if len(p.Rows) > limit {

@@ -44,41 +44,63 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 		return reply.NewV2Error(apierror.V2InvalidForm, `this route takes no body; put "recursive" into the query`)
 	}
 	defer clientconn.CancelOnDisconnect(r)()
-	known, dir, err := s.lookBack(r.Context(), cmd.Key)
+	was, err := s.lookBack(r.Context(), cmd.Key)
 	if err != nil {
 		return err
 	}
-	if dir && !cmd.Recursive {
+	if was == wasDir && !cmd.Recursive {
 		return &store.Error{Code: store.CodeNotFile, Cause: cmd.Key.String()}
 	}
-	result, err := s.backend.Do(r.Context(), cmd, 0)
-	if err != nil {
-		return err
+	var result cluster.Answer
+	if was != wasNever {
+		if result, err = s.backend.Do(r.Context(), cmd, 0); err != nil {
+			return err
+		}
 	}
-	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, known))
+	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, was >= wasKey))
 	return nil
 }
 
-// lookBack reports whether this member knows a key in the present or the past, and whether it is or was a directory.
+// sighting is what a member knows of a key in the present and the past.
+type sighting int
+
+const (
+	wasNever   sighting = iota // there is nothing to forget, so the history is spared
+	wasPerhaps                 // no trace, but another member's past may reach further
+	wasKey
+	wasDir
+)
+
+// lookBack finds the trace of a key.
 // So a typo or a deleted directory does not pass for a success. The command in the log cannot tell, because the
-// members' pasts differ. For the same reason an unknown key is forgotten all the same.
-func (s *Server) lookBack(ctx context.Context, key store.Key) (known, dir bool, _ error) {
+// members' pasts differ.
+func (s *Server) lookBack(ctx context.Context, key store.Key) (sighting, error) {
 	now, err := s.backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
 	closeTree(now)
 	if _, missing := errors.AsType[*store.Error](err); err != nil && !missing || now.Tree != nil {
-		return true, true, err
+		return wasDir, err
 	}
+	traced := now.Event != nil
 	for before := uint64(math.MaxUint64); before != 0; {
 		list, err := s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1, Before: before, All: true, WithoutKey: true}})
-		if err != nil || list.Changes == nil || len(list.Changes.Rows) > 0 {
-			return true, list.Changes != nil, err
+		if err != nil || list.Changes == nil {
+			return wasPerhaps, err
+		} else if len(list.Changes.Rows) > 0 {
+			return wasDir, nil
 		}
-		before = list.Changes.Next
+		before, traced = list.Changes.Next, traced || list.Changes.Traced
 	}
 	past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &store.RevisionQuery{Limit: 1}}) // it has expiring keys too
-	if err != nil || len(past.History.Revisions) == 0 {
-		return now.Event != nil, false, err
+	if err != nil {
+		return wasPerhaps, err
 	}
-	last := past.History.Revisions[0].Event.Node
-	return true, last.Dir && last.Key == key, nil
+	switch last := past.History.Revisions; {
+	case len(last) > 0 && last[0].Event.Node.Dir && last[0].Event.Node.Key == key:
+		return wasDir, nil
+	case len(last) > 0 || traced:
+		return wasKey, nil
+	case past.History.Since == 0 && past.History.Next == 0:
+		return wasNever, nil
+	}
+	return wasPerhaps, nil
 }

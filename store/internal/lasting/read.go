@@ -31,6 +31,9 @@ func (l *Log) Changes(path string) []Change {
 	return nil
 }
 
+// Has reports whether the log has a trace of path, if only that of an expiring key.
+func (l *Log) Has(path string) bool { return l.nodes[path] != nil }
+
 // KnownFrom returns the index above which no change of a key is missing or forgotten.
 func (l *Log) KnownFrom(path string) uint64 {
 	from := max(l.floor, l.nearest(path).lost.any())

@@ -55,6 +55,7 @@ type WalkOptions struct {
 	At      uint64 // read the state right after this index; 0 for now
 	Reached bool   // a response has shown At, so a member that lags waits for it
 	Hidden  bool   // also v2's keys that begin with an underscore
+	OrKey   bool   // v2: if root is no directory, the user need not be allowed to read below it
 	TTLs    bool   // also how long leases have left, which takes a request for each
 
 	Unknown *[]string // see client.GetOptions

@@ -52,12 +52,20 @@ func (s v2) Walk(ctx context.Context, root string, o WalkOptions, visit func(tre
 	if o.Reached {
 		opts.MinIndex = o.At
 	}
-	return s.client.Walk(ctx, root, &opts, func(n *client.Node) error {
+	each := func(n *client.Node) error {
 		if client.CleanKey(n.Key) == "/" {
 			return nil
 		}
 		return visit(nodeOf(n))
-	})
+	}
+	index, err := s.client.Walk(ctx, root, &opts, each)
+	if o.OrKey && IsDenied(err) {
+		opts.Recursive = false // the server denies that too for a directory
+		if index, err := s.client.Walk(ctx, root, &opts, each); !IsDenied(err) {
+			return index, err
+		}
+	}
+	return index, err
 }
 
 func nodeOf(n *client.Node) treefile.Node {

@@ -15,7 +15,7 @@ func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*tree
 	var nodes treefile.Builder
 	var unknown []string
 	var causes client.Causes
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown, Causes: &causes}, func(n treefile.Node) error {
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, OrKey: true, Hidden: true, TTLs: true, Unknown: &unknown, Causes: &causes}, func(n treefile.Node) error {
 		nodes.Add(n)
 		return nil
 	})
@@ -25,10 +25,12 @@ func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*tree
 	t := nodes.Tree(s.Layout(), root)
 	t.Index, t.Unknown = index, unknown
 	for _, key := range unknown {
-		if causes[key] == client.CauseExpiring {
+		switch causes[key] {
+		case client.CauseExpiring:
 			t.Expiring = append(t.Expiring, key)
-		} else if causes[key] == client.CauseLost {
+		case client.CauseLost:
 			t.Lost = append(t.Lost, key)
+		case client.CauseUnkept:
 		}
 	}
 	return t, err
@@ -38,7 +40,7 @@ func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*tree
 // tree equal to it. It keeps only the nodes of the cluster that the plan changes.
 func Compare(ctx context.Context, s kvclient.Client, wanted *treefile.Tree, prune bool) (*Plan, error) {
 	d := newDiffer(wanted, prune)
-	if _, err := s.Walk(ctx, wanted.Root, kvclient.WalkOptions{Hidden: true}, d.add); err != nil && !kvclient.IsMissing(err) {
+	if _, err := s.Walk(ctx, wanted.Root, kvclient.WalkOptions{Hidden: true, OrKey: prune}, d.add); err != nil && !kvclient.IsMissing(err) {
 		return nil, err
 	}
 	return d.plan(), nil

@@ -61,7 +61,7 @@ func (r *Reversal) readPresent(ctx context.Context, s kvclient.Client, change *c
 			needed[dir] = needed[dir] || k.Old != nil
 		}
 	}
-	_, err = s.Walk(ctx, r.wanted.Root, kvclient.WalkOptions{Hidden: true}, func(n treefile.Node) error {
+	_, err = s.Walk(ctx, r.wanted.Root, kvclient.WalkOptions{Hidden: true, OrKey: true}, func(n treefile.Node) error {
 		if _, changed := now[n.Key]; changed {
 			now[n.Key] = &n
 			return nil
@@ -74,9 +74,6 @@ func (r *Reversal) readPresent(ctx context.Context, s kvclient.Client, change *c
 		}
 		return nil
 	})
-	if _, own := now[r.wanted.Root]; kvclient.IsDenied(err) && own && len(now) == 1 { // a role may have just that key
-		now[r.wanted.Root], err = s.Get(ctx, r.wanted.Root)
-	}
 	if kvclient.IsMissing(err) {
 		err = nil
 	}

@@ -1,8 +1,11 @@
 package plan
 
 import (
+	"context"
 	"slices"
+	"strings"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
@@ -39,4 +42,21 @@ func (p *Plan) expires(key string) bool {
 		}
 	}
 	return false
+}
+
+// LeaveMisnamed drops the creation of keys that the cluster did not have under that name at the wanted tree's index,
+// and returns them. v2's JSON replaces the bytes of a name that is not UTF-8.
+func (p *Plan) LeaveMisnamed(ctx context.Context, s kvclient.Client) (keys []string) {
+	for c := range p.ByKey() {
+		if c.Old == nil && p.wanted.Index != 0 && strings.Contains(c.Key(), "\ufffd") {
+			_, err := s.Walk(ctx, c.Key(), kvclient.WalkOptions{At: p.wanted.Index}, func(treefile.Node) error { return errSeen })
+			if kvclient.IsMissing(err) {
+				keys = append(keys, c.Key())
+			}
+		}
+	}
+	if len(keys) > 0 {
+		p.leave(func(key string) bool { return slices.Contains(keys, key) })
+	}
+	return keys
 }

@@ -63,9 +63,9 @@ func forget(ctx context.Context, app *cli.App, c *client.Client, key string, rec
 		return err
 	}
 	if otherapi.Found(ctx, known); !known {
-		return cli.WithHint(cli.Failf(cli.ExitServer, "this member knows no past of the v2 key %s. Others might, so the command ran "+
-			"all the same, and dropped the event history", cli.Printable(key)),
-			"unless it was forgotten before, check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'")
+		return cli.WithHint(cli.Failf(cli.ExitServer, "this member knows no past of the v2 key %s. Unless it could rule one out, "+
+			"the command ran all the same, and dropped the event history", cli.Printable(key)),
+			"check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'")
 	}
 	return app.Result(map[string]any{"key": key, "recursive": recursive},
 		"Forgot the earlier values of %s. A present value stays: if it is the secret, replace it and forget again.\nA member that is cut off forgets when it catches up.\n%s", what, stillHeld)

@@ -1,6 +1,7 @@
 package trees
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ type review struct {
 	dryRun, yes, quiet, prune bool
 	ifUnchanged               bool
 	leaveExpiring             bool
+	ownPast                   bool // the wanted tree is from this cluster's past
 	renumber                  bool // queues and topics may be changed so that they work
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 
@@ -54,7 +56,11 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	p.LeaveUnknown(wanted)
 	warnOfUnknown(r.app, "left alone", wanted)
 	warnOfLeftovers(r.app, p)
-	return r.carryOut(ctx, s, p)
+	var misnamed []string
+	if r.ownPast {
+		misnamed = p.LeaveMisnamed(ctx, s)
+	}
+	return cmp.Or(r.carryOut(ctx, s, p), failIfMisnamed(misnamed))
 }
 
 // carryOut shows a plan, asks, and makes its changes.

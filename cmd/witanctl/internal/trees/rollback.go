@@ -42,7 +42,7 @@ type rollback struct {
 }
 
 func rollbackCommand(app *cli.App) *cobra.Command {
-	r := &rollback{review: review{app: app, prune: true, renumber: true}}
+	r := &rollback{review: review{app: app, prune: true, ownPast: true, renumber: true}}
 	cmd := &cobra.Command{
 		Use:   "rollback KEY WHEN",
 		Short: "Revert a key or a directory to its state at a time or an index",

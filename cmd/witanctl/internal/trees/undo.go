@@ -3,7 +3,6 @@ package trees
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -88,13 +87,12 @@ func findChange(ctx context.Context, app *cli.App, s kvclient.Client, root, text
 
 func undo(ctx context.Context, r *review, s kvclient.Client, root string, change *client.Change) error {
 	app := r.app
-	var inexact error // JSON replaces the bytes of a name that is not UTF-8, so a write would go to another key
+	var misnamed []string
 	change.Keys = slices.DeleteFunc(change.Keys, func(k client.ChangedKey) bool {
 		if app.V3() || !strings.Contains(k.Key, "\ufffd") {
 			return false
 		}
-		app.Warnf("Skipped %s", cli.Printable(k.Key))
-		inexact = errors.New("the undo is incomplete: the names of the skipped keys may not be UTF-8, and cannot be read exactly")
+		misnamed = append(misnamed, k.Key)
 		return true
 	})
 	reversal, err := plan.Revert(ctx, s, root, change)
@@ -112,5 +110,5 @@ func undo(ctx context.Context, r *review, s kvclient.Client, root string, change
 	if change.Incomplete {
 		lost = []string{root}
 	}
-	return cmp.Or(r.carryOut(ctx, s, reversal.Plan), failIfLost(app, "undo", lost), inexact)
+	return cmp.Or(r.carryOut(ctx, s, reversal.Plan), failIfLost(app, "undo", lost), failIfMisnamed(misnamed))
 }

@@ -34,6 +34,14 @@ func failIfLost(app *cli.App, what string, lost []string) error {
 		"the %s is incomplete: versions were evicted or forgotten, so the past is no longer known at or below %s", what, listKeys(lost)))
 }
 
+// failIfMisnamed is failIfLost for keys whose names v2's JSON has garbled, so that a write would go to another key.
+func failIfMisnamed(keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	return fmt.Errorf("keys were skipped, because names that are not UTF-8 cannot be read exactly: %s", listKeys(keys))
+}
+
 func withArchiveHint(app *cli.App, err error) error {
 	return cli.WithHint(err, "for an older state, use 'witan replay' on an archive, and '"+app.Program()+" restore'; see docs/point-in-time.md")
 }
