@@ -2,6 +2,7 @@ package changetest
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -71,5 +72,25 @@ func TestLeavingMemberVotesAfterRestart(t *testing.T) {
 		s.start(1)
 		poll.Until(t, "m1 is removed", func() bool { return errors.Is(n.RemoveMember(t.Context(), id), cluster.ErrMemberRemoved) })
 		s.expect(outcome{voters: []int{0}, removed: []int{1}})
+	})
+}
+
+// With a vote for a fourth member that reaches only the leader, the cluster could no longer lose that leader.
+func TestJoinerNeedsLinksToVote(t *testing.T) {
+	simtest.Long(t)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newSite(t, 3)
+		simtest.Partition([]*simtest.Host{s.c.Host(s.spare)}, []*simtest.Host{s.c.Host(1), s.c.Host(2)})
+		s.start(s.spare)
+		time.Sleep(20 * time.Second)
+		if members := s.serving(0).Members(); !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Name == "m3" }) {
+			t.Fatalf("m3 has not caught up: %v", members)
+		}
+		s.stop(0)
+		s.expectService(1)
+		simtest.Of(t).Heal()
+		s.start(0)
+		s.expect(outcome{voters: upTo(4)})
 	})
 }

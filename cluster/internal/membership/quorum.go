@@ -88,3 +88,18 @@ func (m *Manager) countReachable(ctx context.Context, members []uint64, enough i
 	}
 	return count
 }
+
+// mayVote reports whether a non-voter responds, and reaches a majority of the voters with itself among them. Otherwise
+// it would raise the quorum, and be of no help when the leader fails. Release 0.6.0 does not say whom it reaches.
+func (m *Manager) mayVote(ctx context.Context, id uint64, voters map[uint64]string) bool {
+	if m.countReachable(ctx, []uint64{id}, 1) == 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	all, missing := len(voters)+1, 0
+	for _, unreached := range Poll[[]uint64](ctx, m, []uint64{id}, UnreachedSubject, nil) {
+		missing = len(slices.DeleteFunc(unreached, func(other uint64) bool { return !has(voters, other) }))
+	}
+	return all-missing > all/2
+}

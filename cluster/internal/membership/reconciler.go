@@ -101,7 +101,7 @@ func (r *Reconciler) step(ctx context.Context) (s step, pause time.Duration, err
 // quorum harder to reach.
 func (r *Reconciler) deferPromotions(ctx context.Context, p *plan, have *dragonboat.Membership) (deferred bool) {
 	for id := range have.NonVotings {
-		if p.ready[id] && r.Manager.countReachable(ctx, []uint64{id}, 1) == 0 {
+		if p.ready[id] && !r.Manager.mayVote(ctx, id, have.Nodes) {
 			p.ready[id] = false
 			deferred = true
 		}

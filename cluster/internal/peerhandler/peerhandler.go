@@ -63,7 +63,8 @@ func (h *Handler) DescribeData() peer.Data {
 
 // Poll responds to membership.Poll.
 func (h *Handler) Poll(subject string) []byte {
-	if !h.Life.Reached(lifecycle.Serving) && subject != groupset.RefusalSubject {
+	ofJoiners := subject == groupset.RefusalSubject || subject == membership.UnreachedSubject
+	if !h.Life.Reached(lifecycle.Serving) && !ofJoiners {
 		return nil
 	}
 	var response any

@@ -99,7 +99,7 @@ func (s *starter) awaitVote(ctx context.Context, first bool) error {
 	if s.Members.State.IsLearner(self) || !joining && s.Members.VotesEverywhere(self) {
 		return nil
 	}
-	s.cfg.Waiting("it has caught up, and waits to become a voter, for which the leaders must reach it at its peer URLs")
+	s.cfg.Waiting("it has caught up, and waits to become a voter, for which the leaders must reach it at its peer URLs, and it must reach most voters")
 	ctx, stop := s.untilRejected(ctx)
 	defer stop()
 	for s.Members.AwaitVote(ctx, self) != nil && ctx.Err() == nil {
