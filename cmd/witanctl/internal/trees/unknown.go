@@ -47,15 +47,15 @@ func withArchiveHint(app *cli.App, err error) error {
 }
 
 // explainCleared is for an error of kvclient.IsCompacted. If the cluster is younger than the time, nothing was
-// cleared, and no archive helps.
+// cleared, and only a restored cluster has an older state anywhere.
 func explainCleared(app *cli.App, err error) error {
 	if !strings.Contains(err.Error(), moment.TooYoung) {
 		return withArchiveHint(app, err)
 	}
 	if e, ok := errors.AsType[*client.Error](err); ok {
-		return cli.Failf(cli.ExitServer, "%s", e.Cause)
+		err = cli.Failf(cli.ExitServer, "%s", e.Cause)
 	}
-	return err
+	return cli.WithHint(err, "for an older state, you need a backup from before this cluster began")
 }
 
 // mostNamed is how many keys a message names.
