@@ -17,11 +17,9 @@ func TestE2EUndoAChange(t *testing.T) {
 	put("db/password?value=hunter2")
 	send(t, http.MethodPost, url+"/v2/batch", `{"ops":[{"op":"set","key":"/shop/db/host","value":"db2"},{"op":"delete","key":"/shop/db/password"}]}`)
 	put("port?value=80")
-	put("port%20?value=80%20")
+	put("workers?value=8")
 	p := openPage(t, url, "#/past?dir=/shop&at=6")
 	p.see("inside the batch from 6 to 7")
-	p.open("#/past?dir=/shop&at=9")
-	p.see(`port\x20`, `80\x20`)
 
 	p.open("#/keys?api=v2&dir=/shop")
 	p.click("Earlier")

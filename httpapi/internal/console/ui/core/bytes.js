@@ -85,13 +85,13 @@ export function percentDecode(encoded) {
 }
 
 /**
- * Shows a key or name on one line. Control characters, those that turn the direction of text, bytes
- * that are not UTF-8, and spaces at either end become escapes.
+ * Shows a key or name on one line. Control characters, those that turn the direction of text, and
+ * bytes that are not UTF-8 become escapes.
  * @param {string} key
  * @returns {string}
  */
 export function printable(key) {
-  return key.replace(/[\p{Cc}\p{Cs}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]|^\p{Zs}|\p{Zs}(?=\/?$)/gu, (character) => {
+  return key.replace(/[\p{Cc}\p{Cs}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu, (character) => {
     const code = character.charCodeAt(0);
     return code < 0x80 || (code & 0xff00) === ESCAPE ? `\\x${hex(code & 0xff)}` : `\\u${hex(code, 4)}`;
   });

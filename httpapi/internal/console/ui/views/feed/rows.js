@@ -55,5 +55,5 @@ function preview(key, { value = "", valueBase64, encoding }) {
   const text = bytes ? cut.map((n) => toText(bytes.subarray(0, bytes.length - n))).find((t) => t !== undefined) : value;
   if (text === undefined) return h("i", {}, `binary, ${formatBytes(Math.floor(base64.replace(/=+$/, "").length * 3 / 4))}`);
   const start = [...text.slice(0, 2 * PREVIEW + 2)];
-  return printable(start.slice(0, PREVIEW).join("").replace(/\r?\n$/, "").replace(/\s+/g, " ")) + (start.length > PREVIEW ? "…" : "");
+  return printable(start.slice(0, PREVIEW).join("").replace(/\s+/g, " ")) + (start.length > PREVIEW ? "…" : "");
 }

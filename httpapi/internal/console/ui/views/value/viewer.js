@@ -75,5 +75,5 @@ export function summaryOf(key, value) {
   while (end > SUMMARY - 3 && end < value.length && value[end] >> 6 === 2) end--; // not within a character
   const text = toText(value.subarray(0, end));
   if (text === undefined || text.includes("\0")) return description("binary");
-  return h("span", { class: "mono" }, printable(text.replace(/^\ufeff|\r?\n$/g, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : ""));
+  return h("span", { class: "mono" }, printable(text.replace(/^\ufeff/, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : ""));
 }
