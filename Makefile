@@ -105,9 +105,10 @@ EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 PRODUCT := ./scripts/torture/simulation $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal)
 
 # These packages are left to make check. The tests of the first line import the server, which Go compiles again for each
-# package. Those of the second line test libraries and rare cases, and each links most of the server.
+# package. The others test libraries, settings and rare cases, and take long to link or to run.
 COSTLY := $(addprefix ./httpapi/internal/,nameserver services v3api) ./cluster/offline ./cluster/internal/v3group \
-  $(addprefix ./cluster/,discovery internal/changetest internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard ./cmd/witan/internal/s3
+  $(addprefix ./cluster/,discovery internal/changetest internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard \
+  ./cluster/internal/groupclock ./cluster/internal/upgrade ./cmd/witan/internal/... ./httpapi/longpoll ./httpapi/witantest ./httpapi/internal/v3rest
 test compile: PKG = $(call EXCEPT,./scripts/repotest $(PRODUCT),$(COSTLY))
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
@@ -198,7 +199,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: generated check-source check-processes check-tests ## run all checks that a change must pass, beside make test
+check: generated check-source check-processes check-torture test-large test-whole ## run all checks that a change must pass, beside make test
 
 # These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
@@ -209,13 +210,8 @@ check-source:
 .PHONY: check-processes check-torture
 check-processes check-torture: export BUILD_FLAGS := $(QUICK_GCFLAGS)
 check-processes:
-	@scripts/parts.sh e2e-main conformance v3test torture
+	@scripts/parts.sh e2e-main conformance v3test
 check-torture: torture
-
-# These keep all cores busy.
-.PHONY: check-tests
-check-tests:
-	@scripts/parts.sh test-whole test-large
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
 PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest firefox deadclients simulate every-step mutants fuzz \
