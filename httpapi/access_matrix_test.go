@@ -208,6 +208,8 @@ func (x *matrix) checkV2() {
 				c = classV3User // and then the keys of v2 are open
 			} else if differ && strings.HasPrefix(pattern, route.Services) {
 				c = classServices
+			} else if _, differ := x.state.served[classForget]; differ && pattern == route.Forget+"/*" {
+				c = classForget
 			}
 			if target := cmp.Or(row.target, pattern); route.Named(pattern).Allows(method) {
 				x.check(c, method+" "+target, x.overHTTP(method, target, row.bodyOf(method)))
@@ -275,7 +277,8 @@ func (x *matrix) check(c class, what string, send sender) {
 			return !noAnswer.MatchString(answer)
 		})
 		reject := limited && !slices.Contains(strings.Fields(served), caller)
-		if rejectedAnswer.MatchString(answer) != reject || strings.Contains(answer, "start the members with --unprotected-api") != (served == locked) {
+		told := served == locked || served == lockedForRoots && slices.Contains(strings.Fields(v3Roots), caller)
+		if rejectedAnswer.MatchString(answer) != reject || strings.Contains(answer, "start the members with --unprotected-api") != told {
 			x.T.Errorf("%s: %s as %s: %.200q; want refused=%t", x.state.name, what, caller, answer, reject)
 		}
 	}

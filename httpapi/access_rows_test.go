@@ -14,12 +14,14 @@ const (
 	classV3Self   class = "all who show no wrong credentials of v3"
 	classV3User   class = "any user of v3"
 	classV3Keys   class = "v3's keys below app/"
+	classForget   class = "forget, where it differs from administration"
 	classV3Root   class = "administration through v3"
 )
 
 // Who is served: a list of callers, or locked.
 const (
-	locked = "locked" // nobody, and all are told of --unprotected-api
+	locked         = "locked"           // nobody, and all are told of --unprotected-api
+	lockedForRoots = "locked-for-roots" // nobody; v3's roots are told the same, and the others that they need root
 
 	v2Roots  = "v2-root v2-root-cert"
 	v2Users  = "v2-app " + v2Roots
@@ -82,7 +84,7 @@ var separateStates = []accessState{
 		classV3Self: v3Guests, classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
 	}},
 	{"only v3", false, true, false, "", map[class]string{
-		classV2Keys: locked, classV2Root: v3Roots,
+		classV2Keys: locked, classV2Root: v3Roots, classForget: lockedForRoots,
 		classV3Self: v3Guests, classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
 	}},
 	{"only v3, v2 unprotected", false, true, false, "v2", map[class]string{
