@@ -11,7 +11,7 @@ block js >follow.mjs
 
 program follow <<'END'
 while :; do
-  new=$(curl -fsS -m 30 "$url/v2/settings/shop?wait=true&timeout=20&view=$view") &&
+  new=$(curl -fsS -m 35 "$url/v2/settings/shop?wait=true&timeout=30&view=$view") &&
     next=$(printf %s "$new" | jq -er .view) || { sleep 1; continue; }
   [ "$next" = "$view" ] || printf %s "$new" | jq -c 'select(.exists).values'
   view=$next
