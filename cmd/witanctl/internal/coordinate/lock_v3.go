@@ -174,7 +174,10 @@ leadership is lost, the command is stopped and the exit code is 76.`,
 			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error {
 				if listen {
 					defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Election(args[0], true))()
-					return h.observe(cmd.Context(), c, args[0])
+					if err := h.observe(cmd.Context(), c, args[0]); cmd.Context().Err() == nil {
+						return err
+					}
+					return nil // an interruption is the normal end, at any step
 				}
 				return h.campaign(cmd, c, args[0], args[1])
 			})
@@ -206,6 +209,7 @@ func (h *holder) campaign(cmd *cobra.Command, c *clientv3.Client, name, proposal
 	return h.winAndRun(cmd, c, block, try, h.app.Stdin)
 }
 
+// observe prints each leader until it fails or ctx ends.
 func (h *holder) observe(ctx context.Context, c *clientv3.Client, name string) error {
 	// An observer needs no lease, but clientv3 has no election without one.
 	s, err := concurrency.NewSession(c, concurrency.WithContext(ctx))
@@ -214,7 +218,7 @@ func (h *holder) observe(ctx context.Context, c *clientv3.Client, name string) e
 	}
 	_ = s.Close() // otherwise it expires
 	for leader := range concurrency.NewElection(s, name).Observe(ctx) {
-		if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(leader))); err != nil && ctx.Err() == nil {
+		if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(leader))); err != nil {
 			return err
 		}
 	}
