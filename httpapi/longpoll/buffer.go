@@ -7,7 +7,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/rawsocket"
 )
 
 // requestBytes is the size of a read from a client. Longer requests are left to net/http.
@@ -103,7 +103,7 @@ func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
 
 // writeNow is the callback for syscall.RawConn.Write. It makes one attempt to write b.out.
 func (b *buffer) writeNow(fd uintptr) bool {
-	n, err := ignoringInterrupts(clientconn.Transmit, fd, b.out)
+	n, err := ignoringInterrupts(rawsocket.Transmit, fd, b.out)
 	if errors.Is(err, syscall.EAGAIN) {
 		err = nil
 	}

@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/rawsocket"
 )
 
 // readLoop reads from the client until it disconnects or there is a request to serve.
@@ -74,7 +75,7 @@ func (c *conn) read() (*buffer, error) {
 // otherwise sets c.in or c.inErr.
 func (c *conn) readNow(fd uintptr) bool {
 	b := takeBuffer()
-	n, err := ignoringInterrupts(clientconn.Receive, fd, b.b[:cap(b.b)])
+	n, err := ignoringInterrupts(rawsocket.Receive, fd, b.b[:cap(b.b)])
 	if errors.Is(err, syscall.EAGAIN) {
 		b.release()
 		return false

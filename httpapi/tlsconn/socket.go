@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync"
 	"syscall"
+
+	"github.com/witan-kv/witan/httpapi/internal/rawsocket"
 )
 
 // maxPending bounds the queue of a socket. Conn queues one record at most; more
@@ -22,6 +24,7 @@ var errNotReading = errors.New("tls: the other side does not read")
 type socket struct {
 	net.Conn
 	raw         syscall.RawConn
+	direct      rawsocket.IO
 	established bool // set once, before the connection is shared
 	paused      bool // reads time out at once; owned by the reader
 
@@ -35,7 +38,9 @@ func newSocket(conn net.Conn) (*socket, error) {
 		return nil, fmt.Errorf("tls: %T is not a socket", conn)
 	}
 	raw, err := sc.SyscallConn()
-	return &socket{Conn: conn, raw: raw}, err
+	s := &socket{Conn: conn, raw: raw}
+	s.direct.Use(raw)
+	return s, err
 }
 
 // SyscallConn implements syscall.Conn, for questions about the state of the socket.
@@ -45,7 +50,7 @@ func (s *socket) Read(p []byte) (int, error) {
 	if s.paused {
 		return 0, os.ErrDeadlineExceeded // crypto/tls can go on after this error
 	}
-	return s.Conn.Read(p)
+	return s.direct.Read(s.Conn, p)
 }
 
 func (s *socket) Write(p []byte) (int, error) {
@@ -60,7 +65,7 @@ func (s *socket) Write(p []byte) (int, error) {
 	n := 0
 	if len(s.pending) == 0 {
 		err := s.raw.Control(func(fd uintptr) { // no deadline applies, since nothing waits
-			n, _ = syscall.Write(int(fd), p) // flush reports a persistent error
+			n, _ = rawsocket.Transmit(int(fd), p) // flush reports a persistent error
 		})
 		if err != nil {
 			return 0, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/rawsocket"
 )
 
 // bufferedConn is a connection that was handed off to net/http. Read first returns the bytes that
@@ -25,7 +26,7 @@ import (
 // needs an earlier one, or when it has expired too soon.
 type bufferedConn struct {
 	net.Conn
-	direct      directIO
+	direct      rawsocket.IO
 	monitor     *monitor    // nil without ConfigureServer
 	buffered    []byte      // read from the socket, not yet returned by Read
 	skippedRead atomic.Bool // the last call was a skipped one-byte Read
@@ -82,7 +83,7 @@ func (c *bufferedConn) readSocket(p []byte) (int, error) {
 		if err := c.beginRead(); err != nil {
 			return 0, err
 		}
-		n, err := c.direct.read(c.Conn, p)
+		n, err := c.direct.Read(c.Conn, p)
 		if again := c.endRead(n == 0 && errors.Is(err, os.ErrDeadlineExceeded)); !again {
 			return n, err
 		}

@@ -50,11 +50,11 @@ func (c *bufferedConn) Write(p []byte) (int, error) {
 	defer joinBuffers.Put(joined)
 	part := min(len(p), maxJoined-before)
 	*joined = append(*joined, p[:part]...)
-	n, err := c.direct.write(c.Conn, *joined)
+	n, err := c.direct.Write(c.Conn, *joined)
 	if err != nil || part == len(p) {
 		return max(n-before, 0), err
 	}
-	n, err = c.direct.write(c.Conn, p[part:])
+	n, err = c.direct.Write(c.Conn, p[part:])
 	return part + n, err
 }
 
@@ -64,7 +64,7 @@ func (c *bufferedConn) writeLimited(p []byte) (sent int, err error) {
 	for sent < len(p) && err == nil {
 		var n int
 		c.limitWrite()
-		n, err = c.direct.write(c.Conn, p[sent:min(len(p), sent+maxJoined)])
+		n, err = c.direct.Write(c.Conn, p[sent:min(len(p), sent+maxJoined)])
 		sent += n
 	}
 	return sent, err

@@ -47,7 +47,7 @@ func (h *Listener) Addr() net.Addr { return &net.UnixAddr{Name: "parked", Net: "
 func (h *Listener) HandOff(nc net.Conn, raw syscall.RawConn, read []byte, writeTimeout time.Duration) {
 	_ = nc.SetReadDeadline(time.Time{}) // a new bufferedConn assumes no deadline
 	bc := &bufferedConn{Conn: nc, buffered: bytes.Clone(read), writeTimeout: writeTimeout}
-	bc.direct.use(raw)
+	bc.direct.Use(raw)
 	h.Pass(httpserver.WithTLSState(bc, nc))
 }
 
