@@ -146,6 +146,7 @@ func (c *conn) Close() error {
 	if c.moved.Load() {
 		return nil
 	}
+	defer c.dropAck() // after the close, which ends a write that waits
 	return c.Conn.Close()
 }
 
