@@ -17,9 +17,10 @@ import (
 
 // The kinds of posts. The numbers are part of the peer protocol.
 const (
-	postEntry   = 1 // auth version + 1 or 0, entry
-	postOverdue = 2 // the same, for renewals whose proposer has waited in vain for its own replica
-	postOutcome = 3 // boot count, number of the command, raft index, outcome
+	postEntry    = 1 // auth version + 1 or 0, entry
+	postOverdue  = 2 // the same, for renewals whose proposer has waited in vain for its own replica
+	postOutcome  = 3 // boot count, number of the command, raft index, outcome
+	postPeriodic = 4 // like postEntry, for renewals that the leader may merge; from formats.ClusterForget on
 )
 
 // Renewals tells a Proposer which commands extend a lease or a TTL. They pass other writes, and the
@@ -37,14 +38,21 @@ type Auth interface {
 	CurrentVersion(context.Context) (uint64, error)
 }
 
-// post sends the entry of b to the leader. It returns false if that member takes no posts.
+// post sends the entry of b to the leader, or merges it if this member leads. It returns false if the caller must hand
+// the entry to raft, as for a leader that takes no posts.
 func (p *Proposer[C, R]) post(leader uint64, b *bundle[R], permitted uint64) bool {
 	r := p.replica
-	post, kind := r.PostBulk, byte(postEntry)
-	if b.lane == &p.renewing {
-		if post = r.Post; b.attempts > 0 {
-			kind = postOverdue
-		}
+	if leader == r.Self {
+		return p.merges(b) && p.merge(b.entry.bytes)
+	}
+	post, kind := r.Post, byte(postEntry)
+	switch {
+	case !p.renews(b):
+		post = r.PostBulk
+	case p.merges(b):
+		kind = postPeriodic
+	case b.attempts > 0:
+		kind = postOverdue
 	}
 	return post(leader, r.Shard, binary.AppendUvarint([]byte{kind}, permitted), b.entry.bytes)
 }
@@ -57,7 +65,7 @@ func (p *Proposer[C, R]) Receive(member uint64, post []byte, check func(entry []
 	if len(post) > 0 && post[0] == postOutcome {
 		return p.receiveOutcome(post[1:])
 	}
-	if len(post) == 0 || post[0] != postEntry && post[0] != postOverdue {
+	if len(post) == 0 || post[0] != postEntry && post[0] != postOverdue && post[0] != postPeriodic {
 		return errPost
 	}
 	permitted, n := binary.Uvarint(post[1:])
@@ -75,20 +83,20 @@ func (p *Proposer[C, R]) Receive(member uint64, post []byte, check func(entry []
 		p.lagging[member] = time.Now()
 		p.mu.Unlock()
 	}
-	p.admit(entry, permitted)
+	p.admit(entry, permitted, post[0] == postPeriodic)
 	return nil
 }
 
 // admit proposes another member's entry, unless the users and roles have changed since that member
 // permitted it. The member sends again what is dropped here.
-func (p *Proposer[C, R]) admit(entry []byte, permitted uint64) {
+func (p *Proposer[C, R]) admit(entry []byte, permitted uint64, periodic bool) {
 	if permitted == 0 {
-		_, _ = p.submit(entry)
+		p.submitPosted(entry, periodic)
 		return
 	}
 	submit := func(version uint64) {
 		if version < permitted {
-			_, _ = p.submit(entry)
+			p.submitPosted(entry, periodic)
 		}
 	}
 	if version, current := p.auth.LocalVersion(); current {
@@ -100,6 +108,12 @@ func (p *Proposer[C, R]) admit(entry []byte, permitted uint64) {
 			submit(version)
 		}
 	}()
+}
+
+func (p *Proposer[C, R]) submitPosted(entry []byte, periodic bool) {
+	if !periodic || !p.merge(entry) {
+		_, _ = p.submit(entry)
+	}
 }
 
 // report posts the outcomes of renewals to the members that have lately been overdue.
@@ -144,7 +158,7 @@ func (p *Proposer[C, R]) receiveOutcome(b []byte) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if prop := p.pending[seq]; prop != nil && boot == p.bootCount && prop.bundle.lane == &p.renewing {
+	if prop := p.pending[seq]; prop != nil && boot == p.bootCount && p.renews(prop.bundle) {
 		p.completeLocked(prop, Result[R]{Outcome: outcome, RaftIndex: raftIndex, FromLeader: true})
 	}
 	return nil

@@ -20,6 +20,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/groupclock"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/beat"
 	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/internal/reauth"
 )
@@ -40,6 +41,8 @@ type Proposer[C, R any] struct {
 	latency   prometheus.Observer
 	slots     chan struct{} // semaphore of size maxPending
 	throttle  throttle
+	mayMerge  func() bool
+	merger    merger
 
 	// The apply goroutine takes mu, so nothing may block under it. No other lock is taken under it.
 	mu       sync.Mutex
@@ -50,8 +53,14 @@ type Proposer[C, R any] struct {
 	progress time.Time               // when a proposal last got its result
 	lagging  map[uint64]time.Time    // when other members were last overdue; see postOverdue
 
-	// Renewals have a pipeline of their own, so that they never queue behind other writes.
-	writing, renewing pipeline[R]
+	// Renewals have a pipeline of their own, so that they never queue behind other writes. Those that have waited
+	// for a beat have a third, because they are held (merge.go).
+	writing, renewing, periodic pipeline[R]
+}
+
+// renews reports whether the commands of b are renewals.
+func (p *Proposer[C, R]) renews(b *bundle[R]) bool {
+	return b.lane == &p.renewing || b.lane == &p.periodic
 }
 
 // Result is the outcome of an applied command.
@@ -79,6 +88,7 @@ type Config[C, R any] struct {
 	Replica   *replica.Replica
 	Codec     Codec[C]
 	Renewals  Renewals[C, R] // nil if no command is a renewal
+	MayMerge  func() bool    // reports whether all members know postPeriodic
 	Store     Backlog
 	Clock     *groupclock.Clock
 	Auth      Auth                // needed if a command has a reauth.Check
@@ -92,6 +102,7 @@ func New[C, R any](c Config[C, R]) *Proposer[C, R] {
 	return &Proposer[C, R]{
 		codec:     c.Codec,
 		renewals:  c.Renewals,
+		mayMerge:  c.MayMerge,
 		auth:      c.Auth,
 		clock:     c.Clock,
 		replica:   r,
@@ -124,6 +135,8 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 		if lane = &p.writing; alone || size >= LargeCommand {
 			lane = nil
 		}
+	} else if beat.IsShared(ctx) {
+		lane = &p.periodic
 	}
 	prop, first := p.enqueue(cmd, size, lane, reauth.Of(ctx))
 	if first {

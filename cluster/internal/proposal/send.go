@@ -50,7 +50,7 @@ func (p *Proposer[C, R]) send(ctx context.Context, b *bundle[R]) error {
 	if b.deadline.IsZero() {
 		p.seal(b)
 		b.term, b.resendAfter = p.replica.Term(), firstWait(len(b.entry.bytes))
-		if b.lane == &p.renewing && !p.replica.IsLeader() {
+		if p.renews(b) && !p.replica.IsLeader() {
 			b.resendAfter = max(firstRenewalResend, p.replica.ElectionTimeout/4)
 		}
 	}
@@ -94,6 +94,9 @@ func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error 
 // expected, and yields the processor, so that goroutines that are about to propose can still join.
 // A single writer does neither: a yield wakes another thread.
 func (p *Proposer[C, R]) seal(b *bundle[R]) {
+	if b.lane == &p.periodic {
+		time.Sleep(gatherTime - time.Since(b.created))
+	}
 	var gathered <-chan struct{}
 	var limit time.Duration
 	var contended bool
@@ -135,7 +138,7 @@ func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.T
 		if err != nil || !p.prune(b) {
 			return err
 		}
-		if b.posted = leader != 0 && leader != r.Self && p.post(leader, b, permitted); !b.posted {
+		if b.posted = leader != 0 && p.post(leader, b, permitted); !b.posted {
 			b.request, err = p.submit(b.entry.bytes)
 		}
 		switch {

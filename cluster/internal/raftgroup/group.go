@@ -27,6 +27,8 @@ type Config struct {
 	Auth    proposal.Auth
 	// LongAdvances reports whether the cluster's version lets the group clock rest.
 	LongAdvances func() bool
+	// MergedRenewals reports whether it lets the leader merge the members' renewals.
+	MergedRenewals func() bool
 
 	BootCount uint64 // number of times this member has started
 	Lineage   string // names the state that the raft log continues; "" for an empty store
@@ -95,7 +97,7 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 	clock := groupclock.New(c.Replica, m.Store, c.LongAdvances)
 	p := proposal.New(proposal.Config[C, R]{
 		Replica: c.Replica, Codec: m.Codec, Renewals: m.Renewals, Store: m.Store, Clock: clock,
-		Auth: c.Auth, BootCount: c.BootCount, Latency: c.Latency.Proposal,
+		MayMerge: c.MergedRenewals, Auth: c.Auth, BootCount: c.BootCount, Latency: c.Latency.Proposal,
 	})
 	g := &Group{
 		Replica:   c.Replica,

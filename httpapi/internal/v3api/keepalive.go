@@ -8,27 +8,12 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	beats "github.com/witan-kv/witan/internal/beat"
 )
 
 // maxRenewals is the most leases that one stream renews in one command. Further requests wait unread.
 const maxRenewals = 512
-
-// A renewal is a log entry, and a raft round of its own costs several times the rest. Clients renew on a
-// timer, with two thirds of the TTL to spare. So the renewals of such streams wait for the next multiple of
-// beat on the wall clock, and share a round with those of other streams and members. The first renewal of a
-// stream, and a renewal that follows a response within periodic, have a caller that waits and go at once.
-const (
-	beat     = 100 * time.Millisecond
-	periodic = 2 * beat
-)
-
-// untilBeat returns how long a renewal that arrives now waits. responded is zero for the first of a stream.
-func untilBeat(now, responded time.Time) time.Duration {
-	if responded.IsZero() || now.Sub(responded) < periodic {
-		return 0
-	}
-	return beat - now.Sub(now.Truncate(beat))
-}
 
 // LeaseKeepAlive renews all requests that have arrived in one command, so a stream with thousands of
 // leases does not need a raft round for each.
@@ -41,22 +26,35 @@ func (s leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error
 	defer cancel(nil)
 	defer context.AfterFunc(s.config.Closing, func() { cancel(rpctypes.ErrGRPCStopped) })()
 
-	requests := renewals{ids: make(chan int64, maxRenewals)}
+	client, leave := s.renewers.join(ctx)
+	defer leave()
+	requests := renewals{ids: make(chan int64, maxRenewals), leases: renewedLeases{byID: map[int64]renewedLease{}}}
 	go requests.receive(ctx, stream)
-	for responded := (time.Time{}); ; responded = time.Now() {
-		ids, err := requests.arrived(ctx, responded)
-		if len(ids) == 0 {
+	for {
+		first, ok, err := requests.next(ctx)
+		if !ok {
 			return err
 		}
-		responses, err := space.LeaseKeepAlive(ctx, ids...)
+		ids, call := []int64{first}, ctx
+		if now := time.Now(); !client.begin(now) && requests.awaitBeat(&ids, now) {
+			call = beats.Shared(ctx)
+		}
+		for range min(len(requests.ids), maxRenewals-len(ids)) {
+			ids = append(ids, <-requests.ids)
+		}
+		proposed := time.Now()
+		responses, err := space.LeaseKeepAlive(call, ids...)
+		client.end(time.Now(), len(ids)+len(requests.ids) > 1)
 		if err != nil {
 			return err
 		}
 		for _, r := range responses {
+			requests.leases.record(r.ID, renewedLease{at: proposed, ttl: time.Duration(r.TTL) * time.Second})
 			if err := stream.Send(r); err != nil {
 				return err
 			}
 		}
+		requests.leases.responded = time.Now()
 	}
 }
 
@@ -64,6 +62,8 @@ func (s leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error
 type renewals struct {
 	ids chan int64
 	err error // why ids was closed; nil if the client has sent all
+
+	leases renewedLeases // not used by receive
 }
 
 // receive reads requests until the stream or ctx ends.
@@ -85,21 +85,42 @@ func (r *renewals) receive(ctx context.Context, stream pb.Lease_LeaseKeepAliveSe
 	}
 }
 
-// arrived waits for a request and its beat, and returns it with all that wait behind it. It returns none at the end.
-func (r *renewals) arrived(ctx context.Context, responded time.Time) ([]int64, error) {
+// next waits for a request. ok is false at the end of the stream.
+func (r *renewals) next(ctx context.Context) (id int64, ok bool, err error) {
 	select {
-	case id, ok := <-r.ids:
+	case id, ok = <-r.ids:
 		if !ok {
-			return nil, r.err
+			err = r.err
 		}
-		time.Sleep(untilBeat(time.Now(), responded))
-		ids := make([]int64, 1+len(r.ids))
-		ids[0] = id
-		for i := range ids[1:] {
-			ids[1+i] = <-r.ids
-		}
-		return ids, nil
+		return id, ok, err
 	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+		return 0, false, context.Cause(ctx)
 	}
+}
+
+// awaitBeat waits for the beat of the one request in ids, and appends the requests that arrive meanwhile. Responses
+// keep their order, so the most urgent request ends the wait for all. It returns false if that was before a beat.
+func (r *renewals) awaitBeat(ids *[]int64, now time.Time) bool {
+	wait := r.leases.wait((*ids)[0], now)
+	if wait == 0 {
+		return false
+	}
+	timer, due := time.NewTimer(wait), now.Add(wait)
+	defer timer.Stop()
+	for wait > 0 && len(*ids) < maxRenewals {
+		select {
+		case <-timer.C:
+			return true
+		case id, ok := <-r.ids:
+			if !ok {
+				return false
+			}
+			*ids, now = append(*ids, id), time.Now()
+			if wait = r.leases.wait(id, now); wait < due.Sub(now) {
+				due = now.Add(wait)
+				timer.Reset(wait)
+			}
+		}
+	}
+	return false
 }

@@ -68,6 +68,8 @@ type Services struct {
 	slow   slowLog
 
 	partSlots chan struct{} // see newPartSlots
+
+	renewers renewers
 }
 
 // New returns the services of m.
