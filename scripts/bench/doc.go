@@ -15,6 +15,7 @@
 //	make bench-v3 ARGS=--auth                   what its auth costs
 //	make bench-v3 ARGS=--everyday               few writes in both APIs, a slow disk and an idle lease
 //	make bench-v3 ARGS=--typical                three members with TLS, auth, leases, watchers and few requests
+//	make bench ARGS=--typical-v2                the same for REST, with TTLs and long polls
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes
@@ -25,7 +26,7 @@
 //
 // workload.go and v3workload.go list the rows, session.go runs them, and report.go makes the table.
 // sizing.go has the rows and tables of --sizing, v3auth.go those of --auth, dns.go those of --dns,
-// uses.go those of --uses, replace.go that of --replace, everyday.go those of --everyday, and typical.go that of --typical.
+// uses.go those of --uses, replace.go that of --replace, everyday.go those of --everyday, and typical.go those of --typical and --typical-v2.
 // archive.go, archiveweek.go and usage.go have the rows of --archive and --usage, and task.go measures their long tasks.
 // pages.go writes tables and pictures into the manual.
 package main

@@ -43,3 +43,13 @@ func TestE2ETypicalCluster(t *testing.T) {
 		t.Errorf("the table lacks figures:\n%s", out)
 	}
 }
+
+func TestE2ETypicalV2Cluster(t *testing.T) {
+	if err := interceptSyncs(); err != nil {
+		t.Skip("SKIPPED: ", err)
+	}
+	out := runHere(t, "--typical-v2 --servers witan --binary "+witantest.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
+	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*watcher, p99 +[1-9]`).MatchString(out) {
+		t.Errorf("the table lacks figures:\n%s", out)
+	}
+}

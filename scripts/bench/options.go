@@ -28,6 +28,7 @@ type options struct {
 	dns, uses         bool
 	replacing         bool
 	everyday, typical bool
+	typicalV2         bool // implies typical
 	archive, usage    bool
 	sizes             []int  // numbers of keys, for sizing
 	profiles          string // directory; "" = none
@@ -70,11 +71,12 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
 	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round; with --everyday the default is "+everydayRound.String()+
 		", with --typical "+typicalRound.String()+", and with --archive "+archiveRound.String())
-	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
+	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted; with --typical the default is 10s")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.everyday, "everyday", false, "measure 3 and 100 writes a second, a slow disk and an idle lease, beside etcd 3.7")
 	fs.BoolVar(&o.typical, "typical", false, "measure a typical small cluster with TLS, auth, leases and watchers, beside etcd 3.7")
+	fs.BoolVar(&o.typicalV2, "typical-v2", false, "measure that cluster as a user of REST runs it, with TLS, TTLs and long polls, beside etcd 3.4")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes, NATS JetStream and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
@@ -85,7 +87,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
 	fs.StringVar(&o.dir, "dir", "", "the `directory` for the servers' data, on the disk to measure (default the system's for temporary files)")
 	fs.BoolVar(&o.json, "json", false, "print a JSON line for each sample, no table")
-	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too, and its headline figures to "+readmeFile)
+	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too, and that of --typical to "+readmeFile)
 	fs.DurationVar(&o.timeout, "timeout", 45*time.Minute, "give up after this time")
 	if err := fs.Parse(args); err != nil {
 		return o, err
@@ -99,6 +101,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 
 // fillDefaults sets the options whose defaults depend on other flags.
 func (o *options) fillDefaults(fs *flag.FlagSet) {
+	o.typical = o.typical || o.typicalV2
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
@@ -108,10 +111,13 @@ func (o *options) fillDefaults(fs *flag.FlagSet) {
 	if o.typical && !isSet(fs, "duration") {
 		o.duration = typicalRound
 	}
+	if o.typical && !isSet(fs, "warm-up") {
+		o.warmUp = min(o.duration, typicalTTL*time.Second) // a typical connection is not new
+	}
 	if o.archive && !isSet(fs, "duration") {
 		o.duration = archiveRound
 	}
-	if o.v3 = o.v3 || o.auth || o.everyday || o.typical || o.replacing; o.v3 || o.uses {
+	if o.v3 = o.v3 || o.auth || o.everyday || o.typical && !o.typicalV2 || o.replacing; o.v3 || o.uses {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
@@ -170,6 +176,7 @@ func (o options) validate() error {
 		"--replace measures witan alone, with three members or more")
 	check(!o.everyday || !o.auth && !o.replacing && o.replace.members <= 1, "--everyday measures one member, with its own workloads")
 	check(!o.typical || !o.auth && !o.replacing && !o.everyday && !o.restart, "--typical has its own workload, without a restart")
+	check(!o.typicalV2 || !o.v3 && !o.uses, "--typical-v2 measures the v2 API, beside etcd 3.4")
 	check(!o.typical || !o.write || o.replace == parameters{} && o.scale == 1, "--write: the table of --typical cannot show other sizes")
 	if o.archive || o.usage {
 		check(o.archive != o.usage && !o.v3 && !o.sizing && !o.dns && !o.uses, "--archive and --usage each have their own workloads, for both APIs")
@@ -191,7 +198,7 @@ func (o options) all() []workload {
 	case o.replacing:
 		return replaceWorkloads()
 	case o.typical:
-		return typicalWorkloads()
+		return typicalWorkloads(o.typicalV2)
 	case o.everyday:
 		return everydayWorkloads()
 	case o.archive:
@@ -232,6 +239,8 @@ func (o options) section() string {
 		return "sizing"
 	case o.replacing:
 		return "replace"
+	case o.typicalV2:
+		return typicalName + "-v2"
 	case o.typical:
 		return typicalName
 	case o.everyday:

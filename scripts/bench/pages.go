@@ -19,29 +19,10 @@ const machineSection = "machine"
 // typicalHeadline is the section of readmeFile with the table of --typical.
 const typicalHeadline = "headline-typical"
 
-// summary says how a comparison with etcd is summed up.
-type summary struct {
-	title   string      // of its picture
-	picture string      // the file
-	section string      // of readmeFile
-	rows    [][2]string // of that section: the name of a workload, and its title there
-}
-
-// summaries has the summary of each section of reportFile that has one.
-var summaries = map[string]summary{
-	"result": {"The v2 API: witan's cost, divided by that of etcd 3.4", "docs/performance-v2.svg", "headline", [][2]string{
-		{"put", "CPU per write, 64 connections"},
-		{"get", "CPU per read, 64 connections"},
-		{"watch-memory", "memory per waiting watch"},
-		{"disk-4k", "bytes written to disk per byte stored, values of 4 KiB"},
-	}},
-	"v3": {"The v3 API: witan's cost, divided by that of etcd 3.7", "docs/performance-v3.svg", "headline-v3", [][2]string{
-		{"put", "CPU per write, 64 callers"},
-		{"get", "CPU per read, 64 callers"},
-		{"idle-memory", "memory of an idle member"},
-		{"memory-light", "peak memory of a member with 4 MB of keys"},
-		{"memory", "memory after writing 2 GB of keys"},
-	}},
+// summaries has the picture of each section of reportFile that has one.
+var summaries = map[string]struct{ title, picture string }{
+	"result": {"The v2 API: witan's cost, divided by that of etcd 3.4", "docs/performance-v2.svg"},
+	"v3":     {"The v3 API: witan's cost, divided by that of etcd 3.7", "docs/performance-v3.svg"},
 }
 
 // writePages writes the tables and the facts to reportFile, and the picture and the headline if the run has them.
@@ -57,28 +38,15 @@ func (r report) writePages() error {
 	if err := replaceSection(reportFile, machineSection, bulleted(r.host.facts())); err != nil {
 		return err
 	}
-	if r.options.typical && slices.Equal(r.options.servers, []string{etcdName, witanName}) {
-		return writeHeadline(typicalHeadline, r.typicalTable())
+	if r.options.section() == typicalName && slices.Equal(r.options.servers, []string{etcdName, witanName}) {
+		return replaceSection(readmeFile, typicalHeadline, strings.TrimSuffix(text.String(), "\n"))
 	}
-	s, has := summaries[r.options.section()]
-	picture := r.picture(s.title)
+	p, has := summaries[r.options.section()]
+	picture := r.picture(p.title)
 	if !has || picture == "" {
 		return nil
 	}
-	if err := os.WriteFile(s.picture, []byte(picture), 0o644); err != nil {
-		return err
-	}
-	return writeHeadline(s.section, r.headline(s.rows))
-}
-
-// writeHeadline writes a table, unless it is nil, to a section of readmeFile.
-func writeHeadline(section string, headline *table) error {
-	if headline == nil {
-		return nil
-	}
-	var text strings.Builder
-	headline.markdown(&text)
-	return replaceSection(readmeFile, section, text.String())
+	return os.WriteFile(p.picture, []byte(picture), 0o644)
 }
 
 func bulleted(facts [][2]string) string {
@@ -87,24 +55,6 @@ func bulleted(facts [][2]string) string {
 		fmt.Fprintf(&text, "- %s: %s\n", fact[0], fact[1])
 	}
 	return text.String()
-}
-
-// headline returns a table of the README, or nil unless all its rows were measured as it describes them.
-func (r report) headline(rows [][2]string) *table {
-	if r.options.replace != (parameters{}) {
-		return nil
-	}
-	t := &table{header: []string{"", witanName, etcdName}}
-	all := r.options.all()
-	for _, row := range rows {
-		ours, theirs := r.figures(row[0], witanName, costOf), r.figures(row[0], etcdName, costOf)
-		if len(ours) == 0 || len(theirs) == 0 {
-			return nil
-		}
-		w := all[slices.Index(namesOf(all), row[0])]
-		t.add(row[1], r.cost(w, witanName), r.cost(w, etcdName))
-	}
-	return t
 }
 
 // splitPage returns the text of the page at path before and after a section, its marks included.

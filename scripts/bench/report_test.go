@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -129,26 +128,6 @@ func TestWriteReplacesOnlyItsSection(t *testing.T) {
 	}
 }
 
-func TestWriteFillsTheReadme(t *testing.T) {
-	t.Chdir(t.TempDir())
-	writePage(t, reportFile, "<!-- begin result: written by scripts/bench -->\n<!-- end result -->\n"+machineBegins+machineEnds)
-	writePage(t, readmeFile, "<!-- begin headline: written by scripts/bench -->\n<!-- end headline -->\n")
-	r := sampleReport(t)
-	r.samples = nil
-	for _, w := range workloads() {
-		r.samples = append(r.samples, sample{Workload: w.name, Server: etcdName, Cost: 2048}, sample{Workload: w.name, Server: witanName, Cost: 1024})
-	}
-	if err := r.writePages(); err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(readmeFile)
-	for _, want := range []string{"|  | witan | etcd |", "write, 64 connections | 1,024 µs | 2,048 µs |", "watch | 1.0 KiB | 2.0 KiB |"} {
-		if !strings.Contains(string(got), want) {
-			t.Errorf("%q is not in:\n%s%v", want, got, err)
-		}
-	}
-}
-
 func TestWriteFillsTheTypicalCluster(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writePage(t, reportFile, "<!-- begin typical: written by scripts/bench -->\n<!-- end typical -->\n"+machineBegins+machineEnds)
@@ -175,17 +154,7 @@ func TestReportOfMemoryAlone(t *testing.T) {
 }
 
 func TestPagesHaveTheirMarks(t *testing.T) {
-	for section, s := range summaries {
-		if _, _, err := splitPage("../../"+readmeFile, s.section); err != nil {
-			t.Error(err)
-		}
-		for _, row := range s.rows {
-			if !slices.Contains(namesOf(options{v3: section == "v3"}.all()), row[0]) {
-				t.Errorf("the README's %s names the workload %s, which does not exist", s.section, row[0])
-			}
-		}
-	}
-	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}, {typical: true}} {
+	for _, o := range []options{{}, {sizing: true}, {uses: true}, {archive: true}, {usage: true}, {typical: true}, {typicalV2: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
 		}

@@ -36,6 +36,11 @@ func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 		if c.product.v3 {
 			return getOnce(ctx, procs.Address(m.Client), c.dialOptions...)
 		}
+		if c.product.tls {
+			client := newRESTClient(procs.Address(m.Client))
+			defer client.CloseIdleConnections()
+			return client.catchUp(ctx)
+		}
 		status, err := sendOnce(ctx, procs.Address(m.Client), get(keyPath+"?quorum=true"))
 		if err != nil || status == 200 || status == 404 {
 			return err

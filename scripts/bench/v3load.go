@@ -76,11 +76,19 @@ func (cs channels) close() {
 	}
 }
 
-// callers returns n callers. Their random keys depend on the seed, but not on the server.
-func (cs channels) callers(n int, p parameters, seed int) (list []*caller) {
+// plainCallers returns n callers without connections. Their random keys depend on the seed, but not on the server.
+func plainCallers(n int, p parameters, seed int) (list []*caller) {
 	for i := range n {
-		conn, random := cs[i%len(cs)], rand.New(rand.NewPCG(uint64(seed), uint64(i)))
-		list = append(list, &caller{parameters: p, number: i, kv: pb.NewKVClient(conn), auth: pb.NewAuthClient(conn), random: random})
+		list = append(list, &caller{parameters: p, number: i, random: rand.New(rand.NewPCG(uint64(seed), uint64(i)))})
+	}
+	return list
+}
+
+// callers returns n callers that share the connections.
+func (cs channels) callers(n int, p parameters, seed int) []*caller {
+	list := plainCallers(n, p, seed)
+	for i, c := range list {
+		c.kv, c.auth = pb.NewKVClient(cs[i%len(cs)]), pb.NewAuthClient(cs[i%len(cs)])
 	}
 	return list
 }
