@@ -22,19 +22,35 @@ const (
 	leastPercent = 50
 	// Go's default. A higher value that suits a small heap would multiply a heap that grows before the next adjustment.
 	mostPercent = 100
+
+	// A small heap is mostly the fixed buffers of raft and the databases, and is cheap to collect. So a quiet member
+	// with such a heap collects still sooner, which is at most every few seconds.
+	smallHeap    = 24 << 20
+	quietBytes   = 64 << 20 // allocated in recentWindow
+	quietPercent = 25
 )
 
 func newPacer() *pacer { return &pacer{off: os.Getenv("GOGC") != ""} }
 
 // adjust must be called every adjustInterval, with the total bytes allocated so far and the live heap.
 func (p *pacer) adjust(allocated uint64, live int64) {
-	if percent := p.next(allocated, live); percent != p.percent && !p.off {
+	if percent := p.choose(allocated, live); percent != p.percent && !p.off {
 		p.percent = percent
 		debug.SetGCPercent(percent)
 	}
 }
 
-// next returns the value of GOGC. It is rounded so that it rarely changes, because that stops the world.
+// choose returns the value of GOGC.
+func (p *pacer) choose(allocated uint64, live int64) int {
+	percent := p.next(allocated, live)
+	if live > 0 && live <= smallHeap && p.recent <= quietBytes { // live is 0 before the first collection
+		return quietPercent
+	}
+	return percent
+}
+
+// next records the allocations, and returns the value of GOGC that suits them. It is rounded so that it rarely changes,
+// because that stops the world.
 func (p *pacer) next(allocated uint64, live int64) int {
 	p.recent += int64(allocated-p.allocated) - p.recent/int64(recentWindow/adjustInterval)
 	p.allocated = allocated

@@ -33,3 +33,15 @@ func TestPacerFollowsAllocations(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASmallQuietHeapIsCollectedSooner(t *testing.T) {
+	for _, c := range []struct {
+		allocatedMiB uint64
+		liveMiB      int64
+		want         int
+	}{{40, 17, 25}, {100, 17, 100}, {40, 128, 50}, {0, 0, 50}} {
+		if got := new(pacer).choose(c.allocatedMiB<<20, c.liveMiB<<20); got != c.want {
+			t.Errorf("%+v: GOGC is %d", c, got)
+		}
+	}
+}
