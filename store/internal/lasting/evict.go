@@ -1,6 +1,7 @@
 package lasting
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/witan-kv/witan/internal/changelist"
@@ -25,8 +26,9 @@ const modestRatio = 4
 // victim is a change that Shrink may drop, or a node after its last change.
 type victim struct {
 	index uint64
-	node  *node // nil once it is chosen
-	bytes int
+	node  *node
+	bytes int32 // 0 once it is chosen
+	tier  tier  // of the node
 }
 
 // Shrink cuts the log to three quarters of limit if it is larger than limit.
@@ -40,37 +42,60 @@ func (l *Log) Shrink(limit int, now uint64) {
 	victims := make([]victim, 0, l.measure(root))
 	l.cuts, l.recentCuts = [2]uint64{now, l.cuts[0]}, min(l.recentCuts+1, floodCuts)
 	root.rank(false, &victims)
-	order := byAge(victims, now)
 	var bytes [modest + 1]int
 	for _, v := range victims {
-		bytes[v.node.tier] += v.bytes
+		bytes[v.tier] += int(v.bytes)
 	}
 	excess, held := l.size-room, 0
 	for round := range modest + 1 {
 		held += bytes[round]
-		for i := 0; i < len(victims) && excess > 0 && held > room/4; i++ {
-			if v := &victims[order[i]]; v.node != nil && v.node.tier <= round {
-				v.node.doomed++
-				excess, held, v.node = excess-v.bytes, held-v.bytes, nil
-			}
+		if wanted := min(excess, held-room/4); wanted > 0 {
+			chosen := chooseOldest(victims, round, wanted)
+			excess, held = excess-chosen, held-chosen
 		}
 	}
 	l.cut(root)
 }
 
-// byAge returns the positions of the victims, the oldest first, and equals in their order. Writes wait for it, and
-// plain numbers sort several times as fast as structs.
-func byAge(victims []victim, now uint64) []uint64 {
-	const positionBits, oldest = 24, 1<<40 - 1
-	order := make([]uint64, len(victims))
-	for i, v := range victims {
-		order[i] = (oldest-min(now-min(v.index, now), oldest))<<positionBits | uint64(i)
+// chooseOldest dooms the oldest victims up to a tier, equals in their order, until they have the wanted bytes.
+// There must be that many. It returns their bytes.
+func chooseOldest(victims []victim, upTo tier, wanted int) (chosen int) {
+	last, rest := cutoff(victims, upTo, wanted)
+	for i := range victims {
+		v := &victims[i]
+		if v.tier > upTo || v.bytes == 0 || v.index > last || v.index == last && rest <= 0 {
+			continue
+		}
+		if v.index == last {
+			rest -= int(v.bytes)
+		}
+		v.node.doomed++
+		chosen, v.bytes = chosen+int(v.bytes), 0
 	}
-	slices.Sort(order)
-	for i := range order {
-		order[i] &= 1<<positionBits - 1
+	return chosen
+}
+
+// cutoff returns the highest index that chooseOldest needs, and the bytes that it needs at that index.
+// It is a radix selection, because writes wait for it, and sorting takes several times as long.
+func cutoff(victims []victim, upTo tier, wanted int) (index uint64, rest int) {
+	const digitBits = 11
+	index, highest := victims[0].index, victims[0].index
+	for _, v := range victims {
+		index, highest = min(index, v.index), max(highest, v.index)
 	}
-	return order
+	for shift := bits.Len64(highest - index); shift > 0; {
+		shift = max(shift-digitBits, 0)
+		var bytes [1 << digitBits]int
+		for _, v := range victims {
+			if digit := (v.index - index) >> shift; v.tier <= upTo && v.index >= index && digit < 1<<digitBits {
+				bytes[digit] += int(v.bytes)
+			}
+		}
+		for digit := 0; digit < len(bytes) && bytes[digit] < wanted; digit++ {
+			index, wanted = index+1<<shift, wanted-bytes[digit]
+		}
+	}
+	return index, wanted
 }
 
 // measure sets the sizes of a subtree, and finds the keys that have changed before each of two cuts.
@@ -114,7 +139,7 @@ func (n *node) rank(small bool, victims *[]victim) (newest uint64) {
 		n.tier = max(n.tier, child.tier)
 	}
 	list := func(index uint64, bytes int) {
-		*victims = append(*victims, victim{index: index, node: n, bytes: bytes})
+		*victims = append(*victims, victim{index: index, node: n, bytes: int32(bytes), tier: n.tier})
 		newest = max(newest, index)
 	}
 	for i := range n.changes {

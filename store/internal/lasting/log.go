@@ -261,14 +261,19 @@ func (l *Log) lose(n *node, index uint64, cause changelist.Cause) {
 	}
 }
 
-// dropOldest drops the first count changes of n. It copies the others, because readers may hold the slice.
+// dropOldest drops the first count changes of n. The others move to a new slice if a reader may hold the old one,
+// or if most of it would be unused.
 func (l *Log) dropOldest(n *node, count int) {
 	if count == 0 {
 		return
 	}
 	l.lose(n, n.changes[count-1].Index, n.cause())
 	l.size -= bytesOf(n.changes[:count])
-	n.changes = slices.Concat(n.changes[count:])
+	if rest := n.changes[count:]; n.shared || 2*len(rest) < cap(n.changes) {
+		n.changes, n.shared = slices.Concat(rest), false
+	} else {
+		n.changes = slices.Delete(n.changes, 0, count)
+	}
 }
 
 func bytesOf(changes []Change) (sum int) {
