@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -103,18 +104,28 @@ func (p *journalParts) found(n uint64, starts bool) {
 func (d *DB) Journal() (string, error) {
 	txn := d.Guard.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
-	var all []byte
+	damaged := func(i int, err error) error {
+		return fmt.Errorf("store: read part %d of the journal: %w: %w", d.journal.start+uint64(i), err, badgerguard.ErrDamaged)
+	}
+	var parts []*badger.Item
+	var size int64
 	for n := d.journal.start; n < d.journal.next; n++ {
 		item, err := txn.Get([]byte(partKey(n)))
-		if err == nil {
-			err = badgerguard.ReadValue(item, func(part []byte) error {
-				all = append(all, part...)
-				return nil
-			})
-		}
 		if err != nil {
-			return "", fmt.Errorf("store: read part %d of the journal: %w: %w", n, err, badgerguard.ErrDamaged)
+			return "", damaged(len(parts), err)
+		}
+		parts, size = append(parts, item), size+item.EstimatedSize()
+	}
+	var all strings.Builder
+	all.Grow(int(size)) // a start waits for this, and growing step by step would copy all five times
+	for i, item := range parts {
+		err := badgerguard.ReadValue(item, func(part []byte) error {
+			all.Write(part)
+			return nil
+		})
+		if err != nil {
+			return "", damaged(i, err)
 		}
 	}
-	return string(all), nil
+	return all.String(), nil
 }
