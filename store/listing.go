@@ -1,10 +1,10 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
@@ -29,7 +29,14 @@ const (
 
 	// childOverhead is the size of a buffered child beside its key and value.
 	childOverhead = 64
+
+	// shortPage is the most children that a page holds before it looks for room in longPages.
+	shortPage = 16
 )
+
+// longPages has the empty pages of directories that were read to their end, as *[]child. Growing a new page is
+// a tenth of the cost of a listing.
+var longPages sync.Pool
 
 // Tree is a cursor over the listing of a directory: its children or all its descendants, by default
 // without hidden nodes. It reads page by page at one index, and is not affected by concurrent
@@ -126,6 +133,26 @@ func newChildCursor(p *source, dir Key) childCursor {
 	return childCursor{source: p, prefix: len(prefix), next: prefix, end: end, more: true}
 }
 
+// add appends c to the page.
+func (r *childCursor) add(c child) {
+	if len(r.page) == shortPage && cap(r.page) < 2*shortPage {
+		if long, ok := longPages.Get().(*[]child); ok {
+			r.page = append(*long, r.page...)
+		}
+	}
+	r.page = append(r.page, c)
+}
+
+// recycle gives away the pages of a directory whose children have all been taken.
+func (l *level) recycle() {
+	for i := range l.cursors {
+		if r := &l.cursors[i]; cap(r.page) >= 2*shortPage {
+			longPages.Put(new(r.page[:0]))
+			r.page, r.taken = nil, 0
+		}
+	}
+}
+
 // WatchWith lets the owner of the disk end a slow listing. A listing that goes beyond its first page calls watch, and
 // fails when the context that watch returns ends.
 func (t *Tree) WatchWith(watch func(context.Context) (_ context.Context, stop func())) {
@@ -164,10 +191,14 @@ func (t *Tree) Next() (*Entry, error) {
 			return nil, err
 		}
 		if r == nil {
+			dir.recycle()
 			t.open = t.open[:len(t.open)-1]
 			continue
 		}
-		if err := cmp.Or(t.givenUp(), t.take(dir, r)); err != nil {
+		if err = t.givenUp(); err == nil {
+			err = t.take(dir, r)
+		}
+		if err != nil {
 			return nil, r.source.store.unreadable(err)
 		}
 		if t.descends() && t.entry.Node.Dir {
@@ -251,7 +282,7 @@ func (t *Tree) fill(r *childCursor, size int) error {
 			if failed = c.cut(t.page); failed != nil {
 				return false
 			}
-			r.page = append(r.page, c)
+			r.add(c)
 			held += c.size()
 		}
 		if r.more = held >= size || scanned >= maxScannedBytes; r.more {
@@ -259,7 +290,7 @@ func (t *Tree) fill(r *childCursor, size int) error {
 		}
 		if r.more && !listed && t.selection.Progress {
 			c := child{Mutation: mvcc.Mutation{Key: key, Version: mvcc.Version{Tombstone: true}}}
-			r.page = append(r.page, c)
+			r.add(c)
 			held += c.size()
 		}
 		return !r.more
