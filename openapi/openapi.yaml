@@ -1253,7 +1253,7 @@ paths:
       tags: [queues]
       operationId: claimJobs
       summary: Claim up to 100 jobs
-      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
+      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
       parameters:
         - name: count
           in: query

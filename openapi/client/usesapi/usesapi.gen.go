@@ -2481,7 +2481,7 @@ func (c *Client) HeadQueue(ctx context.Context, name string, params *HeadQueuePa
 
 // ClaimJobs Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
+// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
 //
 // Corresponds with POST /v2/queues/{name}/batch/claims (the `ClaimJobs` operationId).
 func (c *Client) ClaimJobs(ctx context.Context, name string, params *ClaimJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13805,7 +13805,7 @@ func (c *ClientWithResponses) HeadQueueWithResponse(ctx context.Context, name st
 
 // ClaimJobsWithResponse Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job gets its last try alone.
+// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
 //
 // Returns a wrapper object for the known response body format(s).
 //
