@@ -16,6 +16,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // confdSettings is confd.toml, without the fields of other backends.
@@ -76,6 +77,9 @@ func decodeConfdFile(name string, into any, warnf warnFunc) error {
 
 // decodeTOML returns the fields that into does not have.
 func decodeTOML(source string, into any) (unknown []toml.Key, _ error) {
+	if err := treefile.CheckTOMLDepth(source); err != nil {
+		return nil, err
+	}
 	meta, err := toml.Decode(source, into)
 	if err != nil {
 		return nil, err

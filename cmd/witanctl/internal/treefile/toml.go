@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -19,12 +20,44 @@ var localLayouts = map[string]string{
 
 // decodeTOML reads TOML. Its values have types, so a number is stored as a program gets it: 1_000 as 1000.
 func decodeTOML(text string) (map[string]value, error) {
+	if err := CheckTOMLDepth(text); err != nil {
+		return nil, err
+	}
 	var table map[string]any
 	_, err := toml.Decode(text, &table)
 	if at, ok := errors.AsType[toml.ParseError](err); ok {
 		return nil, errorAt(at.Position.Line, "not TOML: %s", at.Message)
 	}
 	return tomlTable(table), err
+}
+
+// maxTOMLNesting is below maxNesting, because the library's memory grows with the square of a table's depth.
+const maxTOMLNesting = 1000
+
+// tomlText matches TOML's four kinds of strings, and its comments.
+var tomlText = regexp.MustCompile(`(?s)"""(?:\\.|[^\\])*?"{3,5}|'{3}.*?'{3,5}|"(?:\\.|[^"\\])*"|'[^']*'|#[^\n]*`)
+
+// CheckTOMLDepth rejects brackets and dotted names that nest too deeply. Call it before the library,
+// which has no limit and would overflow the stack.
+func CheckTOMLDepth(text string) error {
+	text = tomlText.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat("\n", strings.Count(s, "\n")) })
+	brackets, dots := 0, 0
+	for i, c := range text {
+		switch c {
+		case '[', '{':
+			brackets++
+		case ']', '}':
+			brackets--
+		case '.':
+			dots++
+		case ',', '\n':
+			dots = 0
+		}
+		if brackets+dots > maxTOMLNesting {
+			return errorAt(1+strings.Count(text[:i], "\n"), "there are more than %d levels", maxTOMLNesting)
+		}
+	}
+	return nil
 }
 
 func tomlTable(table map[string]any) map[string]value {
