@@ -49,3 +49,23 @@ func TestE2EUndoAChange(t *testing.T) {
 	dialog.see("Made 2 changes, but not all keys are back", "archive")
 	p.shot("changes-lost")
 }
+
+func TestE2EBringBackAfterForget(t *testing.T) {
+	t.Parallel()
+	url := witantest.Start(t).URL
+	for _, write := range []string{"host?value=db1", "motto?value=leaked", "host?value=db2", "motto?value=harmless"} {
+		send(t, http.MethodPut, url+"/v2/keys/shop/"+write, "")
+	}
+	p := openPage(t, url, "#/past?dir=/shop&at=5")
+	p.click("Bring back…")
+	dialog := p.within("dialog")
+	dialog.see("2 overwritten")
+	send(t, http.MethodPost, url+"/v2/forget/shop/motto", "")
+	dialog.click("Bring back")
+	dialog.see("Nothing was changed", "This is incomplete", "1 overwritten")
+	dialog.click("Bring back")
+	dialog.see("Made 1 change, but not all keys are back")
+	p.press("Escape")
+	p.open("#/past?dir=/shop&at=now")
+	p.see("db1", "harmless")
+}

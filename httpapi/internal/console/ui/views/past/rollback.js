@@ -18,11 +18,11 @@ import { plan, readState } from "./plan.js";
 export async function rollBack(api, dir, moment) {
   const preview = h("div", { class: "stack", role: "status" }), progress = h("div", { class: "muted" });
   const expiring = h("input", { type: "checkbox", onchange: compare });
-  /** @type {import("./plan.js").State | undefined} read once, because the rollback's own writes may push it out of the history */
+  /** @type {import("./plan.js").State | undefined} not read again after the first write, because the rollback's own writes may push it out of the history */
   let then;
   /** @type {Change[] | undefined} only while the user sees them */
   let shown;
-  let comparing = new AbortController();
+  let comparing = new AbortController(), hasWritten = false;
   compare();
   await openDialog({
     title: `Bring back ${dir === ROOT[api] ? "all keys" : printable(dir)} in ${api}`,
@@ -32,6 +32,7 @@ export async function rollBack(api, dir, moment) {
     content: [h("p", {}, `As it was at ${formatMoment(api, moment)}.`), preview, h("label", {}, expiring, "Include locks and other expiring keys"), progress],
     async submit() {
       if (!shown) return false;
+      if (api === "v2" && !hasWritten) await checkStillKnown(shown);
       const total = formatCount(shown.length, "change");
       let written = 0;
       expiring.disabled = true;
@@ -41,6 +42,7 @@ export async function rollBack(api, dir, moment) {
         compare();
         throw new Error(`Stopped after ${formatCount(written)} of ${total}. The list shows what is left. ${messageOf(error)}`);
       } finally {
+        hasWritten ||= written > 0;
         expiring.disabled = false;
         fill(progress);
       }
@@ -53,6 +55,19 @@ export async function rollBack(api, dir, moment) {
     },
   });
   comparing.abort();
+
+  /**
+   * Throws if a value has been forgotten while the dialog was open.
+   * @param {Change[]} changes
+   */
+  async function checkStillKnown(changes) {
+    const { signal } = comparing, known = await readState(api, dir, moment.position, signal);
+    signal.throwIfAborted();
+    if (changes.every(({ key, remove }) => remove || known.items.has(key))) return;
+    then = known;
+    compare();
+    throw new Error("Nothing was changed, because some earlier values are no longer known. The list shows what is left.");
+  }
 
   /** @returns {Promise<void>} */
   async function compare() {
