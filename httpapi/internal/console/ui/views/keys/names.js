@@ -1,6 +1,7 @@
 // Shows a long name so that what tells it from similar names stays in view.
 
 import { h } from "../../core/dom.js";
+import { markSpaces } from "../../core/spaces.js";
 import { commonEnds } from "../value/diff.js";
 
 const HEAD = 10; // characters, at least
@@ -20,7 +21,7 @@ export const neighboursOf = (list, i) => [...list.slice(Math.max(i - NEIGHBOURS,
  * @returns {HTMLElement}
  */
 export function clippedName(name, neighbours = []) {
-  if (name.length < HEAD + TAIL) return h("span", { class: "clip", title: name }, name);
+  if (name.length < HEAD + TAIL) return h("span", { class: "clip", title: name }, markSpaces(name));
   /** @type {(at: number) => number} */
   const wordStart = (at) => at - (/[\p{L}\d]{0,6}$/u.exec(name.slice(Math.max(at - 6, 0), at))?.[0].length ?? 0);
   const differences = neighbours.map((other) => wordStart(commonEnds(name, other)[0])).filter((at) => at >= HEAD);
@@ -29,5 +30,5 @@ export function clippedName(name, neighbours = []) {
     const at = Math.min(name.length - TAIL, wanted);
     return graphemes?.segment(name).containing(at).index ?? at - Number(/[\udc00-\udfff]/.test(name[at]));
   })];
-  return h("span", { class: "clip halves", title: name }, starts.map((start, i) => h("span", {}, name.slice(start, starts[i + 1]))));
+  return h("span", { class: "clip halves", title: name }, starts.map((start, i) => h("span", {}, markSpaces(name, start, starts[i + 1]))));
 }

@@ -6,6 +6,7 @@ import { fill, h } from "../../core/dom.js";
 import { formatTime } from "../../core/format.js";
 import { href } from "../../core/router.js";
 import { mayBelow } from "../../core/session.js";
+import { markSpaces } from "../../core/spaces.js";
 import { empty, errorNotice, notice } from "../../core/widgets.js";
 import { breadcrumbs } from "../keys/controls.js";
 import { diffView } from "../value/diffview.js";
@@ -59,13 +60,13 @@ export function changesCard(dir, signal, all = false) {
 
 /** @type {(dir: string, change: Row, signal: AbortSignal, reload: () => void) => HTMLElement} */
 function rowOf(dir, { index, time, user, keys }, signal, reload) {
-  /** @type {(k: Row["keys"][0]) => string} */
-  const label = (k) => `${SIGNS[k.action]} ${printable(k.key.slice(below(dir).length) || k.key)}${(k.new ?? k.old)?.dir ? "/" : ""}${k.new?.expires ? " (TTL)" : ""}`;
+  /** @type {(k: Row["keys"][0]) => (HTMLElement | string)[]} */
+  const label = (k) => [`${SIGNS[k.action]} `, ...markSpaces(printable(k.key.slice(below(dir).length) || k.key)), (k.new ?? k.old)?.dir ? "/" : "", k.new?.expires ? " (TTL)" : ""];
   const bytes = (/** @type {string | undefined} */ value) => (value === undefined ? value : fromBase64(value));
   const body = h("div", { class: "stack" }, "Loading…");
   const details = h("details", { class: "past-change" }, h("summary", {},
     h("span", { class: "number muted" }, index), h("span", { class: "number" }, time && formatTime(new Date(time))), user && h("strong", {}, printable(user)),
-    h("span", { class: "clip mono" }, keys.slice(0, MOST_KEYS).map(label).join("  "))), body);
+    h("span", { class: "clip mono" }, keys.slice(0, MOST_KEYS).map((k, i) => [i > 0 && "  ", ...label(k)]))), body);
   details.addEventListener("toggle", open, { once: true });
   return details;
 

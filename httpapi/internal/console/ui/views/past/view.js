@@ -5,6 +5,7 @@ import { fill, h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { mayBelow, readable } from "../../core/session.js";
+import { markSpaces } from "../../core/spaces.js";
 import { empty, errorNotice, field, notice, pageHeader } from "../../core/widgets.js";
 import { breadcrumbs } from "../keys/controls.js";
 import { readPage } from "../keys/pages.js";
@@ -89,7 +90,7 @@ function listing(api, dir, moment, signal) {
 
   /** @type {(entry: import("../keys/pages.js").Entry) => HTMLElement} */
   function row({ key, value }) {
-    const name = h("span", { class: "mono" }, nameIn(api, dir, key) || h("i", {}, "(the prefix itself)"));
+    const name = h("span", { class: "mono" }, nameIn(api, dir, key) ? markSpaces(nameIn(api, dir, key)) : h("i", {}, "(the prefix itself)"));
     if (!value) return h("a", { href: link(key) }, icon("folder"), name);
     const details = h("details", {}, h("summary", {}, icon("file"), name, h("small", { class: "clip" }, summaryOf(key, value))));
     details.addEventListener("toggle", () => details.append(concealed(key, [value], () => viewer(value, "Value"))), { once: true });

@@ -8,6 +8,7 @@ import { formatBytes, formatCount } from "../../core/format.js";
 import { icon } from "../../core/icons.js";
 import { href, keyHref } from "../../core/router.js";
 import { mayBelow, readable } from "../../core/session.js";
+import { markSpaces } from "../../core/spaces.js";
 import { card, empty, linkGroup, table } from "../../core/widgets.js";
 import { breadcrumbs } from "../keys/controls.js";
 import { clean, nameIn, prefixOf } from "../keys/paths.js";
@@ -49,7 +50,7 @@ export async function sizes(api, params, refresh, signal) {
     return [bar, formatBytes(counts.bytes), formatCount(counts.keys), formatCount(counts.changes)];
   };
   const rows = children.map((part) => row(h("a", { class: "mono", href: part.dir ? link(keyOf(part)) : keyHref(api, keyOf(part)) },
-    icon(part.dir ? "folder" : "file"), nameIn(api, dir, keyOf(part)) || h("i", {}, "(the prefix itself)")), part));
+    icon(part.dir ? "folder" : "file"), nameIn(api, dir, keyOf(part)) ? h("span", {}, markSpaces(nameIn(api, dir, keyOf(part)))) : h("i", {}, "(the prefix itself)")), part));
   if (rest.keys || rest.changes) rows.push(row(h("i", {}, "All others"), rest));
 
   return [

@@ -5,6 +5,7 @@ import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { formatBytes, formatCount, formatDuration } from "../../core/format.js";
 import { go, href } from "../../core/router.js";
+import { markSpaces } from "../../core/spaces.js";
 import { badge, errorNotice, field, messageOf, toast } from "../../core/widgets.js";
 import { diffView } from "./diffview.js";
 import { LARGEST_DUMP, below, readDump } from "./dumpfile.js";
@@ -115,7 +116,7 @@ function row({ key, dir, value, ttl, lease, old, remove }) {
   const expiry = lease ? `on the lease ${BigInt(lease).toString(16)}` : ttl ? `expires in ${formatDuration(ttl)}` : (old?.ttl || old?.lease) && "no longer expires";
   const details = h("details", {}, h("summary", {},
     remove ? badge("bad", "Deleted") : old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "New"),
-    h("span", { class: "mono" }, printable(key)),
+    h("span", { class: "mono" }, markSpaces(printable(key))),
     h("small", { class: "clip" }, (!remove && expiry) || summaryOf(key, dir ? undefined : value))));
   details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(key, old?.value, remove ? undefined : value)), { once: true });
   return details;

@@ -7,6 +7,7 @@ import { icon } from "../../core/icons.js";
 import { repeat } from "../../core/loop.js";
 import { go, href } from "../../core/router.js";
 import { may } from "../../core/session.js";
+import { markSpaces } from "../../core/spaces.js";
 import { empty, errorNotice, linkGroup, notice } from "../../core/widgets.js";
 import { elsewhere } from "../users/account.js";
 import { keyActions } from "./actions.js";
@@ -53,7 +54,7 @@ export function mountValue(root, { api, key, params }, signal) {
   const content = contentView(panel), history = historyView(panel, signal);
   const actions = h("div", { class: "row" }), tabs = h("div"), status = h("div"), absent = h("div", { role: "status" }), body = h("div");
   fill(root, h("div", { class: "value-panel" },
-    h("div", { class: "card-header" }, h("h2", { class: "mono" }, printable(key)), actions),
+    h("div", { class: "card-header" }, h("h2", { class: "mono" }, markSpaces(printable(key))), actions),
     tabs, h("div", { class: "card-body stack" }, status, body)));
   draw();
   repeat(signal, 100, (turn) => performance.now() >= due && load(turn), (error) => fill(status, errorNotice(error)));

@@ -2,6 +2,7 @@
 
 import { printable, toText } from "../../core/bytes.js";
 import { fill, h } from "../../core/dom.js";
+import { markSpaces } from "../../core/spaces.js";
 import { jsonParts, looksLikeYAML, yamlParts } from "./colors.js";
 import { formatJSON, isJSON } from "./json.js";
 import { objectText, typeOf } from "./kubernetes.js";
@@ -75,5 +76,6 @@ export function summaryOf(key, value) {
   while (end > SUMMARY - 3 && end < value.length && value[end] >> 6 === 2) end--; // not within a character
   const text = toText(value.subarray(0, end));
   if (text === undefined || text.includes("\0")) return description("binary");
-  return h("span", { class: "mono" }, printable(text.replace(/^\ufeff/, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : ""));
+  const line = printable(text.replace(/^\ufeff/, "").replace(/\s*\n\s*|\t/g, " ")) + (end < value.length ? "…" : "");
+  return h("span", { class: "mono" }, text.includes("\n") ? line : markSpaces(line)); // a line break has become a space
 }
