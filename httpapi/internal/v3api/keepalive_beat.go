@@ -72,9 +72,9 @@ func (l *renewedLeases) wait(id int64, now time.Time) time.Duration {
 	return untilMultiple(now, longBeat)
 }
 
-// reactionTime is how soon after a response the next renewal counts as caused by that response. It is short, because
-// timers hit it by chance.
-const reactionTime = 20 * time.Millisecond
+// reactionTime is how soon after a response the next renewal counts as caused by that response. It covers the round
+// trip to a nearby region, and no more, because timers hit it by chance.
+const reactionTime = 50 * time.Millisecond
 
 // renewer finds out whether a connection renews one lease after the other, on any number of streams. Such a client
 // never has two renewals in progress, and sends each right after the response to the previous renewal.

@@ -99,7 +99,7 @@ func TestRenewalsOfAllMembersShareAnEntry(t *testing.T) {
 func TestLeasesThatAreRenewedInTurn(t *testing.T) {
 	t.Parallel()
 	for way, limit := range map[string]time.Duration{
-		"one stream": 50 * time.Millisecond, "one connection": 50 * time.Millisecond,
+		"one stream": 50 * time.Millisecond, "one connection": 50 * time.Millisecond, "from afar": 50 * time.Millisecond,
 		"many connections": 4 * time.Second, // they look like timers, but lose no lease
 	} {
 		t.Run(way, func(t *testing.T) {
@@ -118,6 +118,9 @@ func TestLeasesThatAreRenewedInTurn(t *testing.T) {
 					for _, lease := range leases {
 						if took := renewAll(lease); took > 10*time.Millisecond {
 							waited += took
+						}
+						if way == "from afar" {
+							time.Sleep(30 * time.Millisecond)
 						}
 					}
 					if waited > limit && (round < 2 || way != "many connections") {
