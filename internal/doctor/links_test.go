@@ -43,3 +43,11 @@ func TestCutOffFromTheLeader(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceForACutOffMemberStandsAlone(t *testing.T) {
+	m := &Member{Identity: Identity{Name: "b"}, cutOff: true, ready: readinessOf(Response{Body: []byte(`{"checks":[{"name":"quorum"}]}`)})}
+	var f Findings
+	if f.checkUnready(m, []*Member{m}); len(f) != 1 || !strings.Contains(f[0].Advice, "peer URLs") {
+		t.Errorf("found %v, want advice to check the peer URLs", f)
+	}
+}

@@ -37,7 +37,7 @@ func (f *Findings) checkUnready(m *Member, members []*Member) {
 	case m.ready.fails("shutdown"):
 		advice = "Start it again when it has stopped."
 	case m.cutOff:
-		advice = "The cluster has a quorum. Repair the connection that a warning below names."
+		advice = "The cluster has a quorum. Check the network between the peer URLs of both members; a warning below has the details."
 	case slowDisk(m):
 		advice = "Its disk is slow, so it confirms reads too late. Check what else uses that disk."
 	case m.leaderless:
