@@ -82,6 +82,26 @@ func TestChangesAndForget(t *testing.T) {
 	})
 }
 
+func TestForgetOfATypoSparesAnOverflowedHistory(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{EventHistory: 10})
+		c.Config(0).KeepVersions = 0 // as on any old cluster, the member cannot rule out that a key once existed
+		c.Restart(0)
+		poll.Until(t, "the version has risen", func() bool { return c.Nodes[0].Status().Upgrade.Cluster == formats.Cluster })
+		a := apitest.ServeMember(t, c, 0, httpapi.Config{Now: time.Now})
+		for range 30 {
+			apitest.Request(t, a, "PUT", "/v2/keys/status?value=up&ttl=600", "")
+		}
+		h, _ := apitest.Expect(t, a, "PUT /v2/keys/lock?value=held&ttl=600", "", 201, "")
+		resume := "GET /v2/keys/lock?wait=true&waitIndex=" + h.Get("X-Etcd-Index")
+		apitest.Expect(t, a, "POST /v2/forget/typo", "", 200, `"known":false`)
+		apitest.Expect(t, a, resume, "", 200, "held")
+		apitest.Expect(t, a, "POST /v2/forget/typo?force=true", "", 200, `"known":false`)
+		apitest.Expect(t, a, resume, "", 400, `"errorCode":401`)
+	})
+}
+
 func TestForgetWaitsForItsClusterVersion(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {

@@ -1770,9 +1770,13 @@ paths:
           in: query
           description: Also all keys below it. Without this, a directory is error 102, even if it has been deleted.
           schema: { type: boolean }
+        - name: force
+          in: query
+          description: Also if this member knows no such key. The past of another member may reach further.
+          schema: { type: boolean }
       responses:
         '200':
-          description: This member has forgotten the values. Each other member does so when it applies the log.
+          description: This member has forgotten the values, if it knew the key. Each other member does so when it applies the log.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1785,7 +1789,7 @@ paths:
                 required: [index, known]
                 properties:
                   index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
-                  known: { type: boolean, description: "If false, this member knew no such key, now or earlier. Check its spelling." }
+                  known: { type: boolean, description: "If false, this member knew no such key, now or earlier, and without `force` nothing was changed. Check its spelling." }
               example: { index: 815, known: true }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/NotRoot' }

@@ -91,16 +91,19 @@ func (s *KeyState) decode() error {
 // ForgetOptions are the options of [Client.Forget].
 type ForgetOptions struct {
 	Recursive bool // also all keys below; without it, a directory is ErrNotFile
+	Force     bool // also if the member knows no such key; the past of another member may reach further
 }
 
 // Forget ends the earlier values of a key on all members, for good. The present value stays. Watchers that are behind
 // get [ErrHistoryCleared], whatever their key. It may be repeated, and needs root and cluster version 5.
-// known is false if the member knew no such key, now or earlier, which suggests a typo.
+// known is false if the member knew no such key, now or earlier, which suggests a typo. Without Force, nothing is changed then.
 func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (known bool, _ error) {
 	var result struct {
 		Known bool `json:"known"`
 	}
-	err := c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, url.Values{"recursive": {strconv.FormatBool(orZero(opts).Recursive)}}, &result)
+	o := orZero(opts)
+	query := url.Values{"recursive": {strconv.FormatBool(o.Recursive)}, "force": {strconv.FormatBool(o.Force)}}
+	err := c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, query, &result)
 	return result.Known, err
 }
 

@@ -31,6 +31,7 @@ func (s *Server) handleForget(w http.ResponseWriter, r *http.Request) {
 func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 	q := queryvalue.NewStrict(r.URL.RawQuery)
 	cmd := store.Command{Op: store.OpForget, Key: store.ParseKey(route.Rest(r)), Recursive: q.Bool("recursive")}
+	force := q.Bool("force")
 	record, change := access.RecordOf(r.Context()), audit.Change{Op: "forget"}
 	if cmd.Recursive {
 		change.Op = "forgetRecursive"
@@ -41,7 +42,7 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 		return reply.NewV2Error(apierror.V2InvalidField, err.Error())
 	}
 	if len(httpserver.ReceivedBody(r)) > 0 {
-		return reply.NewV2Error(apierror.V2InvalidForm, `this route takes no body; put "recursive" into the query`)
+		return reply.NewV2Error(apierror.V2InvalidForm, `this route takes no body; put "recursive" and "force" into the query`)
 	}
 	defer clientconn.CancelOnDisconnect(r)()
 	was, err := s.lookBack(r.Context(), cmd.Key)
@@ -52,12 +53,12 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 		return &store.Error{Code: store.CodeNotFile, Cause: cmd.Key.String()}
 	}
 	var result cluster.Answer
-	if was != wasNever {
+	if was != wasUnseen || force { // the command drops the history, which a typo must not cost
 		if result, err = s.backend.Do(r.Context(), cmd, 0); err != nil {
 			return err
 		}
 	}
-	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, was >= wasKey))
+	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, was != wasUnseen))
 	return nil
 }
 
@@ -65,8 +66,7 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 type sighting int
 
 const (
-	wasNever   sighting = iota // there is nothing to forget, so the history is spared
-	wasPerhaps                 // no trace, but another member's past may reach further
+	wasUnseen sighting = iota // no trace, though another member's past may reach further
 	wasKey
 	wasDir
 )
@@ -84,23 +84,25 @@ func (s *Server) lookBack(ctx context.Context, key store.Key) (sighting, error) 
 	for before := uint64(math.MaxUint64); before != 0; {
 		list, err := s.backend.Get(ctx, cluster.Read{Key: key, Changes: &changelist.Query{Limit: 1, Before: before, All: true, WithoutKey: true}})
 		if err != nil || list.Changes == nil {
-			return wasPerhaps, err
+			return wasUnseen, err
 		} else if len(list.Changes.Rows) > 0 {
 			return wasDir, nil
 		}
 		before, traced = list.Changes.Next, traced || list.Changes.Traced
 	}
-	past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &store.RevisionQuery{Limit: 1}}) // it has expiring keys too
-	if err != nil {
-		return wasPerhaps, err
+	for query := (store.RevisionQuery{Limit: 1}); ; { // the history has expiring keys too
+		past, err := s.backend.Get(ctx, cluster.Read{Key: key, History: &query})
+		if err != nil {
+			return wasUnseen, err
+		}
+		switch last := past.History.Revisions; {
+		case len(last) > 0 && last[0].Event.Node.Dir && last[0].Event.Node.Key == key:
+			return wasDir, nil
+		case len(last) > 0 || traced:
+			return wasKey, nil
+		case past.History.Next == 0:
+			return wasUnseen, nil
+		}
+		query.Before = past.History.Next
 	}
-	switch last := past.History.Revisions; {
-	case len(last) > 0 && last[0].Event.Node.Dir && last[0].Event.Node.Key == key:
-		return wasDir, nil
-	case len(last) > 0 || traced:
-		return wasKey, nil
-	case past.History.Since == 0 && past.History.Next == 0:
-		return wasNever, nil
-	}
-	return wasPerhaps, nil
 }

@@ -16,7 +16,8 @@ So do the members' files, until the raft log is cut and the store is compacted.
 The target of a mirror has a past of its own: run the command there too.`
 
 func forgetCommand(app *cli.App) *cobra.Command {
-	var recursive, yes bool
+	var opts client.ForgetOptions
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "forget KEY",
 		Short: "End the earlier values of a key, such as a leaked password",
@@ -40,33 +41,35 @@ dropped, so watchers that are behind read their keys again. In v3, use compactio
 			if err != nil {
 				return err
 			}
-			return forget(cmd.Context(), app, c, client.CleanKey(args[0]), recursive, yes)
+			return forget(cmd.Context(), app, c, client.CleanKey(args[0]), opts, yes)
 		},
 	}
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also all keys below KEY")
+	cmd.Flags().BoolVarP(&opts.Recursive, "recursive", "r", false, "also all keys below KEY")
+	cmd.Flags().BoolVar(&opts.Force, "force", false, "also if the member knows no such key, now or earlier")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
 	return cmd
 }
 
-func forget(ctx context.Context, app *cli.App, c *client.Client, key string, recursive, yes bool) error {
+func forget(ctx context.Context, app *cli.App, c *client.Client, key string, opts client.ForgetOptions, yes bool) error {
 	what := cli.Printable(key)
-	if recursive {
+	if opts.Recursive {
 		what += " and all keys below it"
 	}
 	if !yes && !app.Confirm(ctx, "Forget the earlier values of "+what+", for good?") {
 		return cli.Plainf("Nothing was changed.")
 	}
-	known, err := c.Forget(ctx, key, &client.ForgetOptions{Recursive: recursive})
+	known, err := c.Forget(ctx, key, &opts)
 	if errors.Is(err, client.ErrNotFile) {
 		return cli.Usagef("%s is or was a directory; add --recursive", what)
 	} else if err != nil {
 		return err
 	}
-	if otherapi.Found(ctx, known); !known {
-		return cli.WithHint(cli.Failf(cli.ExitServer, "this member knows no past of the v2 key %s. Unless it could rule one out, "+
-			"the command ran all the same, and dropped the event history", cli.Printable(key)),
-			"check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'")
+	if !known && !opts.Force {
+		otherapi.Found(ctx, false)
+		return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because this member knows no past of the v2 key %s", cli.Printable(key)),
+			"check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'. "+
+				"If the name is right, another member may know more, so add --force")
 	}
-	return app.Result(map[string]any{"key": key, "recursive": recursive},
+	return app.Result(map[string]any{"key": key, "recursive": opts.Recursive},
 		"Forgot the earlier values of %s. A present value stays: if it is the secret, replace it and forget again.\nA member that is cut off forgets when it catches up.\n%s", what, stillHeld)
 }
