@@ -53,5 +53,10 @@ func Guarded(api string) string {
 	return fmt.Sprintf("auth is enabled only in the %s API, and its users and roles guard the keys of the %s API too; see witanctl unify", Other(api), api)
 }
 
-// OpenGuest says what v2's default role guest does to the keys of v3 in a unified cluster.
-const OpenGuest = "the role guest opens to everybody all keys of v3 that begin with a slash; see witanctl -u root --api 2 role get guest"
+// OpenGuest says what a role guest with /* does to the keys of api in a unified cluster. The role is in the other API's table.
+func OpenGuest(api string) string {
+	if api == "v2" {
+		return "the role guest opens keys of v2 to everybody; see witanctl -u root --api 3 role get guest"
+	}
+	return "the role guest opens to everybody all keys of v3 that begin with a slash; see witanctl -u root --api 2 role get guest"
+}

@@ -47,7 +47,7 @@ func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
 	case without.GuardedBy != "":
 		hint := loneauth.Guarded(api)
 		if all := slices.Concat(v2.Permissions.KV.Read, v2.Permissions.KV.Write); v2.User == "" && (slices.Contains(all, "/*") || slices.Contains(all, "*")) {
-			hint += ". But " + loneauth.OpenGuest
+			hint += ". But " + loneauth.OpenGuest(api)
 		} else if v2.ClusterKey { // the usual state of such a cluster
 			return
 		}

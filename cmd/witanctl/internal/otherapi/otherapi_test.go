@@ -67,3 +67,18 @@ func TestHintAuthKnowsRefusalOfEarlierRelease(t *testing.T) {
 		t.Errorf("got %q", &stderr)
 	}
 }
+
+func TestHintAuthNamesTheKeysThatGuestsGet(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, map[string]string{
+			"/v2/auth/whoami": `{"enabled":false,"clusterKey":true,"guardedBy":"v3","permissions":{"kv":{"read":["/*"],"write":[]}}}`,
+			"/v3/auth/whoami": `{"enabled":true,"locked":false,"permissions":{"read":[],"write":[]}}`,
+		}[r.URL.Path])
+	}))
+	defer server.Close()
+	var stderr strings.Builder
+	HintAuth(t.Context(), &cli.App{Stderr: &stderr, Connection: cli.Connection{Endpoints: []string{server.URL}, Timeout: time.Hour}}, true)
+	if !strings.Contains(stderr.String(), "opens keys of v2 to everybody; see witanctl -u root --api 3 role get guest") {
+		t.Errorf("got %q", &stderr)
+	}
+}

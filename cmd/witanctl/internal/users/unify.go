@@ -134,7 +134,7 @@ func (s *setting) describeGains(have string, warn bool) []string {
 	guest := cmp.Or(s.Guest, &gain{})
 	lines = append(lines, guest.describe("callers without credentials"))
 	if all := slices.Concat(guest.Read, guest.Write); warn && (slices.Contains(all, "/*") || slices.Contains(all, "*")) {
-		lines = append(lines, "Warning: "+loneauth.OpenGuest)
+		lines = append(lines, "Warning: "+loneauth.OpenGuest(other))
 	}
 	if s.Unprotected != "" {
 		lines = append(lines, fmt.Sprintf("This member runs with --unprotected-api=%s, so there everybody has all keys of %[1]s either way.", other))
