@@ -126,7 +126,7 @@ func testKeyedWarnings(t *testing.T, m apitest.TwoAPIs) {
 	log, root := new(simtest.Log), apitest.Basic("root:v3")
 	address := apitest.Serve(t, m, httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost, Logger: zerolog.New(log)})
 	const header, guests = "X-Witan-Auth-Table: v2", "guest opens keys"
-	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, header, root)
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, header+" with each request to /v2/auth, and delete the users", root)
 	if text := log.String(); !strings.Contains(text, "nothing was separated") || !strings.Contains(text, header) || strings.Contains(text, guests) {
 		t.Errorf("after enabling, the log is:\n%s", text)
 	}
