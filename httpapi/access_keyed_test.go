@@ -126,12 +126,13 @@ func testKeyedWarnings(t *testing.T, m apitest.TwoAPIs) {
 	log, root := new(simtest.Log), apitest.Basic("root:v3")
 	address := apitest.Serve(t, m, httpapi.Config{ClusterKey: true, BcryptCost: bcrypt.MinCost, Logger: zerolog.New(log)})
 	const header, guests = "X-Witan-Auth-Table: v2", "guest opens keys"
-	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, header+" with each request to /v2/auth, and delete the users", root)
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, header+" with each request to /v2/auth; users and roles from earlier requests stay in v3 until you run witanctl --api 3 user delete", root)
 	if text := log.String(); !strings.Contains(text, "nothing was separated") || !strings.Contains(text, header) || strings.Contains(text, guests) {
 		t.Errorf("after enabling, the log is:\n%s", text)
 	}
 	apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest","grant":{"kv":{"read":["/motd"]}}}`, 200, "", root)
 	poll.Until(t, "the log warns of guests", func() bool { return strings.Contains(log.String(), guests) })
+	apitest.Expect(t, address, "GET /v2/auth/unified", "", 200, `"guest":{"name":"witan-guest","read":["/motd"]`, root)
 }
 
 func testKeyedOwnTable(t *testing.T, m apitest.TwoAPIs) {

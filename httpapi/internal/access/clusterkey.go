@@ -29,11 +29,16 @@ func (g *Guard) inForce(stored tables) tables {
 	return stored
 }
 
-// guestGrant returns what callers without credentials may do while v3's users guard v2's keys.
-func (g *Guard) guestGrant(t *v3auth.Table) (_ auth.Grant, some bool) {
+// AdmitsGuests reports whether callers without credentials act as unified.GuestUser while v3's users guard v2's keys.
+func (g *Guard) AdmitsGuests(t *v3auth.Table) bool {
 	guest := t.Users[unified.GuestUser]
 	hasPermissions := func(role string) bool { return len(t.Roles[role].Permissions) > 0 }
-	if !g.config.ClusterKey || !guest.NoPassword || !slices.ContainsFunc(guest.Roles, hasPermissions) {
+	return g.config.ClusterKey && guest.NoPassword && slices.ContainsFunc(guest.Roles, hasPermissions)
+}
+
+// guestGrant returns what callers without credentials may do while v3's users guard v2's keys.
+func (g *Guard) guestGrant(t *v3auth.Table) (_ auth.Grant, some bool) {
+	if !g.AdmitsGuests(t) {
 		return auth.Grant{}, false
 	}
 	return g.v2GrantOf(t, unified.GuestUser), true

@@ -25,8 +25,8 @@ func (s *Server) enableAuth(w http.ResponseWriter, r *http.Request) error {
 	switch shared := s.actsOnV3(r); {
 	case shared && err == nil:
 		// A script for etcd must succeed here. A script for 0.5.0 sends the same requests to get separate users.
-		const help = "for separate users of v2, send the header " + loneauth.TableHeader + ": v2 with each request to /v2/auth, " +
-			"and delete the users and roles that were added without it (witanctl --api 3 user list)"
+		const help = "for separate users of v2, send the header " + loneauth.TableHeader + ": v2 with each request to /v2/auth; " +
+			"users and roles from earlier requests stay in v3 until you run witanctl --api 3 user delete NAME and witanctl --api 3 role delete NAME"
 		s.config.Logger.Warn().Str("help", help).
 			Msg("auth was already enabled, and nothing was separated: the users have their permissions on the keys of both v2 and v3")
 		reply.Message(w, http.StatusOK, "Auth was already enabled, and nothing was separated: the users get v3's keys too; "+help+".")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/status"
@@ -62,6 +63,10 @@ func (s *Server) showUnified(w http.ResponseWriter, r *http.Request) error {
 		body.AuthEnabled, body.Gains = []string{access.V2}, unified.GainsOfV2(v2)
 	case v3.Enabled:
 		body.AuthEnabled, body.Gains = []string{access.V3}, unified.GainsOfV3(v3)
+		isGuest := func(user unified.Gain) bool { return user.Name == unified.GuestUser }
+		if i := slices.IndexFunc(body.Users, isGuest); i >= 0 && s.config.Guard.AdmitsGuests(v3) {
+			body.Guest = &body.Users[i]
+		}
 	}
 	body.Users, body.Roles = append([]unified.Gain{}, body.Users...), append([]unified.Gain{}, body.Roles...)
 	if space, noSpace := member.Flat(); noSpace == nil {

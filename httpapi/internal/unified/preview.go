@@ -48,7 +48,7 @@ func GainsOfV2(t *auth.Table) (g Gains) {
 	return g
 }
 
-// GainsOfV3 is the reverse of GainsOfV2. v3 has no guests.
+// GainsOfV3 is the reverse of GainsOfV2. It leaves Guest to the caller, because v3 has guests only with a cluster key.
 func GainsOfV3(t *v3auth.Table) (g Gains) {
 	gain := func(name string, grant v3auth.Grant) Gain {
 		read, write := grant.Ranges()
