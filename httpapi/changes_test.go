@@ -50,7 +50,7 @@ func TestChangesAndForget(t *testing.T) {
 		}
 		defer behind.Close()
 		apitest.Expect(t, a, "POST /v2/forget/shop", "", 403, `"errorCode":102`)
-		apitest.Expect(t, a, "POST /v2/forget/shop/typo", "", 200, `"known":false`)
+		apitest.Expect(t, a, "POST /v2/forget/shop/typo", "", 404, `"errorCode":100`)
 		apitest.Expect(t, a, "GET /v2/events?since="+leaked, "", 200, "hunter2")
 		apitest.Expect(t, a, "PUT /v2/keys/shop/brief?value=x&ttl=1", "", 201, "")
 		time.Sleep(2 * time.Second)
@@ -95,7 +95,7 @@ func TestForgetOfATypoSparesAnOverflowedHistory(t *testing.T) {
 		}
 		h, _ := apitest.Expect(t, a, "PUT /v2/keys/lock?value=held&ttl=600", "", 201, "")
 		resume := "GET /v2/keys/lock?wait=true&waitIndex=" + h.Get("X-Etcd-Index")
-		apitest.Expect(t, a, "POST /v2/forget/typo", "", 200, `"known":false`)
+		apitest.Expect(t, a, "POST /v2/forget/typo", "", 404, "force=true")
 		apitest.Expect(t, a, resume, "", 200, "held")
 		apitest.Expect(t, a, "POST /v2/forget/typo?force=true", "", 200, `"known":false`)
 		apitest.Expect(t, a, resume, "", 400, `"errorCode":401`)

@@ -43,6 +43,7 @@ var exampleNotes = map[string]struct {
 	"deleteFlatKey": {after: "putFlatKey"},
 	"finishJob":     {after: "addJob claimJob"},
 	"cancelJob":     {after: "addJob"},
+	"forget":        {after: "setKey"},
 	"v3RoleGet":     {after: "v3RoleAdd"},
 	"v3UserGet":     {after: "v3UserAdd"},
 

@@ -1760,8 +1760,8 @@ paths:
       operationId: forget
       summary: End the earlier values of a key on all members
       x-curl: |
-        $ curl -X POST http://127.0.0.1:2379/v2/forget/app/password
-        {"index":…,"known":…}
+        $ curl -X POST http://127.0.0.1:2379/v2/forget/app/color
+        {"index":…,"known":true}
       description: |
         The key need not exist any more, and its present value stays. The event history of its group is dropped, so a watcher that is behind gets error 401.
         Other keys keep their lasting versions. It needs root and cluster version 5, and may be repeated. Not in etcd.
@@ -1772,11 +1772,11 @@ paths:
           schema: { type: boolean }
         - name: force
           in: query
-          description: Also if this member knows no such key. The past of another member may reach further.
+          description: Without this, a key that this member does not know, now or earlier, is error 100. The past of another member may reach further.
           schema: { type: boolean }
       responses:
         '200':
-          description: This member has forgotten the values, if it knew the key. Each other member does so when it applies the log.
+          description: This member has forgotten the values. Each other member does so when it applies the log.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1789,11 +1789,12 @@ paths:
                 required: [index, known]
                 properties:
                   index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
-                  known: { type: boolean, description: "If false, this member knew no such key, now or earlier, and without `force` nothing was changed. Check its spelling." }
+                  known: { type: boolean, description: "False if only `force` let the request pass." }
               example: { index: 815, known: true }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/NotRoot' }
         '403': { $ref: '#/components/responses/Error' }
+        '404': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }

@@ -96,7 +96,7 @@ type ForgetOptions struct {
 
 // Forget ends the earlier values of a key on all members, for good. The present value stays. Watchers that are behind
 // get [ErrHistoryCleared], whatever their key. It may be repeated, and needs root and cluster version 5.
-// known is false if the member knew no such key, now or earlier, which suggests a typo. Without Force, nothing is changed then.
+// If the member knows no such key, now or earlier, the error is [ErrKeyNotFound]; with Force, known is false instead.
 func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (known bool, _ error) {
 	var result struct {
 		Known bool `json:"known"`
@@ -111,7 +111,7 @@ func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (k
 func (c *Client) callWithKey(ctx context.Context, method, route, key string, query url.Values, out any) error {
 	target := url.URL{Path: route + CleanKey(key), RawQuery: query.Encode()}
 	err := c.Call(ctx, method, target.String(), nil, out)
-	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound {
+	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound && e.Code == 0 {
 		e.Message = route + " needs witan 0.7.0 or later, and the endpoint that responded is older or another server"
 	}
 	return err

@@ -52,11 +52,13 @@ func (s *Server) serveForget(w http.ResponseWriter, r *http.Request) error {
 	if was == wasDir && !cmd.Recursive {
 		return &store.Error{Code: store.CodeNotFile, Cause: cmd.Key.String()}
 	}
-	var result cluster.Answer
-	if was != wasUnseen || force { // the command drops the history, which a typo must not cost
-		if result, err = s.backend.Do(r.Context(), cmd, 0); err != nil {
-			return err
-		}
+	if was == wasUnseen && !force { // the command drops the history, which a typo must not cost
+		return &store.Error{Code: store.CodeKeyNotFound, Cause: cmd.Key.String() +
+			": this member knows no past of it, so nothing was changed; if the name is right, add force=true"}
+	}
+	result, err := s.backend.Do(r.Context(), cmd, 0)
+	if err != nil {
+		return err
 	}
 	writeResponse(w, r, http.StatusOK, result, fmt.Appendf(nil, `{"index":%d,"known":%t}`+"\n", result.Index, was != wasUnseen))
 	return nil

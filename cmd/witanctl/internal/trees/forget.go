@@ -59,17 +59,20 @@ func forget(ctx context.Context, app *cli.App, c *client.Client, key string, opt
 		return cli.Plainf("Nothing was changed.")
 	}
 	known, err := c.Forget(ctx, key, &opts)
-	if errors.Is(err, client.ErrNotFile) {
+	switch {
+	case errors.Is(err, client.ErrNotFile):
 		return cli.Usagef("%s is or was a directory; add --recursive", what)
-	} else if err != nil {
-		return err
-	}
-	if !known && !opts.Force {
+	case errors.Is(err, client.ErrKeyNotFound):
 		otherapi.Found(ctx, false)
 		return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because this member knows no past of the v2 key %s", cli.Printable(key)),
 			"check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'. "+
-				"If the name is right, another member may know more, so add --force")
+				"If the name is right, another member may know more: --force then forgets, and drops the event history as always")
+	case err != nil:
+		return err
+	case !known:
+		app.Warnf("This member knew no past of %s. If you expected one, check the spelling.", cli.Printable(key))
 	}
 	return app.Result(map[string]any{"key": key, "recursive": opts.Recursive},
-		"Forgot the earlier values of %s. A present value stays: if it is the secret, replace it and forget again.\nA member that is cut off forgets when it catches up.\n%s", what, stillHeld)
+		"Forgot the earlier values of %s. A present value stays: if it is the secret, replace it and forget again.\n"+
+			"The event history was dropped. A member that is cut off forgets when it catches up.\n%s", what, stillHeld)
 }
