@@ -21,7 +21,12 @@ func Reserve(host string) (address string, release func(), err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("reserve a port: %w", err)
 	}
-	defer l.Close()
+	return reserve(l.(*net.TCPListener))
+}
+
+// reserve replaces the listener with an accepted connection on the same port.
+func reserve(l *net.TCPListener) (address string, release func(), err error) {
+	defer closeListener(l)
 	client, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		return "", nil, fmt.Errorf("reserve a port: %w", err)
