@@ -95,10 +95,17 @@ func TestForgetOfATypoSparesAnOverflowedHistory(t *testing.T) {
 		}
 		h, _ := apitest.Expect(t, a, "PUT /v2/keys/lock?value=held&ttl=600", "", 201, "")
 		resume := "GET /v2/keys/lock?wait=true&waitIndex=" + h.Get("X-Etcd-Index")
-		apitest.Expect(t, a, "POST /v2/forget/typo", "", 404, "force=true")
+		for _, address := range []string{a, serveGateway(t, a, 0)} {
+			apitest.Expect(t, address, "POST /v2/forget/typo", "", 404, "force=true")
+		}
 		apitest.Expect(t, a, resume, "", 200, "held")
 		apitest.Expect(t, a, "POST /v2/forget/typo?force=true", "", 200, `"known":false`)
 		apitest.Expect(t, a, resume, "", 400, `"errorCode":401`)
+
+		// The history is the only trace of this key, so a repeat no longer knows it.
+		apitest.Expect(t, a, "DELETE /v2/keys/lock", "", 200, "")
+		apitest.Expect(t, a, "POST /v2/forget/lock", "", 200, `"known":true`)
+		apitest.Expect(t, a, "POST /v2/forget/lock", "", 404, "force=true")
 	})
 }
 

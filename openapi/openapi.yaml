@@ -1764,7 +1764,9 @@ paths:
         {"index":…,"known":true}
       description: |
         The key need not exist any more, and its present value stays. The event history of its group is dropped, so a watcher that is behind gets error 401.
-        Other keys keep their lasting versions. It needs root and cluster version 5, and may be repeated. Not in etcd.
+        Other keys keep their lasting versions. It needs root and cluster version 5. Not in etcd.
+
+        The request may be repeated. But the dropped history may have been the last trace of a deleted or expired key, which then needs `force`.
       parameters:
         - name: recursive
           in: query

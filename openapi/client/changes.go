@@ -97,6 +97,7 @@ type ForgetOptions struct {
 // Forget ends the earlier values of a key on all members, for good. The present value stays. Watchers that are behind
 // get [ErrHistoryCleared], whatever their key. It may be repeated, and needs root and cluster version 5.
 // If the member knows no such key, now or earlier, the error is [ErrKeyNotFound]; with Force, known is false instead.
+// Forget drops the event history, which may have been the last trace of a deleted or expired key. That key then needs Force.
 func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (known bool, _ error) {
 	var result struct {
 		Known bool `json:"known"`
