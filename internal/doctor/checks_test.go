@@ -82,7 +82,7 @@ func TestRemovalIsAdvisedOnlyForALostMember(t *testing.T) {
 		err                  error
 		state, metrics, want string // of the other member
 	}{
-		{silent, StateReady, misses, "member remove b0"},
+		{silent, StateReady, misses, "If it runs but hangs, restart it. If it is lost: witanctl member remove b0"},
 		{silent, StateUnready, misses, "Start it if"},
 		{silent, StateUnreachable, "", "Start it if"},
 		{silent, StateReady, hears, "a has heard from it"},

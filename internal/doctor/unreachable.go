@@ -39,7 +39,8 @@ func adviceFor(m *Member, members []*Member) string {
 		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
 			"Otherwise check its --advertise-client-urls, and the network and proxy of this machine."
 	case missed && slices.ContainsFunc(members, func(o *Member) bool { return o.State == StateReady }):
-		return "The other members do not hear from it either. Start it. " + ifItExits(members) + " If it is lost: witanctl member remove " + shell.Quote(m.ID)
+		return "The other members do not hear from it either. Start it. " + ifItExits(members) +
+			" If it runs but hangs, restart it. If it is lost: witanctl member remove " + shell.Quote(m.ID)
 	case m.askedBy != nil:
 		return "Start it if it does not run. Otherwise check its peer URLs and the network."
 	}
