@@ -66,7 +66,8 @@ func forget(ctx context.Context, app *cli.App, c *client.Client, key string, opt
 		otherapi.Found(ctx, false)
 		return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because this member knows no past of the v2 key %s", cli.Printable(key)),
 			"check its spelling; a directory takes --recursive and no *, and v3's keys need 'witanctl compaction'. "+
-				"If the name is right, another member may know more: --force then forgets, and drops the event history as always")
+				"If the name is right, an earlier forget may have dropped its last trace, or another member may know more: "+
+				"--force then forgets, and drops the event history as always")
 	case err != nil:
 		return err
 	case !known:
