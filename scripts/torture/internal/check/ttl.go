@@ -70,10 +70,14 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 // Kept checks that no lease was lost whose holder kept renewing, at most half a TTL after each success. A quorum
 // must have been healthy all the time. A loss is excused, and only counted, if the machine stalled for a third of
 // the TTL while the renewal could have arrived.
+//
+// The first renewal is due half a TTL after the grant was sent, however late its response came. A grant and the put
+// of its key are ordinary writes, which wait for a slow member's disk; only renewals are promised to pass.
 func Kept(leases []Lease, stalls history.Stalls) (out []Violation, excused int) {
 	for _, l := range leases {
 		switch stalled := stalls.Within(l.Call, min(l.Missed, l.Retried+l.TTL)); {
 		case l.Missed == 0 || l.Idle > l.TTL/2:
+		case l.Refreshed == 0 && l.Retried-l.Call > l.TTL/2:
 		case stalled >= l.TTL/3:
 			excused++
 		default:

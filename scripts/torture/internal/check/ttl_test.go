@@ -70,3 +70,14 @@ func TestKept(t *testing.T) {
 		})
 	}
 }
+
+// A member with a slow disk responds 9 s after a request. That is a fault only if the request was a renewal.
+func TestKeptAfterASlowResponse(t *testing.T) {
+	for name, refreshed := range map[string]int{"to the grant": 0, "to a renewal": 1} {
+		t.Run(name, func(t *testing.T) {
+			l := check.Lease{TTL: ms(9000), Call: ms(1000), Return: ms(10000), Retried: ms(10000), Missed: ms(10030), Refreshed: refreshed}
+			found, _ := check.Kept([]check.Lease{l}, nil)
+			expect(t, found, refreshed > 0)
+		})
+	}
+}
