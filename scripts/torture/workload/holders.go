@@ -223,6 +223,7 @@ func (t *v3Tenancy) take(ctx context.Context, l *check.Lease, name string) bool 
 	}
 	var err error
 	t.lease, err = t.grant(ctx, l.TTL)
+	l.Granted = true
 	l.Key, l.Call, l.Return = v3Leased+"v3-"+name, t.lease.Renewed, t.lease.Granted
 	return err == nil && t.do(ctx, &history.Txn{Puts: []history.KV{t.put(l.Key, t.lease.ID)}})
 }

@@ -12,6 +12,7 @@ type Lease struct {
 	TTL          time.Duration
 	Call, Return time.Duration // of the last success; a refresh of unknown outcome extends Return
 
+	Granted   bool // made by v3's grant; the PUT that makes a key of v2 is itself a renewal
 	Refreshed int
 	Gone      uint64 // X-Etcd-Index of the refresh that found the key missing, or 0
 
@@ -71,13 +72,13 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 // must have been healthy all the time. A loss is excused, and only counted, if the machine stalled for a third of
 // the TTL while the renewal could have arrived.
 //
-// The first renewal is due half a TTL after the grant was sent, however late its response came. A grant and the put
+// In v3 the first renewal is due half a TTL after the grant was sent, however late its response came. A grant and the put
 // of its key are ordinary writes, which wait for a slow member's disk; only renewals are promised to pass.
 func Kept(leases []Lease, stalls history.Stalls) (out []Violation, excused int) {
 	for _, l := range leases {
 		switch stalled := stalls.Within(l.Call, min(l.Missed, l.Retried+l.TTL)); {
 		case l.Missed == 0 || l.Idle > l.TTL/2:
-		case l.Refreshed == 0 && l.Retried-l.Call > l.TTL/2:
+		case l.Granted && l.Refreshed == 0 && l.Retried-l.Call > l.TTL/2:
 		case stalled >= l.TTL/3:
 			excused++
 		default:

@@ -75,9 +75,12 @@ func TestKept(t *testing.T) {
 func TestKeptAfterASlowResponse(t *testing.T) {
 	for name, refreshed := range map[string]int{"to the grant": 0, "to a renewal": 1} {
 		t.Run(name, func(t *testing.T) {
-			l := check.Lease{TTL: ms(9000), Call: ms(1000), Return: ms(10000), Retried: ms(10000), Missed: ms(10030), Refreshed: refreshed}
+			l := check.Lease{TTL: ms(9000), Call: ms(1000), Return: ms(10000), Retried: ms(10000), Missed: ms(10030), Granted: true, Refreshed: refreshed}
 			found, _ := check.Kept([]check.Lease{l}, nil)
 			expect(t, found, refreshed > 0)
+			l.Granted = false // in v2 each request is a renewal
+			found, _ = check.Kept([]check.Lease{l}, nil)
+			expect(t, found, true)
 		})
 	}
 }
