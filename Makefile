@@ -176,9 +176,11 @@ firefox: ## run the tests of the console in Firefox (Debian's firefox-esr)
 
 SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
 
+# Without -artifacts, go test deletes the history of a failure, which a second run may not bring back.
 .PHONY: simulate
 simulate: ## check the guarantees under random faults, for hours of simulated time (ARGS="-seed 7 -seeds 1 -simulate 10m")
-	$(SIMULATE) -run 'TestPromises|TestMajority|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
+	@mkdir -p bin
+	$(SIMULATE) -artifacts -outputdir "$(CURDIR)/bin" -run 'TestPromises|TestMajority|TestArchive' -archive -seeds 4 -simulate 1h $(ARGS)
 
 .PHONY: every-step
 every-step: ## restart each member at each step of each change of members, in simulated time (ARGS="-groups 4")
