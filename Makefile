@@ -190,12 +190,13 @@ every-step: ## restart each member at each step of each change of members, in si
 mutants: ## put faults into the server, and fail unless the simulation finds each
 	$(SIMULATE) -run TestMutants -mutants
 
+# By default Go may minimise each new input for a minute, which is all the time that a target has.
 .PHONY: fuzz
 fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	@mkdir -p "$(FUZZCACHE)" && tar -xzf $(CORPUS) -C "$(FUZZCACHE)"
 	@grep -rl --include='*_test.go' '^func Fuzz' $(patsubst %/...,%,$(PKG)) | sort | while read -r file; do \
 	  for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' "$$file"); do \
-	    echo "== $$target"; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "./$$(dirname "$$file")"; \
+	    echo "== $$target"; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "./$$(dirname "$$file")"; \
 	  done; \
 	done
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
