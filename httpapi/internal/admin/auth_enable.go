@@ -26,8 +26,8 @@ func (s *Server) enableAuth(w http.ResponseWriter, r *http.Request) error {
 	case shared && err == nil:
 		// A script for etcd must succeed here. A script for 0.5.0 sends the same requests to get separate users.
 		const help = "for separate users of v2, send the header " + loneauth.TableHeader + ": v2 with each request to /v2/auth; " +
-			"users and roles from earlier requests stay in v3 until you run witanctl --api 3 user delete NAME and witanctl --api 3 role delete NAME; " +
 			"a new password of root stays until you run witanctl --api 3 --cluster-key FILE user passwd root; " +
+			"users and roles from earlier requests stay in v3 until you run witanctl --api 3 user delete NAME and witanctl --api 3 role delete NAME; " +
 			"once the users are separate, v3's users lose v2's keys"
 		s.config.Logger.Warn().Str("help", help).
 			Msg("auth was already enabled, and nothing was separated: the users have their permissions on the keys of both v2 and v3")
