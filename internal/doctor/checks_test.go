@@ -83,6 +83,8 @@ func TestRemovalIsAdvisedOnlyForALostMember(t *testing.T) {
 		state, metrics, want string // of the other member
 	}{
 		{silent, StateReady, misses, "If it runs but hangs, restart it. If it is lost: witanctl member remove b0"},
+		{silent, StateReady, misses, "install the other members' release if it has an older release; if its data directory is still rejected, " +
+			`follow "Add or replace a member" in docs/without-key.md. If it runs but hangs, restart it. If it is lost: witanctl member remove b0`},
 		{silent, StateUnready, misses, "Start it if"},
 		{silent, StateUnreachable, "", "Start it if"},
 		{silent, StateReady, hears, "a has heard from it"},

@@ -48,8 +48,10 @@ func adviceFor(m *Member, members []*Member) string {
 }
 
 // ifItExits is the advice for a member that a start does not bring back. The others must have a quorum.
+// The release comes before the directory, because an older release rejects a directory that is intact.
 func ifItExits(members []*Member) string {
-	const advice = "If it exits, its log says why: free a full disk; if its data directory is rejected, "
+	const advice = "If it exits, its log says why: free a full disk; install the other members' release if it has an older release; " +
+		"if its data directory is still rejected, "
 	if hasClusterKey(members) {
 		return advice + "move the directory aside and start it again."
 	}
