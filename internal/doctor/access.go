@@ -130,14 +130,22 @@ func (f *Findings) checkRefusingDNS(members []*Member, a access, gateways map[st
 }
 
 // WithRejectedLogin adds that the cluster does not accept the caller's password. f is not changed.
-func (f Findings) WithRejectedLogin(user string, members []*Member) Findings {
+func (f Findings) WithRejectedLogin(ctx context.Context, asker Asker, user string, members []*Member) Findings {
 	as := "-u root"
 	if hasClusterKey(members) {
 		as = "--cluster-key FILE"
 	}
+	passwd := func(flags string) string { return "witanctl " + flags + " user passwd " + shell.Quote(user) }
+	reset := "To set a new password: " + passwd(as)
+	if a := probeAccess(ctx, asker, members); a.guest != nil && a.guest.Enabled && a.v3.Enabled {
+		reset = "Each API has its own users. To set a new password, run for v3 " + passwd(as+" --api 3") + " or for v2 " + passwd(as+" --api 2")
+		if hasClusterKey(members) {
+			reset = "root.env is for v3. " + reset
+		}
+	}
 	f = slices.Clone(f)
 	f.add(Warning, fmt.Sprintf("the cluster rejects the user %q or its password, so only what needs no user was checked", user),
-		"Correct --username and the password, or WITANCTL_USERNAME and WITANCTL_PASSWORD. To set a new password: witanctl "+as+" user passwd "+shell.Quote(user))
+		"Correct --username and the password, or WITANCTL_USERNAME and WITANCTL_PASSWORD. "+reset)
 	return f.sorted()
 }
 

@@ -47,7 +47,7 @@ The exit code is 5 if there is a problem; warnings and notes give 0.`,
 			if anyReady(members) {
 				found = withUnusedNames(cmd.Context(), app, c, found)
 				if user, _, _ := strings.Cut(app.Connection.Username, ":"); user != "" && rejectsLogin(cmd.Context(), app, c) {
-					found = found.WithRejectedLogin(user, members)
+					found = found.WithRejectedLogin(cmd.Context(), outside{c}, user, members)
 				}
 			}
 			if err := printFindings(app, found); err != nil {
