@@ -138,7 +138,7 @@ func (f Findings) WithRejectedLogin(ctx context.Context, asker Asker, user strin
 	passwd := func(flags string) string { return "witanctl " + flags + " user passwd " + shell.Quote(user) }
 	reset := "To set a new password: " + passwd(as)
 	if a := probeAccess(ctx, asker, members); a.guest != nil && a.guest.Enabled && a.v3.Enabled {
-		reset = "Each API has its own users. To set a new password, run for v3 " + passwd(as+" --api 3") + " or for v2 " + passwd(as+" --api 2")
+		reset = "Each API has its own users. To set a new password for v3: " + passwd(as+" --api 3") + "; for v2: " + passwd(as+" --api 2")
 		if hasClusterKey(members) {
 			reset = "root.env is for v3. " + reset
 		}

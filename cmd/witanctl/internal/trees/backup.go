@@ -206,6 +206,9 @@ func requestBackup(ctx context.Context, c *client.Client, target string) (*http.
 	}
 	if err := client.CheckResponse(resp); err != nil {
 		_ = resp.Body.Close() // it was only read
+		if resp.StatusCode == http.StatusUnauthorized {
+			err = cli.WithHint(err, "a backup needs the role root; if each API has its own users, log in as v2's root, or run as v3's root: witanctl snapshot save FILE")
+		}
 		return nil, err
 	}
 	return resp, nil
