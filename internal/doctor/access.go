@@ -88,10 +88,10 @@ func (f *Findings) checkLoneAuth(a access) {
 	switch {
 	case len(a.open) > 0 && len(a.locked)+len(a.guarded) > 0:
 		f.add(Warning, what+fmt.Sprintf("the keys of %s are open to everybody at %s but refused at %s", api, labels(a.open), labels(slices.Concat(a.locked, a.guarded))),
-			"Give all members the same --unprotected-api, or none.")
+			"Set --unprotected-api to the same value on all members, or remove it from all of them.")
 	case len(a.open) > 0:
 		f.add(Warning, what+fmt.Sprintf("everybody may read and write the keys of %s", api),
-			fmt.Sprintf("That is what --unprotected-api=%s does. To protect them, remove the flag and see witanctl unify, or %s.", api, loneauth.Enable(api)))
+			fmt.Sprintf("The keys are open because of --unprotected-api=%s. To protect them, remove the flag and use witanctl unify to share users between the APIs, or %s.", api, loneauth.Enable(api)))
 	case len(a.locked) > 0:
 		keys := "the keys of " + api + " are"
 		if stored := a.locked[0].v3().Keys; api == "v3" && stored > 0 {
@@ -122,10 +122,10 @@ func (f *Findings) checkRefusingDNS(members []*Member, a access, gateways map[st
 	case len(servers) == 0:
 	case locked:
 		f.add(Problem, what+": the services are keys of v2, and authentication is on in v3 only",
-			"Run witanctl unify or enable auth in v2 too, and give DNS a user (docs/dns.md), or start the members with --unprotected-api=v2.")
+			"Run witanctl unify or enable authentication in v2 too, and then set --dns-user (see docs/dns.md). Alternatively, open the v2 keys to everybody by starting the members with --unprotected-api=v2.")
 	default:
 		f.add(Problem, what+": its user, or the guest, may read no service",
-			"Name in --dns-user a user who may read all below /services/; a gateway needs that user's password too. See docs/dns.md.")
+			"Set --dns-user to a user who can read every key below /services/. A gateway also needs that user's password. See docs/dns.md.")
 	}
 }
 

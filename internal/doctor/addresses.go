@@ -45,10 +45,10 @@ func (f *Findings) checkAddresses(members []*Member) {
 		}
 		moved = append(moved, what)
 	}
-	advice := "If the stored URL is right, restart the member with it. Otherwise, before another member moves: "
+	advice := "If the stored URL is right, restart the member with it. Otherwise, store the new URL before any other member changes its address: "
 	if then != nil {
-		advice = "Members have each other's addresses or data directories. Stop them, and start each at its stored URL; writes may fail meanwhile. " +
-			"Or, to keep them so, free the URLs by way of another spelling: "
+		advice = "Members have each other's addresses or data directories. Stop them, and start each one at its stored URL; writes may fail in the meantime. " +
+			"To keep the new addresses instead, run these commands, which temporarily put a 0 before the port because two members cannot have the same URL: "
 	}
 	if moved != nil {
 		f.add(Problem, strings.Join(moved, "; "), advice+strings.Join(append(first, then...), " && "))
@@ -66,7 +66,7 @@ func (f *Findings) checkClientURLs(m *Member) {
 	mapped := !direct || isLocal(m.Endpoint) || slices.ContainsFunc(m.ClientURLs, isLocal)
 	if m.Responded() && !mapped && !slices.Contains(m.ClientURLs, m.Endpoint) {
 		f.add(Warning, fmt.Sprintf("%s responds at %s, but not at its advertised client URL %s", m.label(), m.Endpoint, strings.Join(m.ClientURLs, ",")),
-			"Restart it with --advertise-client-urls "+shell.Quote(m.Endpoint)+". If the other URL works for clients elsewhere, list both.")
+			"Restart it with --advertise-client-urls "+shell.Quote(m.Endpoint)+". If clients on another network can reach the URL that it advertises now, list both URLs.")
 	}
 }
 

@@ -57,13 +57,13 @@ func (f *Findings) checkArchive(m *Member) {
 			level = Warning
 		}
 		f.add(level, fmt.Sprintf("%s has left gaps of %v in its archive in the last hour", m.label(), time.Duration(gaps)*time.Second),
-			"Only another member's archive can restore those moments. Its log has the times and reasons. Check its CPU, disk and network, and those of the leader.")
+			"To restore to a time within a gap, you need another member's backup archive. This member's log gives the time and cause of each gap. Check its CPU, disk and network, and those of the leader.")
 	}
 	if age, known := m.metrics["witan_archive_last_loss_age_seconds"]; known && age < lossMemory.Seconds() {
 		f.add(Warning, fmt.Sprintf("%s found %v ago that files of its archive have disappeared", m.label(), time.Duration(age)*time.Second),
-			"Look for a lifecycle rule or a clean-up job. To see what can still be restored, run witan verify on its --backup-dir or --backup-to.")
+			"Check whether a bucket lifecycle rule or a clean-up job deletes them. To see what can still be restored, run witan verify on the member's --backup-dir or --backup-to.")
 	}
-	const allowRemoval = "Its log has the error. Allow it to list and delete in --backup-dir or --backup-to; it tries again within 15 minutes."
+	const allowRemoval = "The member's log shows the error. Give the member permission to list and delete files in --backup-dir or --backup-to. It retries within 15 minutes."
 	if m.metrics["witan_archive_retention_failing"] > 0 {
 		f.add(Warning, m.label()+" cannot remove old files of its archive", allowRemoval)
 	}
@@ -78,11 +78,11 @@ func (f *Findings) checkArchiveAge(m *Member) {
 	case a == nil || !a.Late:
 	case a.failing:
 		f.add(Warning, m.ArchiveSummary()+": its uploads fail",
-			"Its log has the error. Check the space, permissions and credentials of --backup-dir or --backup-to. Meanwhile: witanctl backup")
+			"The member's log shows the error. Check the space, permissions and credentials of --backup-dir or --backup-to. Until that is fixed, make backups manually: witanctl backup")
 	case m.leaderless:
-		f.add(Warning, m.ArchiveSummary()+": it has no quorum", "The archive catches up when the member does.")
+		f.add(Warning, m.ArchiveSummary()+": it has no quorum", "Continuous backup resumes automatically when the member can reach a quorum again.")
 	default:
 		f.add(Warning, m.ArchiveSummary()+": an upload has not finished",
-			"A large base takes time. If this lasts, check the disk of --backup-dir or the link to the bucket. Meanwhile: witanctl backup")
+			"Uploading a large base snapshot takes time. If the delay persists, check the disk that holds --backup-dir, or the connection to the bucket. Until that is fixed, make backups manually: witanctl backup")
 	}
 }

@@ -63,9 +63,9 @@ func (f *Findings) checkCatchUp(m *Member, members []*Member) bool {
 	if m.CatchUp == nil {
 		return false
 	}
-	advice := "Wait; its log shows the progress. A restart of it or of its leader can begin the transfer again."
+	advice := "Wait for the member to catch up; its log shows the progress. Avoid restarting it or the leader, because the transfer may then start over."
 	if refusedSender(m, members) != nil {
-		advice = "Enlarge its disk, or move other files to another disk, such as its old data directory. It tries again by itself."
+		advice = "Enlarge its disk, or free disk space, for example by moving its old data directory to another disk. The transfer is retried automatically."
 	}
 	f.add(Warning, m.CatchUpSummary(), advice)
 	return m.State == StateUnstarted

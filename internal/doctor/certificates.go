@@ -28,7 +28,7 @@ func (f *Findings) checkCertificates(who, metrics string, now time.Time) {
 	for _, s := range seriesOf(metrics, "witan_tls_reload_failed") {
 		if s.value > 0 {
 			f.add(Warning, fmt.Sprintf("%s cannot use a changed TLS file for %ss", who, s.labels["side"]),
-				"Its log says why. Repair the file before the next restart, which would read it.")
+				"Its log shows the error. Repair the file before the next restart, because the previous version stays in use only until then.")
 		}
 	}
 	for _, c := range certificatesOf(metrics) {
@@ -47,7 +47,7 @@ func (f *Findings) checkCertificates(who, metrics string, now time.Time) {
 		case "extra-ca":
 			thing, advice, severity = "CA", "Renew it, or remove it from the CA file if nobody uses it.", Warning
 		case "crl":
-			thing, advice, severity = "revocation list of", "Install a newer list. Until then this one stays in use.", Warning
+			thing, advice, severity = "revocation list of", "Install a newer revocation list. Until then, the current one stays in use.", Warning
 			verbs = map[bool]string{false: "is due for an update", true: "was due for an update"}
 		}
 		f.add(severity, fmt.Sprintf("%s: the %s %s for %ss %s at %s", who, thing, shell.Printable(c.Subject), c.Side,

@@ -25,8 +25,8 @@ const (
 
 // Endings of advice, which name the command that finds the cause.
 const (
-	seeSizes = " To see which keys take the space: witanctl du"
-	seeLoad  = " To see who causes the load: witanctl top"
+	seeSizes = " To see which keys use the most space: witanctl du"
+	seeLoad  = " To see which clients cause the load: witanctl top"
 )
 
 // Diagnose returns the findings on the members of a Survey. gateways has the metrics of gateways by their URLs.
@@ -79,11 +79,11 @@ func (f *Findings) checkQuorum(members []*Member) {
 	switch started := len(members) - count[StateUnstarted]; {
 	case count[StateReady] == 0 && leaderless && count[StateUnready]+count[StateReachable] <= started/2:
 		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
-			"Start the others. If they are lost for good, see docs/recovery.md.")
+			"Start the others, because a majority of the members must be running. If they are permanently lost, see docs/recovery.md.")
 	case started == 1:
-		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one. To add members, see docs/members.md.")
+		f.add(Note, "the cluster has only one "+noun, "For high availability, run three members, so that one can fail. To add members, see docs/members.md.")
 	case started%2 == 0 && !joining:
-		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
+		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member, so that the number of voting members is odd.")
 	}
 }
 
@@ -98,7 +98,7 @@ func (f *Findings) checkSplit(members []*Member) {
 		}
 		if alone.Groups[0].Leader == alone.ID && slices.ContainsFunc(members, ledByAnother) {
 			f.add(Problem, alone.label()+" serves as a cluster of its own, beside the others",
-				"Stop it and keep its data directory. Remove it from the others and add it again; see docs/recovery.md.")
+				"Stop this member and keep its data directory. Then remove it from the other members' cluster and add it again; see docs/recovery.md.")
 		}
 	}
 }
@@ -106,7 +106,7 @@ func (f *Findings) checkSplit(members []*Member) {
 // checkReplicas compares the replicas that have applied the same log entries, and reports what the members
 // have found themselves.
 func (f *Findings) checkReplicas(members []*Member) {
-	const advice = "Keep the data of both, and see WitanDataDiffers in docs/alerts.md."
+	const advice = "Keep the data directories of both members, and see WitanDataDiffers in docs/alerts.md."
 	for i, a := range members {
 		for _, s := range seriesOf(a.metricsText, "witan_peer_data_differs") {
 			if s.value > 0 {
@@ -115,7 +115,7 @@ func (f *Findings) checkReplicas(members []*Member) {
 		}
 		for _, r := range a.Replicas() {
 			if r.Skipped > 0 {
-				f.add(Problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Keep its log and report a bug.")
+				f.add(Problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Save the member's log output and report a bug.")
 			}
 			for _, b := range members[i+1:] {
 				if slices.ContainsFunc(b.Replicas(), r.differs) {
@@ -132,20 +132,20 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 	}
 	switch m.State {
 	case StateUnstarted:
-		f.add(Warning, m.label()+" was added but has never started", roomHint(members)+"Start it, or: witanctl member remove "+shell.Quote(m.ID))
+		f.add(Warning, m.label()+" was added but has never started", roomHint(members)+"Start it, or remove it if you no longer need it: witanctl member remove "+shell.Quote(m.ID))
 	case StateUnreachable:
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:
 		f.checkUnready(m, members)
 	case StateReachable:
-		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from outside: witanctl doctor")
+		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from the command line instead: witanctl doctor")
 	}
 	if m.metrics["witan_is_leaving"] > 0 {
 		f.add(Warning, "the removal of "+m.label()+" is unfinished, and that member takes no writes",
 			"Keep it running until it exits, because the others may need its vote. Start the members that are down, and repair broken links.")
 	}
 	if m.Lag > maxLag {
-		f.add(Warning, fmt.Sprintf("%s is %d log entries behind", m.label(), m.Lag), "If that does not shrink, check its disk and its network.")
+		f.add(Warning, fmt.Sprintf("%s is %d log entries behind", m.label(), m.Lag), "If the lag does not decrease, check the member's disk and network.")
 	}
 	if m.skew > maxSkew {
 		ours := "this machine's"
@@ -153,7 +153,7 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 			ours = "that of " + m.askedBy.label()
 		}
 		f.add(Warning, fmt.Sprintf("the clock of %s differs from %s by %s", m.label(), ours, m.skew.Round(time.Second)),
-			"Run NTP. TTLs are not affected, but the times that are shown are.")
+			"Synchronize the clocks with NTP. The difference affects displayed times, but not TTLs.")
 	}
 }
 
@@ -161,18 +161,18 @@ func (f *Findings) checkResources(m *Member) {
 	if free := m.metrics["witan_disk_free_bytes"]; m.metrics["witan_read_only"] > 0 {
 		f.add(Problem, m.label()+" refuses writes because its disk is nearly full", "Free some space or enlarge the disk."+seeSizes)
 	} else if free < 2*m.metrics["witan_disk_required_bytes"] || free < m.metrics["witan_disk_size_bytes"]/20 {
-		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes."+seeSizes)
+		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some disk space, because the member rejects writes once its disk is nearly full."+seeSizes)
 	}
 	const fsync = "witan_raft_log_fsync_duration_seconds"
 	mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1) // since the start, so it hides a disk that has just become slow
 	if took := max(mean, m.metrics["witan_recent_sync_seconds"]); took > maxFsyncSeconds {
-		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), took*1000), "Give it a faster disk, or one of its own."+seeLoad)
+		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), took*1000), "Move its data directory to a faster or dedicated disk."+seeLoad)
 	}
 	if open, limit := m.metrics["process_open_fds"], m.metrics["process_max_fds"]; open > maxFilesInUse*limit {
-		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit (LimitNOFILE, ulimit -n)."+seeLoad)
+		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit on open files, with LimitNOFILE in systemd or with ulimit -n."+seeLoad)
 	}
 	if interval := m.metrics["witan_backup_interval_seconds"]; interval > 0 && m.metrics["witan_backup_age_seconds"] > 2*interval {
-		f.add(Warning, m.label()+" has made no recent backup", "Its log says why. Make one now: witanctl backup")
+		f.add(Warning, m.label()+" has made no recent backup", "The member's log shows the cause. Make a backup now: witanctl backup")
 	}
 }
 
@@ -185,7 +185,7 @@ func (f *Findings) checkSetup(members []*Member) {
 		mayBackUp = mayBackUp || m.State != StateUnstarted && m.metrics == nil || m.Archive != nil || m.metrics["witan_backup_interval_seconds"] > 0
 	}
 	if len(versions) > 1 {
-		f.add(Warning, "the members run different versions: "+strings.Join(slices.Sorted(maps.Keys(versions)), ", "), "Finish the upgrade.")
+		f.add(Warning, "the members run different versions: "+strings.Join(slices.Sorted(maps.Keys(versions)), ", "), "Finish the upgrade, so that all members run the same release.")
 	}
 	if !mayBackUp {
 		f.add(Note, "no member makes scheduled backups", "Start one with --backup-dir, or run witanctl backup regularly.")
@@ -198,7 +198,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 		urls = slices.Concat(urls, m.PeerURLs, m.ClientURLs)
 	}
 	if i := slices.IndexFunc(urls, isExposed); i >= 0 {
-		f.add(Warning, urls[i]+" is on the network without TLS", "See docs/without-key.md.")
+		f.add(Warning, urls[i]+" is on the network without TLS", "Traffic to this URL is not encrypted. To set up TLS, see docs/without-key.md.")
 	}
 	f.checkAccessSettings(members)
 	f.checkRotation(members)

@@ -132,17 +132,17 @@ func (c Comparison) describe() string {
 func (f Findings) WithEndpoints(c Comparison) Findings {
 	found := Findings{}
 	if c.Err() != nil {
-		found.add(Problem, c.describe(), "Each has its own keys. If they should be one cluster, choose which to keep, and back up the others. "+
-			"Stop their members, move their data directories aside, and start them with a --join that names the kept cluster. "+
+		found.add(Problem, c.describe(), "Each cluster stores its own data. If they should be one cluster, choose which to keep, and back up the others. "+
+			"Stop their members, move their data directories aside, and start them with a --join that points to the cluster that you keep. "+
 			`Without a cluster key, follow "Add or replace a member" in docs/without-key.md.`)
 	}
 	for _, s := range c.silent {
 		found.add(Warning, fmt.Sprintf("the endpoint %s does not respond: %v", s.endpoint, s.err),
-			"If a member or a gateway should run there, start it; if it exits, its log says what to do. Otherwise take it out of the endpoints.")
+			"If a member or a gateway should run there, start it; if it exits, its log says what to do. Otherwise, remove the address from your list of endpoints.")
 	}
 	for _, endpoint := range c.starting {
 		found.add(Warning, "the endpoint "+endpoint+" is starting, and the cluster lists no member there",
-			"If it is joining or moving, wait; its log says for what. If its member runs elsewhere, on a copy of the data directory, stop this process and take it out of the endpoints.")
+			"If it is joining or changing its address, wait; its log says what it is waiting for. If the same member already runs elsewhere on a copy of the data directory, stop this process and remove it from your list of endpoints.")
 	}
 	return append(found, f...).sorted()
 }

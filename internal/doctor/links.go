@@ -11,7 +11,7 @@ import (
 // checkLinks finds the members that run, and that m cannot connect to. checkState reports those that do not run.
 func (f *Findings) checkLinks(m *Member, members []*Member) {
 	if m.metrics["witan_peer_dns_outage"] > 0 {
-		f.add(Warning, m.label()+" gets no response from DNS, and uses the last addresses of its peers", "Repair DNS before you restart a member.")
+		f.add(Warning, m.label()+" gets no response from DNS, and uses the last addresses of its peers", "Repair DNS before you restart a member, because a restart clears the cached addresses.")
 	}
 	for _, to := range members {
 		if heard, _ := peersOn(to, members); to == m || !to.Responded() && heard == nil {
@@ -22,17 +22,17 @@ func (f *Findings) checkLinks(m *Member, members []*Member) {
 		_, failsBack := seriesOnPeer(to, "witan_peer_connect_error", m)
 		switch {
 		case fails:
-			risk := "Until then the loss of another member can stop the cluster."
+			risk := "Until the connection is repaired, losing another member can make the cluster unavailable."
 			if failure.labels["connected"] == "true" {
-				risk = "The open connections still work, so do that before you restart either member."
+				risk = "Only the existing connections still work, so fix this before you restart either member."
 			}
 			f.add(Warning, fmt.Sprintf("%s cannot connect to %s at %s: %s",
 				m.label(), to.label(), shell.Printable(strings.Join(to.PeerURLs, ",")), shell.Printable(failure.labels["reason"])),
-				fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %[1]s to that peer URL, and the peer flags of %[2]s. The log of %[1]s has the whole error. %[3]s",
+				fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %[1]s to that peer URL, and the peer flags of %[2]s. The log of %[1]s shows the full error. %[3]s",
 					m.label(), to.label(), risk))
 		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // releases up to 0.6.0 say no more
 			f.add(Warning, fmt.Sprintf("%s has no contact with %s", m.label(), to.label()),
-				"If that lasts, check the firewalls, routes and DNS between their peer URLs, in both directions. Until then the loss of another member can stop the cluster.")
+				"If this persists, check the firewalls, routes and DNS between their peer URLs, in both directions. Until the connection is repaired, losing another member can make the cluster unavailable.")
 		}
 	}
 }

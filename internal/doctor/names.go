@@ -12,7 +12,7 @@ const fewUnusedNames = 1200
 func (f Findings) WithUnusedNames(dir, mark string, n int) Findings {
 	if f = slices.Clone(f); n > fewUnusedNames {
 		f.add(Note, fmt.Sprintf("at least %d names below %s are unused; members remove only those whose use they have seen", n, dir),
-			fmt.Sprintf("To remove the empty ones, which is safe while clients work, run: witanctl --api 2 set %s now", mark))
+			fmt.Sprintf("You can safely remove the empty directories while clients are running. To do so, run: witanctl --api 2 set %s now", mark))
 	}
 	return f
 }

@@ -24,7 +24,7 @@ func (f *Findings) checkRoomForReplacement(m *Member, members []*Member) {
 	if len(members) == 1 || free == 0 || free >= needed || m.metrics["witan_read_only"] > 0 {
 		return
 	}
-	where, advice := "beside its old data", "Enlarge the disk or delete keys. Until then, move the old data to another disk when you replace the member."
+	where, advice := "beside its old data", "Enlarge the disk or delete keys. If you must replace the member before then, first move its old data directory to another disk."
 	if free+m.SizeBytes < needed {
 		where, advice, free = "even without its old data", "Enlarge the disk or delete keys.", free+m.SizeBytes
 	}
@@ -48,7 +48,7 @@ func roomHint(members []*Member) string {
 	const little = 64 << 20
 	for _, m := range members {
 		if needed := m.roomForSnapshots(); needed > uint64(m.metrics["witan_disk_required_bytes"])+little {
-			return "If it has exited while it joined, check its disk: it needs about " + humanize.IBytes(needed) + " free. "
+			return "If it exited while joining, check its disk: it needs about " + humanize.IBytes(needed) + " free. "
 		}
 	}
 	return ""

@@ -58,18 +58,18 @@ func (f *Findings) checkRotation(members []*Member) {
 		}
 	}
 	copyKey := "Copy the cluster.key of " + source.label() + " to all other members"
-	const restart = ", and restart a member if its log rejects the file."
+	const restart = ". If a member logs that it rejects the file, restart that member."
 	switch stillWorks := "the previous cluster key still works at " + labels(rotating); {
 	case different != nil:
 		f.add(Problem, "the members have different new cluster keys: the key at "+labels(different)+" is not the key at "+source.label(),
-			"Do not finish the rotation, which would split the cluster. "+copyKey+restart+" Use only the new-ca.crt and the certificates that were made with that key.")
+			"Do not finish the rotation, which would split the cluster. "+copyKey+restart+" Use only the new-ca.crt and the certificates that were made with that cluster key.")
 	case lacking != nil:
 		f.add(Warning, "the new cluster key is missing at "+labels(lacking), copyKey+restart)
 	case rotating == nil:
 	case keys[source].trusted == 1:
 		f.add(Warning, stillWorks, copyKey+".")
 	case unknown != nil:
-		f.add(Warning, stillWorks+", and the key at "+labels(unknown)+" is unknown", copyKey+". Go on with the rotation only when all members answer.")
+		f.add(Warning, stillWorks+", and the key at "+labels(unknown)+" is unknown", copyKey+". Continue the rotation only when all members respond.")
 	default:
 		f.add(Warning, stillWorks, `All members have the same new key. Go on with step 3 of "Replacing the key" in docs/security.md.`)
 	}

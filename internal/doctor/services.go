@@ -20,19 +20,19 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	if first := slices.IndexFunc(l.Skipped, service.Skipped.IsSetting); first >= 0 {
 		f.add(Note, fmt.Sprintf("v3 keys without a lease or a plain address (%d) are left out of the services, such as %s",
 			len(l.Skipped)-len(mistakes), shell.Printable(l.Skipped[first].Key)),
-			`Settings need no change. For an instance, attach a lease or write HOST:PORT. GET /v2/services lists them as "skipped".`)
+			`If these keys are settings, do nothing. If one is a service instance, attach a lease to it or set its value to HOST:PORT. GET /v2/services lists these keys as "skipped".`)
 	}
 	if l.HidesV3() {
 		f.add(Note, service.HiddenV3, `If you register instances in v3, see docs/services.md, "Both APIs".`)
 	}
 	skipped, rest := firstFew(mistakes)
 	for _, s := range skipped {
-		entry, advice := "entry", "Correct it, or delete it. docs/services.md has the format."
+		entry, advice := "entry", "Correct or delete the entry. docs/services.md describes the format."
 		if s.API == service.V3 {
 			entry = "v3 entry"
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
-			advice = `docs/both-apis.md, "When one API is open", says which keys count.`
+			advice = `To learn which keys are published as services, see "When one API is open" in docs/both-apis.md.`
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Explanation())), advice)
 	}
@@ -41,7 +41,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 	}
 
 	// These are notes, because a cluster may not use DNS, and only a gateway may serve it.
-	const advice = "If clients use DNS, register a name and addresses that it can hold. docs/dns.md has the rules."
+	const advice = "If clients use DNS, register the service with a name and addresses that are valid in DNS. See docs/dns.md for the rules."
 	var gaps []string
 	for _, s := range l.Services {
 		if gap := s.DNSGap(); gap != "" {
@@ -62,7 +62,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 func (f Findings) WithUnpublished(n int) Findings {
 	if f = slices.Clone(f); n > 0 {
 		f.add(Note, fmt.Sprintf("the keys of v3 below %s/ (%d) are no instances, because the cluster is not unified", service.Dir, n),
-			"To see what publishing them would change, run witanctl unify.")
+			"To preview the effect of publishing these keys as service instances, run witanctl unify.")
 	}
 	return f
 }

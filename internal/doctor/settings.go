@@ -27,7 +27,7 @@ func (f *Findings) checkAccessSettings(members []*Member) {
 		}
 		if len(sides) > 1 {
 			f.add(Warning, "the members differ in who gets in: --"+shell.Printable(flag)+" is "+strings.Join(sides, " but "),
-				"Give all members the same setting. Each member serves all keys, so the least protected member decides.")
+				"Give all members the same setting. Every member serves all keys, so your data is only as secure as the least protected member.")
 		}
 	}
 }

@@ -13,5 +13,5 @@ func (f *Findings) checkSlowLeader(m *Member) {
 	}
 	age := time.Duration(m.metrics["witan_slow_leader_age_seconds"]) * time.Second
 	f.add(Warning, fmt.Sprintf("%s gave its leadership away %s ago because its disk was slow: %.0f ms to sync a write, against %.1f ms on its peers",
-		m.label(), age, own*1000, peers*1000), "Give it a faster disk, or one of its own. docs/members.md says when it may lead again.")
+		m.label(), age, own*1000, peers*1000), "Move its data directory to a faster or dedicated disk. docs/members.md explains when it can become the leader again.")
 }

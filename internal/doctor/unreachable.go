@@ -20,37 +20,38 @@ func adviceFor(m *Member, members []*Member) string {
 	heard, missed := peersOn(m, members)
 	switch {
 	case m.askedBy != nil && rejected:
-		return "It runs. Check the --peer-cert-file and --peer-trusted-ca-file of both it and " + m.askedBy.label() + "."
+		return "The member is running, but the TLS handshake fails. Check --peer-cert-file and --peer-trusted-ca-file on both that member and " + m.askedBy.label() + "."
 	case m.askedBy != nil && heard != nil:
-		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
+		return heard.label() + " has heard from it in the last few seconds. Start it if it has just stopped. " +
 			"Otherwise check its load, and the network between it and " + m.askedBy.label() + "."
 	case rejected && rejection.Remote:
-		return "It runs. Check --cert-file and --key-file here, and its --trusted-ca-file."
+		return "The member is running, but rejects this client's TLS handshake. Check witanctl's --cert-file and --key-file, and the member's --trusted-ca-file."
 	case rejected:
-		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file. With a cluster key, give it the current key and restart it."
+		return "The member is running, but its certificate cannot be verified. Check witanctl's --ca-file, and the host names and validity dates in the member's --cert-file. " +
+			"If you use a cluster key, copy the current one to the member and restart it."
 	case errors.As(m.err, new(tls.RecordHeaderError)) || errors.Is(m.err, http.ErrSchemeMismatch):
 		if hasClusterKey(members) {
 			return "The server there does not speak TLS. Restart the member with --cluster-key and its https URLs."
 		}
 		return "The server there does not speak TLS. Check its --advertise-client-urls and --listen-client-urls."
 	case errors.As(m.err, new(responseError)):
-		return "A server answers there. Check the member's --advertise-client-urls, --host-whitelist and log, and any proxy in between."
+		return "A server answers at that address, but not with the expected response. Check the member's --advertise-client-urls, --host-whitelist and log, and any proxy in between."
 	case heard != nil:
-		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
+		return heard.label() + " has heard from it in the last few seconds. Start it if it has just stopped. " +
 			"Otherwise check its --advertise-client-urls, and the network and proxy of this machine."
 	case missed && slices.ContainsFunc(members, func(o *Member) bool { return o.State == StateReady }):
 		return "The other members do not hear from it either. Start it. " + ifItExits(members) +
 			" If it runs but hangs, restart it. If it is lost: witanctl member remove " + shell.Quote(m.ID)
 	case m.askedBy != nil:
-		return "Start it if it does not run. Otherwise check its peer URLs and the network."
+		return "Start it if it is not running. Otherwise check its peer URLs and the network."
 	}
-	return "Start it if it does not run. Otherwise check its --advertise-client-urls and the network."
+	return "Start it if it is not running. Otherwise check its --advertise-client-urls and the network."
 }
 
 // ifItExits is the advice for a member that a start does not bring back. The others must have a quorum.
 // The release comes before the directory, because an older release rejects a directory that is intact.
 func ifItExits(members []*Member) string {
-	const advice = "If it exits, its log says why: free a full disk; install the other members' release if it has an older release; " +
+	const advice = "If it exits, its log says why. Depending on the cause: free disk space if the disk is full; install the other members' release if it has an older release; " +
 		"if its data directory is still rejected, "
 	if hasClusterKey(members) {
 		return advice + "move the directory aside and start it again."

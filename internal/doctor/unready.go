@@ -27,7 +27,7 @@ func (m *Member) hasLeaders() bool {
 
 // checkUnready says what to do about a member that responds, but is not ready.
 func (f *Findings) checkUnready(m *Member, members []*Member) {
-	advice := "Read its log, and check that it reaches the peer URLs of the others."
+	advice := "Read its log, and check that it can reach the peer URLs of the other members."
 	slowDisk := func(m *Member) bool { return m.metrics["witan_recent_sync_seconds"] > maxFsyncSeconds }
 	switch {
 	case m.ready.failsOnly("disk") && m.metrics["witan_read_only"] > 0:
@@ -35,9 +35,9 @@ func (f *Findings) checkUnready(m *Member, members []*Member) {
 	case m.ready.failsOnly("staying"):
 		return // the warning about its removal has the advice
 	case m.ready.fails("shutdown"):
-		advice = "Start it again when it has stopped."
+		advice = "The member is shutting down. Start it again when it has stopped."
 	case m.cutOff:
-		advice = "The cluster has a quorum. Check the network between the peer URLs of both members; a warning below has the details."
+		advice = "The cluster has a quorum. Check the network between the peer URLs of this member and the leader; a warning below has the details."
 	case slowDisk(m):
 		advice = "Its disk is slow, so it confirms reads too late. Check what else uses that disk."
 	case m.leaderless:
@@ -46,7 +46,7 @@ func (f *Findings) checkUnready(m *Member, members []*Member) {
 	case slices.ContainsFunc(members, slowDisk):
 		advice = "It may be waiting for the slow disk of " + members[slices.IndexFunc(members, slowDisk)].label() + ". Check what else uses that disk."
 	default:
-		advice = "Check its CPU, its disk, and its network to the leader." + seeLoad
+		advice = "Check its CPU, its disk, and its network connection to the leader." + seeLoad
 	}
 	f.add(Problem, m.label()+" is not ready: "+m.Reason, advice)
 }

@@ -77,17 +77,17 @@ func (f *Findings) checkUpgrade(members []*Member) {
 		what := fmt.Sprintf("the cluster stays at version %d of %d because %s", u.Cluster, u.Supported, w.describe())
 		switch w.Reason {
 		case "older-binary":
-			f.add(Warning, what, "Upgrade it. Until the version rises, the others can go back instead.")
+			f.add(Warning, what, "Upgrade that member. Alternatively, you can still downgrade the other members, because the cluster version has not increased yet.")
 		case "held":
-			f.add(Note, what, "Restart it without the flag when no member needs to go back to the earlier release.")
+			f.add(Note, what, "When you are sure that you will not need to downgrade, restart that member without the flag.")
 		default:
-			f.add(Note, what, "The version rises by itself when all members run and support it.")
+			f.add(Note, what, "The cluster version increases automatically once all members are running and support the new version.")
 		}
 	}
 	for _, m := range members {
 		if len(u.WaitsFor) > 0 && m.Upgrade != nil && m.Upgrade.Directory > u.Cluster {
 			f.add(Note, fmt.Sprintf("%s has prepared for version %d, and the earlier release refuses its data", m.label(), m.Upgrade.Directory),
-				"To go back, first restart it once with its present binary.")
+				"If you want to downgrade this member, first restart it once with its current binary.")
 		}
 	}
 }
@@ -105,9 +105,9 @@ func (f *Findings) checkEtcdVersion(members []*Member) {
 	case len(claimed) == 0:
 	case len(slices.Compact(claimed)) > 1:
 		f.add(Warning, "the members differ in /version, by which some programs choose their key space: "+strings.Join(claims, ", "),
-			"Give all members the same --etcd-version, or none.")
+			"Set --etcd-version to the same value on all members, or remove it from all of them.")
 	case u != nil && u.Cluster >= formats.ClusterGroups && !etcdversion.AtLeast(claimed[0], 3, 0):
 		f.add(Note, "the cluster serves the v3 API too, but /version says "+claimed[0]+", as it does after an upgrade from an earlier release",
-			"Programs that choose their API by it stay with their keys in v2. To move them to v3, restart all members with --etcd-version="+etcdversion.V3+".")
+			"Programs that choose their API from /version continue to use their v2 keys. To switch those programs to v3, which has separate keys, restart all members with --etcd-version="+etcdversion.V3+".")
 	}
 }

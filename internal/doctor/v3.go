@@ -78,10 +78,10 @@ func (m *Member) v3Agreement(members []*Member) (agreement string) {
 func (f *Findings) checkV3(m *Member) {
 	if m.metrics["witan_v3_no_space"] > m.metrics["witan_read_only"] {
 		f.add(Problem, m.label()+" refuses v3 puts with the alarm NOSPACE",
-			"Delete keys (witanctl du shows the largest) or raise --quota-backend-bytes. If a client has activated the alarm: witanctl alarm disarm")
+			"Delete keys (witanctl du shows the largest) or raise --quota-backend-bytes. If a client has activated the alarm, clear it: witanctl alarm disarm")
 	}
 	if m.metrics["witan_v3_corrupt"] > 0 {
-		f.add(Problem, m.label()+" refuses v3 writes with the alarm CORRUPT", "A client has activated it. If the members hold the same data: witanctl alarm disarm")
+		f.add(Problem, m.label()+" refuses v3 writes with the alarm CORRUPT", "A client has activated the alarm. If the members hold the same data, clear it: witanctl alarm disarm")
 	}
 	s := m.v3()
 	if s == nil || s.QuotaBytes == 0 || slices.Contains(s.Alarms, "NOSPACE") {
@@ -90,9 +90,9 @@ func (f *Findings) checkV3(m *Member) {
 	switch limit, quota := uint64(maxQuotaInUse*float64(s.QuotaBytes)), humanize.IBytes(s.QuotaBytes); {
 	case s.LiveBytes > limit:
 		f.add(Warning, fmt.Sprintf("the v3 keys of %s take %s of a quota of %s", m.label(), humanize.IBytes(s.LiveBytes), quota),
-			"Delete keys, or raise --quota-backend-bytes or the size of the disk."+seeSizes)
+			"Delete keys, raise --quota-backend-bytes, or enlarge the disk."+seeSizes)
 	case s.LiveBytes+s.HistoryBytes > limit && s.Compacted == 0:
 		f.add(Warning, fmt.Sprintf("the v3 history of %s was never compacted, and takes %s of a quota of %s", m.label(), humanize.IBytes(s.HistoryBytes), quota),
-			fmt.Sprintf("With --auto-compaction-retention=0 it counts against the quota: witanctl compaction %d", s.Revision))
+			fmt.Sprintf("With --auto-compaction-retention=0, the history counts against the quota. To discard it: witanctl compaction %d", s.Revision))
 	}
 }

@@ -8,7 +8,7 @@ func (f *Findings) checkVersions(members []*Member) {
 	for _, m := range members {
 		if n := m.metrics["witan_versions_evicted_total"]; n > 0 {
 			f.add(Note, fmt.Sprintf("%s has dropped versions early, for lack of room: %.0f since its start", m.label(), n),
-				"Those edits may no longer be undone. 'witanctl changes DIR' says since when its list is complete; see docs/point-in-time.md.")
+				"You may no longer be able to undo some older changes. 'witanctl changes DIR' shows how far back the version history is complete; see docs/point-in-time.md.")
 			return
 		}
 	}
