@@ -3,62 +3,76 @@ info:
   title: witan
   version: 0.0.0 # a server puts its own version here
   description: |
-    A replicated key-value store for configuration, service discovery, locks and leader election. Write a key, read it, and wait for its next change:
+    witan is a highly available key-value store for configuration, service discovery, locks and leader election. These commands write a key, read it, and wait for its next change:
 
     ```sh
-    curl -X PUT http://127.0.0.1:2379/v2/keys/app/color -d value=blue
+    curl -X PUT http://127.0.0.1:2379/v2/keys/app/color --data-urlencode value=blue
     curl http://127.0.0.1:2379/v2/keys/app/color
     curl 'http://127.0.0.1:2379/v2/keys/app/color?wait=true'
     ```
 
-    A program follows a whole directory with `/v2/settings/app`, and `/v2/changes/app` lists who changed it.
-    Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for v3.
+    To follow all values in the directory `/app`, use `/v2/settings/app`. To see who changed them, use `/v2/changes/app`.
+    Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for the v3 API.
 
     ## Conventions
 
-    witan serves etcd's v2 API with additions, and its v3 API over HTTP. The two have separate keys: what is written below `/v2` is
-    not found below `/v3`, nor the other way round. A cluster from `witan init` has one set of users for both.
-    Without a cluster key, each API has its own users. While only one API has auth enabled, its users guard the keys of the other too; in a cluster that is not unified, those keys are refused.
+    witan serves etcd's v2 and v3 APIs over HTTP, and extends both. The note "Not in etcd" marks an extension.
+    The two APIs store separate keys, so you cannot read a v2 key through `/v3`, or a v3 key through `/v2`.
 
-    **v3** has two sections: *flat keys* for plain values at `/v3/keys`, and *v3* for etcd's calls, with users and leases.
-    The following conventions are those of v2.
+    **Users.** In a cluster created with `witan init`, both APIs share one set of users. In a cluster without a cluster key, each API has its own users.
+    If authentication is enabled in only one API, the users of that API also control access to the keys of the other API.
+    This requires a *unified* cluster, which is the default for new clusters (see `/v2/auth/unified`). If the cluster is not unified, it rejects requests for the other API's keys.
 
-    **Keys** form a tree. A key is the rest of the path after `/v2/keys`, in which `%2F` means `/`. A write creates the
-    directories above its key.
+    **The v3 API** is described in two sections. *Flat keys* covers `/v3/keys`, where you read and write plain values, and *v3* covers etcd's own calls,
+    including users and leases. The remaining conventions apply to the v2 API.
 
-    **Indexes.** Every change has an index, higher than that of every earlier change. `modifiedIndex` and `createdIndex` of a
-    node, `X-Etcd-Index` of a response and `waitIndex` of a watch are such indexes.
+    **Keys** form a tree. The key is the part of the URL path after `/v2/keys`, where `%2F` is the same as `/`. When you write a key,
+    any missing parent directories are created.
 
-    **Parameters** of a PUT or POST go into the query or into a form body, which takes precedence. An empty `ttl` means none.
-    A write is refused if a value, a TTL or a condition in it would be ignored.
+    **Indexes.** Every change has an index that is higher than the index of every earlier change. These indexes appear in a node's
+    `modifiedIndex` and `createdIndex`, in the `X-Etcd-Index` response header, and in the `waitIndex` parameter of a watch.
 
-    **Locks, elections, barriers, queues and topics** take their options in the query, where an unknown parameter is status 400. The body is the value.
-    A duration is written as `30s` or `1m30s`. A waiter that disconnects leaves the line. The permissions are those of the keys.
-    A lock, a lead or a claim has a `check`: as an operation of a batch, it makes the batch fail once that is lost.
+    **Parameters.** You can send the parameters of a PUT or POST in the query string or in a form body. If a parameter is in both, the form takes precedence.
+    An empty `ttl` means no TTL. If a write contains a value, TTL or condition that would be ignored, the write is rejected.
+    With curl, send values with `--data-urlencode`, because `-d` does not escape characters such as `&`.
 
-    **Request ids.** Any request may have an `X-Request-Id` header. The response repeats it, and the access log, the audit log and traces
-    show it. The server generates one for a request that it logs or traces and that has none.
-    A client that polls may send `X-Witan-Poll: true`. The audit log then counts its repeated reads, and gives them one line in ten minutes.
+    **Locks, elections, barriers, queues and topics** are stored as keys, so the permissions for those keys apply. Send the value as the request body,
+    and the options in the query string. A request with an unknown parameter fails with 400 Bad Request. Write durations as `30s` or `1m30s`.
+    A client that disconnects while it waits loses its place.
 
-    **Errors** have a code that is more specific than the status:
+    **Fencing.** When you acquire a lock, win an election or claim a job, the response contains a `check` operation. If you add that operation to a batch,
+    the batch succeeds only while you still hold the lock, the leadership or the claim.
 
-    | code | status | meaning |
+    **Request IDs.** You can add an `X-Request-Id` header to any request. The ID then appears in the response, the access log, the audit log and traces.
+    If the server logs or traces a request without an ID, it generates one.
+
+    **Polling.** If your client polls, it can send `X-Witan-Poll: true`. The audit log then summarizes its repeated reads in one line every ten minutes, with a count.
+
+    **Errors** contain an error code, which is more specific than the HTTP status. For example, error code 401 is unrelated to the status 401 Unauthorized.
+
+    | error code | HTTP status | meaning |
     |---|---|---|
-    | 100 | 404 | the key does not exist |
-    | 101 | 412 | a condition is not met; `cause` says which |
-    | 102 | 403 | the key is a directory, and a value is needed |
-    | 104 | 400 | the key or an ancestor is a value, and a directory is needed |
-    | 105 | 409, 412 | the key exists |
-    | 107 | 400 | the root cannot be changed |
-    | 108 | 403 | the directory is not empty |
-    | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
-    | 201, 202, 203, 209, 210, 211, 212 | 400 | a parameter, a header, a form or a key is invalid; `cause` says which |
-    | 209 | 408, 415, 421, 501 | the body took too long; it is compressed; the `Host` is not allowed; the gateway is read-only |
-    | 209 | 410, 422 | an `Idempotency-Key` cannot be used again |
-    | 210 | 413 | a value or a batch is too large |
-    | 300 | 500, 502, 503, 504, 508 | no quorum, or a member or gateway that cannot serve the request now; retry, or try another member |
-    | 300 | 429 | too many requests per second; nothing was done, wait for `Retry-After` |
-    | 400, 401 | 400 | a watch was ended, or asks for changes that are no longer kept |
+    | 100 | 404 | The key does not exist. |
+    | 101 | 412 | A condition is not met. `cause` says which one. |
+    | 102 | 403 | The operation requires a key with a value, but the key is a directory. |
+    | 104 | 400 | The operation requires a directory, but the key or one of its parents holds a value. |
+    | 105 | 409, 412 | The key already exists. |
+    | 107 | 400 | The root directory cannot be changed. |
+    | 108 | 403 | The directory is not empty. |
+    | 110 | 401 | The credentials are wrong, or the user lacks permission. |
+    | 110 | 403 | A web page from another origin tried to make a change. |
+    | 110 | 429 | There have been too many attempts with a wrong password. |
+    | 201, 202, 203, 209, 210, 211, 212 | 400 | A parameter, header, form or key is invalid. `cause` says which one. |
+    | 209 | 408 | The request body took too long to arrive. |
+    | 209 | 410, 422 | The `Idempotency-Key` cannot be used again. |
+    | 209 | 415 | The request body is compressed. |
+    | 209 | 421 | The name in the `Host` header is not allowed. |
+    | 209 | 501 | The gateway is read-only. |
+    | 210 | 413 | The value or batch is too large. |
+    | 300 | 500, 502, 503, 504, 508 | There is no quorum, or the member or gateway cannot serve the request now. Retry, or try another member. |
+    | 300 | 429 | The limit on requests per second was exceeded, and the request had no effect. Retry after the time in `Retry-After`. |
+    | 400 | 400 | The server cancelled the watch. |
+    | 401 | 400 | The requested changes are no longer in the history. |
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -72,39 +86,47 @@ tags:
   - name: keys
     description: Read, write and watch the keys of the v2 API, which form a tree.
   - name: services
-    description: The v2 keys below `/services` as services and their instances. A caller sees the services whose directories it may list. Not in etcd.
+    description: Register and discover service instances, which are stored as v2 keys below `/services`. You see a service only if you have permission to list its directory. Not in etcd.
   - name: locks
-    description: Locks and semaphores, on the v2 keys below `/locks`. Not in etcd.
+    description: Locks and semaphores, stored as v2 keys below `/locks`. Not in etcd.
   - name: elections
-    description: Leader election, on the v2 keys below `/elections`. Not in etcd.
+    description: Leader elections, stored as v2 keys below `/elections`. Not in etcd.
   - name: barriers
-    description: Barriers, on the v2 keys below `/barriers`. Not in etcd.
+    description: A barrier makes clients wait until enough of them have arrived. Barriers are stored as v2 keys below `/barriers`. Not in etcd.
   - name: queues
-    description: Work queues, on the v2 keys below `/queues`. Each job goes to one worker at a time. Not in etcd.
+    description: Work queues, stored as v2 keys below `/queues`. Each job is delivered to one worker at a time. Not in etcd.
   - name: topics
-    description: Publish and subscribe, on the v2 keys below `/topics`. Each reader gets every message, in order. Not in etcd.
+    description: Topics for publish and subscribe, stored as v2 keys below `/topics`. Each reader receives every message, in order. Not in etcd.
   - name: flat keys
-    description: The keys of the v3 API, with plain values. An unknown or contradictory parameter is status 400.
-  - name: members
-    description: The members of the cluster. They can be changed while it runs.
-  - name: auth
     description: >-
-      Users and roles. Without a cluster key they are those of v2, and v3 has its own. While auth is enabled, only the role root may see or change them.
-      With a cluster key, these routes act on v3's users while those guard v2's keys, unless the request has the header `X-Witan-Auth-Table: v2`.
+      Read, write and watch the keys of the v3 API with plain values instead of base64. These keys are called *flat* because v3 has no
+      directories. A request with unknown or contradictory parameters fails with 400 Bad Request.
+  - name: members
+    description: List, add, update and remove members while the cluster is running.
+  - name: auth
+    description: |
+      Manage users and roles. While authentication is enabled, you need the `root` role to view or change them.
+
+      In a cluster without a cluster key, these routes manage the v2 users, and the v3 API has its own users. In a cluster with a cluster
+      key and shared users (both APIs use the v3 users), they manage the v3 users. To manage the v2 users in such a cluster, send the header
+      `X-Witan-Auth-Table: v2`.
   - name: health
-    description: For load balancers, supervisors and monitoring.
+    description: Endpoints for load balancers, process supervisors and monitoring systems.
   - name: operations
     description: Statistics and backups.
   - name: documentation
-    description: This document, and pages to read and try it.
+    description: The OpenAPI document, and web pages where you can read it and try requests.
   - name: v3
     description: |
-      etcd's v3 API as JSON; gRPC is served on the same port. A request is a POST of any media type, and an empty body is `{}`.
-      Bytes are in base64, 64-bit numbers are strings, and a response leaves out fields that are zero or empty. A request may also have bare
-      numbers and names in camel case. Headers `Grpc-Metadata-NAME` are the call's metadata, and `Grpc-Timeout` is its deadline.
+      These routes serve etcd's v3 API as JSON. gRPC is available on the same port. Send each call as a POST with any media type. An empty
+      body is treated as `{}`. To pass gRPC metadata, use `Grpc-Metadata-NAME` headers, and to set a deadline, use `Grpc-Timeout`.
 
-      A stream responds with a line `{"result":…}` for each message, and after a failure with a last line `{"error":…}`.
-      Its body may hold several requests, also while responses arrive. A GET may upgrade it to a WebSocket.
+      Bytes are encoded in base64, and 64-bit numbers as strings. Responses omit fields that are zero or empty. In a request, you can also
+      use unquoted numbers and camelCase field names.
+
+      A streaming call returns one line of the form `{"result":…}` for each message. If the call fails, the last line is `{"error":…}`. You
+      can send several requests in the body, even while responses are arriving. You can also open the stream as a WebSocket, with a GET
+      request.
 
 paths:
   /v2/keys/{key}:
@@ -114,7 +136,7 @@ paths:
     get:
       tags: [keys]
       operationId: getKey
-      summary: Read a key, list a directory, or watch either
+      summary: Read a key, list a directory, or watch for changes
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/keys/app/color
         {"action":"get","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}}
@@ -129,22 +151,24 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/keys/app?wait=true&recursive=true&waitIndex=5'
         {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
       description: |
-        For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
-        from listings.
+        If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
+        are hidden from listings.
 
-        With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
-        be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
-        the response continues, with one JSON document for each change.
+        To watch, set `wait`, and disable your client's timeout. The server responds with the next change to the key. If you also set
+        `waitIndex`, it responds with the first change at or after that index, which may already have happened. If you receive 200 OK with
+        an empty body, send the request again. With `stream`, the response stays open and delivers one JSON document for each change.
 
-        To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-        means that the history does not go back that far: read again.
+        To avoid missing a change, first read the key, and then watch from the response's `X-Etcd-Index` + 1. After each event, watch from
+        its `modifiedIndex` + 1. Error code 401 means that the event history no longer contains that index, so you must read the key again.
 
-        With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
-        page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+        To split a listing into pages, set `limit`, `after` or `maxBytes`. Follow the `Link` header until a response has none, even if a
+        page is short or empty. All pages show the tree at the same index. If a page of a recursive listing starts inside a subdirectory, it
+        repeats the enclosing directories.
 
-        With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
-        action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-        stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
+        To receive server-sent events, set `wait` and send `Accept: text/event-stream`. In each event, `id` is the index, `event` is the
+        action, and `data` is the usual JSON. If the event history no longer contains the requested index, you receive a single `cleared`
+        event. A server that is temporarily unable to serve the stream responds with 200 OK, a `Retry-After` header and no events, because
+        browsers do not reconnect after any other status.
       parameters: &readParameters
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/sorted'
@@ -170,7 +194,9 @@ paths:
         - $ref: '#/components/parameters/heartbeat'
         - name: maxStale
           in: query
-          description: Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+          description: >-
+            The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
+            request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
           schema: { type: string }
         - $ref: '#/components/parameters/knownETags'
         - $ref: '#/components/parameters/lastEventID'
@@ -189,8 +215,8 @@ paths:
     head:
       tags: [keys]
       operationId: headKey
-      summary: The headers that a GET would have
-      description: It cannot `wait`, and always reads this member's replica.
+      summary: Get only the headers of the GET response
+      description: A HEAD request does not support `wait`, and always reads this member's local replica.
       parameters: &headParameters
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/sorted'
@@ -224,7 +250,7 @@ paths:
     put:
       tags: [keys]
       operationId: setKey
-      summary: Write a key, optionally on a condition
+      summary: Write a key, with an optional condition
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=blue
         {"action":"set","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
@@ -237,9 +263,9 @@ paths:
         $ curl http://127.0.0.1:2379/v2/keys/session -XPUT -d value=me -d ttl=3600
         {"action":"set","node":{"key":"/session","value":"me","expiration":"…","ttl":3600,"modifiedIndex":7,"createdIndex":7}}
       description: |
-        By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-        it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-        `ttl` sets a new TTL, keeps the value and notifies no watcher.
+        By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+        `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+        locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
       parameters: &changeParameters
         - $ref: '#/components/parameters/value'
         - $ref: '#/components/parameters/ttl'
@@ -275,7 +301,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/keys/jobs -d value=first
         {"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}}
-      description: The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+      description: The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
       parameters: &createParameters
         - $ref: '#/components/parameters/value'
         - $ref: '#/components/parameters/ttl'
@@ -295,7 +321,7 @@ paths:
         {"errorCode":108,"message":"Directory not empty","cause":"/jobs","index":8}
         $ curl 'http://127.0.0.1:2379/v2/keys/jobs?recursive=true' -XDELETE
         {"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}
-      description: An empty directory needs `dir=true`, any other `recursive=true`.
+      description: To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
       parameters:
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/dir'
@@ -315,13 +341,13 @@ paths:
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/keys?count=true'
         {"action":"count","node":{"dir":true},"count":2}
-      description: The same as `GET /v2/keys/{key}`, for the root.
+      description: This works like `GET /v2/keys/{key}`, applied to the root directory.
       parameters: *readParameters
       responses: *readResponses
     head:
       tags: [keys]
       operationId: headRoot
-      summary: The headers of a listing of the root
+      summary: Get the headers for a listing of the root
       parameters: *headParameters
       responses: *headResponses
     post:
@@ -334,7 +360,7 @@ paths:
     put:
       tags: [keys]
       operationId: putRoot
-      summary: Refused, because the root cannot be changed
+      summary: Always fails, because the root directory cannot be changed
       requestBody: { $ref: '#/components/requestBodies/Change' }
       responses: &rootResponses
         '400': { $ref: '#/components/responses/Error' }
@@ -344,25 +370,27 @@ paths:
     delete:
       tags: [keys]
       operationId: deleteRoot
-      summary: Refused, because the root cannot be deleted
+      summary: Always fails, because the root directory cannot be deleted
       responses: *rootResponses
 
   /v2/events:
     get:
       tags: [keys]
       operationId: getEvents
-      summary: Read the changes below a prefix, many at a time
+      summary: Read many changes below a prefix in one request
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/events?prefix=/jobs&since=4'
         {"index":9,"events":[{"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}},{"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}]}
       description: |
-        The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
-        With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
-        below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
+        The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
+        `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
+
+        If you set `wait`, the server responds at the first change, or after `timeout`. Error code 401 means that the event history no
+        longer reaches back to `since`.
       parameters: &eventsParameters
         - name: since
           in: query
-          description: The lowest index wanted. Without it, the changes from now on.
+          description: The first index to return. If you omit it, only future changes are returned.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/prefix'
         - $ref: '#/components/parameters/limit'
@@ -374,11 +402,13 @@ paths:
         - $ref: '#/components/parameters/minIndex'
         - name: maxStale
           in: query
-          description: Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+          description: >-
+            The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
+            request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
           schema: { type: string }
         - name: waitIndex
           in: query
-          description: It stands in for a missing `since`, and 0 means from now on.
+          description: An alternative to `since`, used if `since` is not set. 0 selects only future changes.
           schema: { type: integer, format: int64, minimum: 0 }
       responses:
         '200':
@@ -401,8 +431,8 @@ paths:
     head:
       tags: [keys]
       operationId: headEvents
-      summary: The headers of a page of changes
-      description: It cannot `wait`.
+      summary: Get the headers for a page of changes
+      description: A HEAD request does not support `wait`.
       parameters: *eventsParameters
       responses: *headResponses
 
@@ -411,35 +441,39 @@ paths:
       - name: key
         in: path
         required: true
-        description: The directory without its first slash.
+        description: The directory, without its leading slash.
         schema: { type: string, maxLength: 32768 }
         example: app
     get:
       tags: [keys]
       operationId: getSettings
-      summary: Read all values below a directory, or wait until they differ
+      summary: Read all values below a directory, or wait until they change
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/settings/app
         {"view":"…","index":9,"exists":true,"values":{"color":"green"…}}
       description: |
-        A quorum read that never has part of a batch. A member that is cut off or stops responds with 503. A directory with more than
-        10,000 keys and directories, or 2 MiB of names and values, gets 413. A key with a value is error 104. With several groups, `/` is error 209. Not in etcd.
+        This is a quorum read, and it never shows a partly applied batch. If the member is cut off from the cluster or is shutting down, the
+        request fails with 503 Service Unavailable. Not in etcd.
+
+        The directory can contain up to 10,000 keys and subdirectories, and up to 2 MiB of names and values. Above either limit, the request
+        fails with 413 Content Too Large. If the key is not a directory, the request fails with error code 104. If the v2 keys are split
+        across several Raft groups, a request for `/` fails with error code 209.
       parameters:
         - name: wait
           in: query
-          description: Respond when the values differ from `view`, or unchanged after `timeout`.
+          description: Wait until the values differ from those that `view` identifies. After `timeout`, the server returns the unchanged values.
           schema: { type: boolean }
         - name: view
           in: query
-          description: The `view` of the last response. With any other text, or none, the response comes at once.
+          description: The `view` from your previous response. If it is missing or does not match the current values, the server responds immediately.
           schema: { type: string }
         - name: timeout
           in: query
-          description: The longest wait, such as `30s`. The default and the maximum are ten minutes.
+          description: The maximum time to wait, such as `30s`. Ten minutes is both the default and the upper limit.
           schema: { type: string }
         - name: maxStale
           in: query
-          description: Accept the member's own copy if a quorum has confirmed it within this time, such as `5m`.
+          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`.
           schema: { type: string }
         - name: hidden
           in: query
@@ -463,11 +497,11 @@ paths:
     head:
       tags: [keys]
       operationId: headSettings
-      summary: The headers of a directory's settings
+      summary: Get the headers for a directory's settings
       parameters:
         - name: maxStale
           in: query
-          description: Accept the member's own copy if a quorum has confirmed it within this time, such as `5m`.
+          description: Allow a read from the member's local replica, provided that a quorum confirmed it as current within this time, such as `5m`.
           schema: { type: string }
         - name: hidden
           in: query
@@ -485,13 +519,13 @@ paths:
     get:
       tags: [keys]
       operationId: search
-      summary: Find nodes by a text in their key or value
+      summary: Search keys and values for text
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/search?q=green&in=value'
         {"action":"search","index":9,"nodes":[{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}]}
       description: |
-        Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
-        what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+        The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
+        matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
       parameters: &searchParameters
         - name: q
           in: query
@@ -505,7 +539,7 @@ paths:
           schema: { type: string, enum: [key, value, both], default: both }
         - name: match
           in: query
-          description: With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+          description: With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
           schema: { type: string, enum: [substring, glob], default: substring }
         - name: case
           in: query
@@ -553,7 +587,7 @@ paths:
     head:
       tags: [keys]
       operationId: headSearch
-      summary: The headers of a search
+      summary: Get the headers for a search
       parameters: *searchParameters
       responses: *headResponses
 
@@ -568,29 +602,33 @@ paths:
         $ curl http://127.0.0.1:2379/v2/services
         {"index":…,"view":"…","services":[{"name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}]}],"skipped":[],"apis":["v2","v3"]}
       description: |
-        An instance is the key `/services/NAME/ID`. Its value is an address, or a JSON object with `address`, `weight`, `tags` and `meta`.
-        In a unified cluster the keys of v3 count too, also with the JSON of etcd's `naming/endpoints`.
-        A long poll responds with the whole list, unless it asks for `partial`: after a change, after a change of the caller's permissions, after `timeout`, or when
-        the member stops. Continue with `waitIndex` = `index` + 1 and `view` to miss no change. A caller who may list no service gets 401.
+        Each instance is stored in the key `/services/NAME/ID`. The value is either an address, or a JSON object with `address`, `weight`,
+        `tags` and `meta`. A unified cluster (see `/v2/auth/unified`) also lists instances that are stored in v3 keys, including those in
+        the JSON format of etcd's `naming/endpoints` package. If you do not have permission to list any service, the request fails with 401
+        Unauthorized.
+
+        If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
+        down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
+        request, and set `waitIndex` to its `index` + 1.
       parameters: &servicesParameters
         - name: tag
           in: query
-          description: Only the instances that have all these tags, in any case.
+          description: Return only instances that have all of these tags. The comparison is case-insensitive.
           schema: { type: array, maxItems: 32, items: { type: string } }
         - name: format
           in: query
-          description: With `prometheus` the response is that of Prometheus's HTTP service discovery.
+          description: "`prometheus` selects the format of Prometheus's HTTP service discovery."
           schema: { type: string, enum: [json, prometheus], default: json }
         - name: maxStale
           in: query
-          description: Respond with 503 unless a quorum has confirmed the member's copy within this time, such as `30s`. 0, the default, means any age.
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
           schema: { type: string }
         - $ref: '#/components/parameters/quorum'
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/waitIndex'
         - name: view
           in: query
-          description: With `wait`, the `view` of the last response. If the caller's permissions or the instances in v3 have changed since, the response comes at once.
+          description: When you set `wait`, pass the `view` from your previous response. If your permissions or the v3 instances have changed since then, the server responds immediately.
           schema: { type: string }
         - name: timeout
           in: query
@@ -598,11 +636,13 @@ paths:
           schema: { type: string }
         - name: partial
           in: query
-          description: With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+          description: >-
+            Allow the server to return only the services that have changed, in which case it sets `partial` in the response. This applies to
+            the JSON list of all services, and requires `wait`, `waitIndex` and `view`.
           schema: { type: boolean }
       responses:
         '200':
-          description: The services, or their targets.
+          description: The services, or their scrape targets if you set `format=prometheus`.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -623,8 +663,8 @@ paths:
     head:
       tags: [services]
       operationId: headServices
-      summary: The headers of the list of services
-      description: It cannot `wait`.
+      summary: Get the headers for the list of services
+      description: A HEAD request does not support `wait`.
       parameters: *servicesParameters
       responses: *headResponses
 
@@ -646,11 +686,11 @@ paths:
         {"index":…,"view":"…","name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}],"skipped":[],"apis":["v2","v3"]}
         $ curl 'http://127.0.0.1:2379/v2/services/db?format=prometheus'
         []
-      description: The parameters are those of `/v2/services`. A service that does not exist has no instances.
+      description: The parameters are the same as for `/v2/services`. If the service does not exist, the list is empty.
       parameters: *servicesParameters
       responses:
         '200':
-          description: The instances, or their targets.
+          description: The instances, or their scrape targets if you set `format=prometheus`.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -667,8 +707,8 @@ paths:
     head:
       tags: [services]
       operationId: headService
-      summary: The headers of one service
-      description: It cannot `wait`.
+      summary: Get the headers for one service
+      description: A HEAD request does not support `wait`.
       parameters: *servicesParameters
       responses: *headResponses
 
@@ -676,7 +716,7 @@ paths:
   /v2/services/{name}/{id}:
     parameters:
       - *serviceName
-      - { name: id, in: path, required: true, description: 'The ID that the instance has chosen.', schema: { type: string }, example: a }
+      - { name: id, in: path, required: true, description: 'The ID of the instance, which you choose.', schema: { type: string }, example: a }
     put:
       tags: [services]
       operationId: registerInstance
@@ -685,16 +725,17 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/services/web/b?ttl=600' -XPUT -d 10.0.0.6:8080
         {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":1,…,"key":"/services/web/b"}
       description: |
-        Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-        body has, and never the weight, so a drained instance stays drained.
+        To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+        again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+        drained.
       parameters:
         - name: ttl
           in: query
-          description: How long an instance stays without a renewal, as a duration or in seconds. The default is 15 seconds.
+          description: How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds.
           schema: { type: string }
           example: '60'
       requestBody:
-        description: The address, or an object with the address and attributes. The media type does not matter.
+        description: Send the address, or a JSON object with the address and attributes. The media type is ignored.
         content:
           application/json: { schema: { $ref: '#/components/schemas/InstanceFields' } }
           text/plain: { schema: { type: string }, example: '10.0.0.5:8080' }
@@ -709,11 +750,11 @@ paths:
               schema: { $ref: '#/components/schemas/Instance' }
               example: { id: a, address: '10.0.0.5:8080', host: 10.0.0.5, port: 8080, weight: 3, tags: [canary], meta: { zone: eu }, ttl: 60, key: /services/web/a }
         '201':
-          description: The instance is new.
+          description: The instance was created.
           headers: &heldHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-            Location: { description: The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request., schema: { type: string } }
+            Location: { description: 'The URL of the new resource. Send a PUT to renew it, or a DELETE to release it. Resolve this URL relative to the request URL.', schema: { type: string } }
           content: *instanceContent
         '409': { $ref: '#/components/responses/InstanceInV3' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -728,7 +769,7 @@ paths:
       description: The instance keeps its TTL.
       requestBody:
         required: true
-        description: A JSON merge patch. `null` resets a field, or removes a name from `meta`. The media type does not matter.
+        description: Send a JSON merge patch, in which `null` resets a field or removes an entry from `meta`. The media type is ignored.
         content:
           application/json: { schema: { $ref: '#/components/schemas/InstanceFields' }, example: { weight: 0 } }
       responses: &instanceWriteResponses
@@ -746,7 +787,7 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [services], operationId: headInstance, summary: The headers of one instance, responses: *headResponses }
+    head: { tags: [services], operationId: headInstance, summary: Get the headers for one instance, responses: *headResponses }
     delete:
       tags: [services]
       operationId: deregisterInstance
@@ -762,24 +803,26 @@ paths:
         name: name
         in: path
         required: true
-        description: The name of a lock, an election, a queue or a topic is text of up to 255 bytes. It has no slash, and does not begin with `_`.
+        description: The name of the lock, election, queue or topic. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.
         schema: { type: string }
         example: nightly
     post:
       tags: [locks]
       operationId: acquireLock
-      summary: Take a lock
+      summary: Acquire a lock
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/locks/nightly?ttl=600&wait=true' -d host-a
         {"id":"…","ttl":600,"token":…,"key":"/locks/nightly/…","check":{…},"value":"host-a"}
         $ curl http://127.0.0.1:2379/v2/locks/nightly -d host-b
         {"holders":[{"id":"…",…,"value":"host-a"}],"message":"the lock is held by somebody else"}
-      description: Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+      description: >-
+        Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with
+        its host name. Renew the lock before `ttl` expires.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
         - name: limit
           in: query
-          description: How many may hold the lock at the same time, by default 1.
+          description: How many clients can hold the lock at the same time. The default is 1.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
@@ -788,7 +831,7 @@ paths:
       responses:
         '201': { $ref: '#/components/responses/Acquired' }
         '409':
-          description: Others hold the lock, with `wait` still after `timeout`.
+          description: The lock is held by someone else. If you set `wait`, it did not become available within `timeout`.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/LockConflict' } } }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
@@ -798,23 +841,23 @@ paths:
     get:
       tags: [locks]
       operationId: getLock
-      summary: Show who holds a lock and who waits
+      summary: Show who holds a lock and who is waiting for it
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/locks/nightly
         {"name":"nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…",…,"value":"host-a"}],"waiters":[]}
       parameters: &lockParameters
         - name: limit
           in: query
-          description: How many holders and how many waiters to show, by default 100.
+          description: The maximum number of entries in each of the lists `holders` and `waiters`. The default is 100.
           schema: { type: integer, minimum: 1, maximum: 10000 }
       responses:
         '200':
-          description: The lock. A lock that nobody uses has no holders.
+          description: The state of the lock. If the lock is unused, the list of holders is empty.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Lock' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [locks], operationId: headLock, summary: The headers of a lock, parameters: *lockParameters, responses: *headResponses }
+    head: { tags: [locks], operationId: headLock, summary: Get the headers for a lock, parameters: *lockParameters, responses: *headResponses }
 
   /v2/locks/{name}/{id}:
     parameters: &holderPath
@@ -828,29 +871,29 @@ paths:
     get:
       tags: [locks]
       operationId: getLockHolder
-      summary: Show the time that a holder or a waiter has left
+      summary: Show the remaining TTL of a holder or waiter
       responses: &holderResponses
         '200':
-          description: The key exists.
+          description: The holder, waiter or candidate with this ID.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
         '404': { $ref: '#/components/responses/Lost' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [locks], operationId: headLockHolder, summary: The headers of a holder, responses: *headResponses }
+    head: { tags: [locks], operationId: headLockHolder, summary: Get the headers for a holder, responses: *headResponses }
     put:
       tags: [locks]
       operationId: renewLock
       summary: Renew a lock
-      description: After 404, stop the work that the lock guards.
+      description: If the request fails with 404 Not Found, you have lost the lock and must stop the work that it protects.
       parameters: &renewParameters
         - name: ttl
           in: query
-          description: The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+          description: The new TTL, counted from now, as a duration or in seconds. The default is the `ttl` with which you acquired the lock, leadership or claim.
           schema: { type: string }
       responses: &renewResponses
         '200':
-          description: The TTL has begun again.
+          description: The TTL was renewed.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
         '404': { $ref: '#/components/responses/Lost' }
@@ -860,10 +903,10 @@ paths:
       tags: [locks]
       operationId: releaseLock
       summary: Release a lock
-      description: With the `id` of another holder, this breaks its lock.
+      description: To force the release of another client's lock, pass that holder's `id`.
       responses: &releaseResponses
         '200':
-          description: The next waiter has its turn.
+          description: The lock or leadership was released, and passes to the next waiting client.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
         '404': { $ref: '#/components/responses/Lost' }
@@ -893,7 +936,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/LockPage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [locks], operationId: headLocks, summary: The headers of the list of locks, parameters: *namesParameters, responses: *headResponses }
+    head: { tags: [locks], operationId: headLocks, summary: Get the headers for the list of locks, parameters: *namesParameters, responses: *headResponses }
 
   /v2/elections/{name}:
     parameters: [*useName]
@@ -904,7 +947,9 @@ paths:
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/elections/scheduler?ttl=600&wait=true' -d 10.0.0.5:8080
         {"id":"…","ttl":600,"token":…,"key":"/elections/scheduler/…","check":{…},"value":"10.0.0.5:8080"}
-      description: Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+      description: >-
+        Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as
+        its address. Renew your leadership before `ttl` expires.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
         - $ref: '#/components/parameters/waitForTurn'
@@ -914,7 +959,7 @@ paths:
       responses:
         '201': { $ref: '#/components/responses/Acquired' }
         '409':
-          description: Another candidate leads, with `wait` still after `timeout`.
+          description: Another candidate is the leader. If you set `wait`, you did not become the leader within `timeout`.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/ElectionConflict' } } }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
@@ -924,18 +969,20 @@ paths:
     get:
       tags: [elections]
       operationId: getElection
-      summary: Show the leader, or wait for the next
+      summary: Show the leader, or wait for the leader to change
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/elections/scheduler
         {"name":"scheduler","leader":{"id":"…",…,"value":"10.0.0.5:8080"},"candidates":1}
       description: |
-        With `wait` the response comes when the leader's token is no longer `token`, or after `timeout`. A request that accepts
-        `text/event-stream` and not JSON gets server-sent events: the election as it is now, and again for each new leader.
+        If you set `wait`, the server responds when the leader's token differs from `token`, or after `timeout`.
+
+        To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. The first event shows the
+        current state of the election, and another event follows for each new leader.
       parameters: &electionParameters
         - $ref: '#/components/parameters/waitForTurn'
         - name: token
           in: query
-          description: With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
+          description: When you set `wait`, pass the token of the last leader that you saw, or 0 if there was none. The default is the current leader's token.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/waitTimeout'
         - $ref: '#/components/parameters/resumeIndex'
@@ -946,7 +993,7 @@ paths:
           headers: &streamHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-            Retry-After: { description: The server cannot serve the stream now and sends no event., schema: { type: integer } }
+            Retry-After: { description: Present if the server is temporarily unable to serve the stream. The response then contains no events., schema: { type: integer } }
           content:
             application/json: { schema: { $ref: '#/components/schemas/Election' } }
             text/event-stream:
@@ -954,23 +1001,23 @@ paths:
               example: "id: 00000000000000000012\ndata: {\"name\":\"scheduler\",\"leader\":null,\"candidates\":0}\n\n"
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [elections], operationId: headElection, summary: The headers of an election, parameters: *electionParameters, responses: *headResponses }
+    head: { tags: [elections], operationId: headElection, summary: Get the headers for an election, parameters: *electionParameters, responses: *headResponses }
 
   /v2/elections/{name}/{id}:
     parameters: *holderPath
-    get: { tags: [elections], operationId: getCandidate, summary: Show the time that a candidate has left, responses: *holderResponses }
-    head: { tags: [elections], operationId: headCandidate, summary: The headers of a candidate, responses: *headResponses }
+    get: { tags: [elections], operationId: getCandidate, summary: Show the remaining TTL of a candidate, responses: *holderResponses }
+    head: { tags: [elections], operationId: headCandidate, summary: Get the headers for a candidate, responses: *headResponses }
     put:
       tags: [elections]
       operationId: renewLeadership
-      summary: Stay the leader
-      description: After 404, stop acting as the leader.
+      summary: Renew your leadership
+      description: If the request fails with 404 Not Found, you have lost the leadership and must stop acting as the leader.
       parameters: *renewParameters
       responses: *renewResponses
     delete:
       tags: [elections]
       operationId: resign
-      summary: Resign
+      summary: Resign from an election
       responses: *releaseResponses
 
   /v2/elections:
@@ -986,48 +1033,48 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/ElectionPage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [elections], operationId: headElections, summary: The headers of the list of elections, parameters: *namesParameters, responses: *headResponses }
+    head: { tags: [elections], operationId: headElections, summary: Get the headers for the list of elections, parameters: *namesParameters, responses: *headResponses }
 
   /v2/barriers/{barrier}:
     parameters: # not "name": some clients have one set of arguments, and would send it as the waiter's name too
-      - { name: barrier, in: path, required: true, description: 'The name of the barrier, with the rules of `name`.', schema: { type: string }, example: start }
+      - { name: barrier, in: path, required: true, description: 'The name of the barrier. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.', schema: { type: string }, example: start }
     post:
       tags: [barriers]
       operationId: awaitBarrier
-      summary: Wait for the others
+      summary: Wait at a barrier for the other participants
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/barriers/start?count=2&name=a&expect=a&expect=b&timeout=0' -XPOST
         {"count":2,"left":[],"message":"1 of 2 are at the barrier","missing":["b"],"present":["a"]}
-      description: The barrier opens when `count` requests wait at the same time. It lets those through, and closes again.
+      description: The barrier opens when `count` requests are waiting at the same time. Those requests return, and the barrier closes again for the next round.
       parameters:
         - name: count
           in: query
           required: true
-          description: How many must wait at the same time.
+          description: The number of participants that must be waiting at the same time.
           schema: { type: integer, minimum: 1, maximum: 1000 }
           example: 3
         - name: name
           in: query
-          description: The name of the waiter. Waiters with the same name count as one.
+          description: The name of this participant. Participants with the same name count as one.
           schema: { type: string }
         - name: expect
           in: query
-          description: Only the waiters with these names count.
+          description: Count only the participants with these names.
           schema: { type: array, items: { type: string } }
         - name: ttl
           in: query
-          description: How long a waiter still counts after its member has died, by default 15 seconds.
+          description: How long a participant is still counted if the member that serves its request fails. The default is 15 seconds.
           schema: { type: string }
-        - { name: wait, in: query, description: A barrier waits unless this is false., schema: { type: boolean } }
+        - { name: wait, in: query, description: The request waits unless you set this to `false`., schema: { type: boolean } }
         - $ref: '#/components/parameters/waitTimeout'
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
-          description: All have arrived.
+          description: All participants have arrived.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/BarrierPassed' } } }
         '409':
-          description: Too few have arrived within `timeout`. The caller no longer counts.
+          description: Too few participants arrived within `timeout`. You are no longer counted as waiting.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/BarrierConflict' } } }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
@@ -1049,11 +1096,13 @@ paths:
       parameters: &addParameters
         - name: delay
           in: query
-          description: The job is due only after this time, as a duration or in seconds.
+          description: How long to delay the job before workers can claim it, as a duration or in seconds.
           schema: { type: string }
         - name: maxDepth
           in: query
-          description: Add nothing, with status 409, if more than this many jobs would then be ready, claimed or delayed. Requests that other members serve at the same moment are not counted.
+          description: >-
+            The maximum total of ready, claimed and delayed jobs. If the request would exceed it, nothing is added and the request fails
+            with 409 Conflict. Jobs that are being added through other members at the same moment are not counted.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/idempotencyKey'
       requestBody: { $ref: '#/components/requestBodies/PlainValue' }
@@ -1063,7 +1112,7 @@ paths:
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-            Location: { description: The URL at which GET shows the job and DELETE cancels it., schema: { type: string } }
+            Location: { description: 'The URL of the job. Send a GET to read the job, or a DELETE to cancel it.', schema: { type: string } }
           content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
         '409': { $ref: '#/components/responses/Error' }
         '422': { $ref: '#/components/responses/KeyReused' }
@@ -1073,7 +1122,7 @@ paths:
       tags: [queues]
       operationId: listJobs
       summary: List the jobs
-      description: Ready and claimed jobs come first, then delayed jobs, then failed jobs. A page ends early at 4 MiB of values.
+      description: Ready and claimed jobs are listed first, followed by delayed jobs and then failed jobs. A page ends early if its values reach 4 MiB.
       parameters: &jobsParameters
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/pageAfter'
@@ -1084,7 +1133,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/JobPage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [queues], operationId: headJobs, summary: The headers of the list of jobs, parameters: *jobsParameters, responses: *headResponses }
+    head: { tags: [queues], operationId: headJobs, summary: Get the headers for the list of jobs, parameters: *jobsParameters, responses: *headResponses }
 
   /v2/queues/{name}/jobs/{id}:
     parameters:
@@ -1092,7 +1141,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: Below `jobs`, the `id` of the job.
+        description: The `id` of the job.
         schema: { type: string }
         example: '00000000000000000012'
     get:
@@ -1107,17 +1156,17 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [queues], operationId: headJob, summary: The headers of a job, responses: *headResponses }
+    head: { tags: [queues], operationId: headJob, summary: Get the headers for a job, responses: *headResponses }
     delete:
       tags: [queues]
       operationId: cancelJob
       summary: Cancel a job in any state
-      description: If a worker has the job, its next renewal gets 404.
+      description: If a worker has claimed the job, the worker's next renewal fails with 404 Not Found.
       parameters:
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
-          description: The job is gone.
+          description: The job was removed.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
         '404': { $ref: '#/components/responses/Error' }
@@ -1134,43 +1183,43 @@ paths:
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/queues/mail/claims?ttl=600&wait=true' -XPOST
         {"id":"…","ttl":600,"token":…,"key":"/queues/mail/claims/…","check":{…},"queue":"mail","job":"…","try":1,"value":"welcome ada"}
-      description: No other worker gets the job while the claim lasts. If the claim expires, the job is handed out again.
+      description: While you hold the claim, no other worker receives the job. If the claim expires, the job can be claimed again.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
         - name: raw
           in: query
-          description: Respond with the job's bytes as the body, and with the claim in headers.
+          description: Return the job's value as the response body, and the details of the claim in headers.
           schema: { type: boolean }
         - &also
           name: also
           in: query
-          description: Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
+          description: An additional queue to claim from. Repeat the parameter for up to 9 queues. The job comes from the first queue that has one, and a waiting request waits on all of them.
           schema: { type: array, maxItems: 9, items: { type: string } }
         - &maxTries
           name: maxTries
           in: query
-          description: A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
+          description: If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '201':
-          description: The claim, with the job's value. With `raw`, only the value.
+          description: The claim and the job's value. If you set `raw`, the body contains only the value.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-            Location: { description: 'The URL at which PUT renews and DELETE ends. Resolve it against the URL of the request.', schema: { type: string } }
-            X-Witan-Claim: { description: 'With `raw`, the id of the claim, percent-encoded.', schema: { type: string } }
-            X-Witan-Job: { description: 'With `raw`, the id of the job, percent-encoded.', schema: { type: string } }
-            X-Witan-Queue: { description: 'With `raw`, the name of the queue, percent-encoded.', schema: { type: string } }
-            X-Witan-Tries: { description: 'With `raw`, 1 for the first claim of the job.', schema: { type: integer } }
-            X-Witan-Token: { description: 'With `raw`, the fencing token.', schema: { type: integer, format: int64 } }
-            X-Witan-TTL: { description: 'With `raw`, the seconds that the claim lasts.', schema: { type: integer, format: int64 } }
+            Location: { description: 'The URL of the new resource. Send a PUT to renew it, or a DELETE to release it. Resolve this URL relative to the request URL.', schema: { type: string } }
+            X-Witan-Claim: { description: The percent-encoded ID of the claim. Sent only with `raw`., schema: { type: string } }
+            X-Witan-Job: { description: The percent-encoded ID of the job. Sent only with `raw`., schema: { type: string } }
+            X-Witan-Queue: { description: The percent-encoded name of the queue. Sent only with `raw`., schema: { type: string } }
+            X-Witan-Tries: { description: "The attempt number, which is 1 for the job's first claim. Sent only with `raw`.", schema: { type: integer } }
+            X-Witan-Token: { description: The fencing token. Sent only with `raw`., schema: { type: integer, format: int64 } }
+            X-Witan-TTL: { description: The TTL of the claim in seconds. Sent only with `raw`., schema: { type: integer, format: int64 } }
           content:
             application/json: { schema: { $ref: '#/components/schemas/Claim' } }
             application/octet-stream: { schema: { type: string, format: binary }, example: welcome ada }
-        '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
+        '204': { description: 'No job is ready. If you set `wait`, none became ready within `timeout`.', headers: *indexHeaders }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
         '422': { $ref: '#/components/responses/KeyReused' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -1182,7 +1231,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: Below `claims`, the `id` of the claim, and not that of its job.
+        description: The `id` of the claim, which differs from the ID of its job.
         schema: { type: string }
         example: 00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1
     put:
@@ -1198,26 +1247,26 @@ paths:
         '404': { $ref: '#/components/responses/Lost' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    get: { tags: [queues], operationId: getClaim, summary: Show the time that a claim has left, responses: *claimResponses }
-    head: { tags: [queues], operationId: headClaim, summary: The headers of a claim, responses: *headResponses }
+    get: { tags: [queues], operationId: getClaim, summary: Show the remaining TTL of a claim, responses: *claimResponses }
+    head: { tags: [queues], operationId: headClaim, summary: Get the headers for a claim, responses: *headResponses }
     delete:
       tags: [queues]
       operationId: finishJob
-      summary: Finish a job, give it back, or make it a dead letter
-      description: Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
+      summary: Finish a job, return it to the queue, or mark it as failed
+      description: If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
       parameters:
         - name: retry
           in: query
-          description: The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it becomes a dead letter.
+          description: Return the job to the queue, to be retried after this delay, which can be 0. If the job has reached `maxTries`, it moves to the list of failed jobs instead.
           schema: { type: string }
         - name: fail
           in: query
-          description: Make the job a dead letter at once, for this reason of up to 1,024 bytes.
+          description: Move the job to the list of failed jobs immediately, and record this text as the reason. The text can be up to 1,024 bytes.
           schema: { type: string }
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
-          description: The claim has ended.
+          description: The claim was released.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
         '404': { $ref: '#/components/responses/Lost' }
@@ -1234,12 +1283,12 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/queues/sms/batch/jobs --json '{"jobs":[{"value":"a"},{"value":"b"}]}'
         {"jobs":[{"id":"…"},{"id":"…"}]}
-      description: All jobs are added, in their order, or none.
+      description: 'The request is atomic: either all jobs are added, in the given order, or none are.'
       parameters: *addParameters
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/NewJobs' } } } }
       responses:
         '201':
-          description: The ids, in the order of the request.
+          description: The IDs of the jobs, in the same order as in the request.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/AddedJobs' } } }
         '409': { $ref: '#/components/responses/Error' }
@@ -1253,11 +1302,14 @@ paths:
       tags: [queues]
       operationId: claimJobs
       summary: Claim up to 100 jobs
-      description: The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
+      description: >-
+        A waiting request returns as soon as one job is ready. All returned jobs come from the same queue. Their values total at most 4 MiB,
+        unless the response contains only one job. If `maxTries` is greater than 1, a job on its last attempt is never returned together
+        with other jobs.
       parameters:
         - name: count
           in: query
-          description: The most jobs to claim.
+          description: The maximum number of jobs to claim.
           schema: { type: integer, minimum: 1, maximum: 100, default: 10 }
         - *also
         - *maxTries
@@ -1270,7 +1322,7 @@ paths:
           description: The claims, oldest job first.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Claims' } } }
-        '204': { description: 'No job is due, with `wait` still after `timeout`.', headers: *indexHeaders }
+        '204': { description: 'No job is ready. If you set `wait`, none became ready within `timeout`.', headers: *indexHeaders }
         '410': { $ref: '#/components/responses/AlreadyEnded' }
         '422': { $ref: '#/components/responses/KeyReused' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -1286,7 +1338,7 @@ paths:
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/ClaimIDs' } } } }
       responses:
         '200':
-          description: All claims that are not in `lost` are renewed.
+          description: The claims were renewed, except those listed in `lost`.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/LostClaims' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -1303,7 +1355,7 @@ paths:
       requestBody: { required: true, content: { application/json: { schema: { $ref: '#/components/schemas/ClaimIDs' } } } }
       responses:
         '200':
-          description: The jobs of all claims that are not in `lost` are done.
+          description: The jobs were finished, except those whose claims are listed in `lost`.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/LostClaims' } } }
         '422': { $ref: '#/components/responses/KeyReused' }
@@ -1315,7 +1367,7 @@ paths:
     get:
       tags: [queues]
       operationId: getQueue
-      summary: Count the jobs of a queue
+      summary: Count the jobs in a queue
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/queues/mail
         {"name":"mail","ready":0,"claimed":1,"delayed":1,"failed":0}
@@ -1323,21 +1375,21 @@ paths:
         - $ref: '#/components/parameters/maxCount'
       responses:
         '200':
-          description: The counts. A queue that was never used is empty.
+          description: The number of jobs in each state. A queue that has never been used is reported as empty.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Queue' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [queues], operationId: headQueue, summary: The headers of a queue, parameters: *countParameters, responses: *headResponses }
+    head: { tags: [queues], operationId: headQueue, summary: Get the headers for a queue, parameters: *countParameters, responses: *headResponses }
     delete:
       tags: [queues]
       operationId: purgeQueue
-      summary: Remove all jobs of a queue
+      summary: Remove all jobs from a queue
       parameters:
         - name: all
           in: query
           required: true
-          description: "`true` confirms that jobs in every state are removed."
+          description: Set this to `true` to confirm that you want to remove all jobs, in every state.
           schema: { type: boolean }
           example: true
         - $ref: '#/components/parameters/idempotencyKey'
@@ -1366,7 +1418,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/JobPage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [queues], operationId: headFailedJobs, summary: The headers of the list of failed jobs, parameters: *failedParameters, responses: *headResponses }
+    head: { tags: [queues], operationId: headFailedJobs, summary: Get the headers for the list of failed jobs, parameters: *failedParameters, responses: *headResponses }
 
   /v2/queues/{name}/failed/{id}/retry:
     parameters: &failedPath
@@ -1374,7 +1426,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: Below `failed`, the `id` of the job.
+        description: The `id` of the failed job.
         schema: { type: string }
         example: '00000000000000000012'
     post:
@@ -1385,7 +1437,7 @@ paths:
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
-          description: The job is ready, in its old place and with all its tries.
+          description: The job is ready again at its original position in the queue, and its count of attempts is reset.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
         '404': { $ref: '#/components/responses/Error' }
@@ -1398,10 +1450,10 @@ paths:
     delete:
       tags: [queues]
       operationId: dropFailedJob
-      summary: Drop a failed job
+      summary: Delete a failed job
       responses:
         '200':
-          description: The job is gone.
+          description: The job was removed.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/JobState' } } }
         '404': { $ref: '#/components/responses/Error' }
@@ -1425,7 +1477,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/QueuePage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [queues], operationId: headQueues, summary: The headers of the list of queues, parameters: *countedNamesParameters, responses: *headResponses }
+    head: { tags: [queues], operationId: headQueues, summary: Get the headers for the list of queues, parameters: *countedNamesParameters, responses: *headResponses }
 
   /v2/topics/{name}/messages:
     parameters: [*useName]
@@ -1445,7 +1497,7 @@ paths:
       requestBody: { $ref: '#/components/requestBodies/PlainValue' }
       responses:
         '201':
-          description: The message is in the topic.
+          description: The message was published.
           headers: *indexHeaders
           content: { application/json: { schema: { $ref: '#/components/schemas/Receipt' } } }
         '422': { $ref: '#/components/responses/KeyReused' }
@@ -1459,16 +1511,19 @@ paths:
         $ curl http://127.0.0.1:2379/v2/topics/deploys/messages
         {"messages":[{"id":"…","value":"web 1.4"}],"missed":0,"position":"…"}
       description: |
-        Reading moves no position. Pass the `position` of the response as the next `after`, or save it in a subscriber.
-        A request that accepts `text/event-stream` and not JSON gets server-sent events: each message, and an event `missed` where messages are gone.
+        Reading does not advance any saved position. To continue, pass the response's `position` as `after` in your next request, or save it
+        in a subscriber.
+
+        To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. Each message is one event. If
+        messages have expired or been deleted, a `missed` event marks the gap.
       parameters: &messagesParameters
         - name: after
           in: query
-          description: A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+          description: Start after this point, which is a `position`, the `id` of a message, or `now`. If you set neither `after` nor `subscriber`, reading starts at the oldest message.
           schema: { type: string }
         - name: subscriber
           in: query
-          description: Begin after this subscriber's position. The status is 404 if it does not exist.
+          description: Start after this subscriber's saved position. If the subscriber does not exist, the request fails with 404 Not Found.
           schema: { type: string }
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/waitForTurn'
@@ -1477,7 +1532,7 @@ paths:
         - $ref: '#/components/parameters/resumeID'
       responses:
         '200':
-          description: The messages in order. After `timeout` there are none.
+          description: The messages, in order. The list is empty if none arrived within `timeout`.
           headers: *streamHeaders
           content:
             application/json: { schema: { $ref: '#/components/schemas/MessagePage' } }
@@ -1487,7 +1542,7 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [topics], operationId: headMessages, summary: The headers of a page of messages, parameters: *messagesParameters, responses: *headResponses }
+    head: { tags: [topics], operationId: headMessages, summary: Get the headers for a page of messages, parameters: *messagesParameters, responses: *headResponses }
 
   /v2/topics/{name}/subscribers/{subscriber}:
     parameters:
@@ -1495,7 +1550,7 @@ paths:
       - name: subscriber
         in: path
         required: true
-        description: The name of the subscriber, with the rules of `name`.
+        description: The name of the subscriber. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.
         schema: { type: string }
         example: audit
     put:
@@ -1505,11 +1560,13 @@ paths:
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/topics/deploys/subscribers/audit?position=0' -XPUT
         {"name":"audit","position":"…"}
-      description: A position never moves back.
+      description: A subscriber is a named, saved position in a topic. The position never moves backward.
       parameters:
         - name: position
           in: query
-          description: The `id` of the last message that the subscriber has handled, or the `position` of a page. Without it a new subscriber begins with the next message, and with 0 at the oldest.
+          description: >-
+            The `id` of the last message that the subscriber has processed, or the `position` from a page of messages. If you omit it, a new
+            subscriber starts with the next message that is published. If you pass 0, it starts with the oldest message.
           schema: { type: string }
       responses:
         '200':
@@ -1532,14 +1589,14 @@ paths:
         '404': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [topics], operationId: headSubscriber, summary: The headers of a subscriber, parameters: *countParameters, responses: *headResponses }
+    head: { tags: [topics], operationId: headSubscriber, summary: Get the headers for a subscriber, parameters: *countParameters, responses: *headResponses }
     delete:
       tags: [topics]
       operationId: deleteSubscriber
       summary: Delete a subscriber
       responses:
         '200':
-          description: The subscriber is gone.
+          description: The subscriber was deleted.
           headers: *indexHeaders
           content:
             application/json:
@@ -1569,7 +1626,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/Topic' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [topics], operationId: headTopic, summary: The headers of a topic, parameters: *topicParameters, responses: *headResponses }
+    head: { tags: [topics], operationId: headTopic, summary: Get the headers for a topic, parameters: *topicParameters, responses: *headResponses }
 
   /v2/topics:
     get:
@@ -1584,7 +1641,7 @@ paths:
           content: { application/json: { schema: { $ref: '#/components/schemas/TopicPage' } } }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/Error' }
-    head: { tags: [topics], operationId: headTopics, summary: The headers of the list of topics, parameters: *countedNamesParameters, responses: *headResponses }
+    head: { tags: [topics], operationId: headTopics, summary: Get the headers for the list of topics, parameters: *countedNamesParameters, responses: *headResponses }
 
   /v2/batch:
     post:
@@ -1597,9 +1654,12 @@ paths:
         $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"set","key":"/app/size","value":"3"},{"op":"delete","key":"/app/nope"}]}'
         {"errorCode":100,"message":"Key not found","cause":"/app/nope","index":10,"op":1}
       description: |
-        The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-        nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-        With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+        The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+        operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+        in the batch. Not in etcd.
+
+        `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+        must belong to the same group. Keys below the same top-level directory always do.
       parameters:
         - $ref: '#/components/parameters/writeEncoding'
         - $ref: '#/components/parameters/seen'
@@ -1648,12 +1708,13 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/history/app/color?limit=1'
         {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
       description: |
-        The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
-        refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
+        The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
+        directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
+        header until a response has none, even if a page is short or empty. Not in etcd.
       parameters: &historyParameters
         - name: after
           in: query
-          description: In the history, continue with the events that are older than this index.
+          description: Continue with the events that are older than this index.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/valueEncoding'
@@ -1663,7 +1724,7 @@ paths:
         - $ref: '#/components/parameters/seen'
       responses:
         '200':
-          description: The changes; none for a key that is not in the history.
+          description: The changes. The list is empty if the key is not in the history.
           headers:
             X-Witan-Since: { $ref: '#/components/headers/X-Witan-Since' }
             X-Witan-Since-Time: { $ref: '#/components/headers/X-Witan-Since-Time' }
@@ -1686,7 +1747,7 @@ paths:
     head:
       tags: [keys]
       operationId: headHistory
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       parameters: *historyParameters
       responses: *headResponses
 
@@ -1696,13 +1757,16 @@ paths:
     get:
       tags: [keys]
       operationId: getChanges
-      summary: List the changes at and below a key, newest first
+      summary: List the changes to a key or directory, newest first
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/changes/app/color?limit=1&values=true'
         {"changes":[{"index":5,"firstIndex":5,"time":"…","keys":[{"key":"/app/color","action":"change","old":{"value":"blue"},"new":{"value":"green"}}]}],"next":5,"since":0}
       description: |
-        A batch is one change. The directory need not exist any more. Expiring keys and writes of an equal value are left out.
-        A page may be short or empty; follow `Link` until there is none. An unknown or repeated parameter is error 209. Not in etcd.
+        A batch counts as one change. The list omits keys with a TTL, and writes that left the value unchanged. You can also list the
+        changes to a directory that has been deleted. Not in etcd.
+
+        Follow the `Link` header until a response has none, even if a page is short or empty. A request with an unknown or repeated
+        parameter fails with error code 209.
       parameters: &changesParameters
         - name: after
           in: query
@@ -1710,11 +1774,11 @@ paths:
           schema: { type: integer, format: int64, minimum: 1 }
         - name: index
           in: query
-          description: Only the change whose indexes include this index.
+          description: Return only the change that includes this index. A batch can span several indexes.
           schema: { type: integer, format: int64, minimum: 1 }
         - name: limit
           in: query
-          description: The most changes in a page.
+          description: The maximum number of changes in a page.
           schema: { type: integer, minimum: 1, maximum: 10000, default: 100 }
         - name: values
           in: query
@@ -1722,13 +1786,13 @@ paths:
           schema: { type: boolean }
         - name: all
           in: query
-          description: List all changes of the keys that have changed more than 50 times in a day, and not only the newest five.
+          description: List every change to frequently written keys. By default, if a key has changed more than 50 times in a day, only its five newest changes are listed.
           schema: { type: boolean }
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/quorum'
       responses:
         '200':
-          description: One page.
+          description: A page of changes.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1748,7 +1812,7 @@ paths:
     head:
       tags: [keys]
       operationId: headChanges
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       parameters: *changesParameters
       responses: *headResponses
 
@@ -1758,27 +1822,35 @@ paths:
     post:
       tags: [keys]
       operationId: forget
-      summary: End the earlier values of a key on all members
+      summary: Erase a key's history on all members
       x-curl: |
         $ curl -X POST http://127.0.0.1:2379/v2/forget/app/color
         {"index":…,"known":true}
       description: |
-        The key need not exist any more, and its present value stays. The event history of its group is dropped, so a watcher that is behind gets error 401.
-        Other keys keep their lasting versions. It needs root and cluster version 5. Not in etcd.
+        The key's current value is not affected, and you can also erase the history of a deleted key. The request requires the `root` role
+        and cluster version 5. Not in etcd.
 
-        The request may be repeated. But the dropped history may have been the last trace of a deleted or expired key, which then needs `force`.
+        The request also discards the whole event history of the key's Raft group, so watches that are lagging fail with error code 401.
+        Other keys keep their version history.
+
+        It is safe to repeat the request. However, if the key was deleted or has expired, the discarded event history may have been the last
+        record of it. In that case, you need to set `force`.
       parameters:
         - name: recursive
           in: query
-          description: Also all keys below it. Without this, a directory is error 102, even if it has been deleted.
+          description: >-
+            Also erase the history of all keys below this directory. Without this parameter, a request for a directory fails with error code
+            102, even if the directory has been deleted.
           schema: { type: boolean }
         - name: force
           in: query
-          description: Without this, a key that this member does not know, now or earlier, is error 100. The past of another member may reach further.
+          description: >-
+            Proceed even if this member has no current or past record of the key. Otherwise, such a request fails with error code 100. This
+            is useful because another member's history may reach further back.
           schema: { type: boolean }
       responses:
         '200':
-          description: This member has forgotten the values. Each other member does so when it applies the log.
+          description: This member has erased the old values. The other members erase them when they apply the request from the Raft log.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1790,8 +1862,8 @@ paths:
                 type: object
                 required: [index, known]
                 properties:
-                  index: { type: integer, format: int64, description: The values that were replaced up to this index are gone. }
-                  known: { type: boolean, description: "False if only `force` let the request pass." }
+                  index: { type: integer, format: int64, description: Values that were replaced at or before this index have been erased. }
+                  known: { type: boolean, description: 'False if the member had no record of the key, and accepted the request only because of `force`.' }
               example: { index: 815, known: true }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/NotRoot' }
@@ -1811,7 +1883,7 @@ paths:
         {"members":[{"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}]}
       responses:
         '200':
-          description: All members, sorted by id. One that has not started yet has no name.
+          description: All members, sorted by ID. A member that has not started yet has no name.
           headers: &clusterHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
           content:
@@ -1828,20 +1900,20 @@ paths:
     head:
       tags: [members]
       operationId: headMembers
-      summary: The headers of the list
+      summary: Get the headers for the list
       responses: &plainHead
         default: { $ref: '#/components/responses/Headers' }
     post:
       tags: [members]
       operationId: addMember
-      summary: Add a member, before it is started
+      summary: Add a member before you start it
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/members -H 'Content-Type: application/json' -d '{"peerURLs":["http://127.0.0.1:2380"]}'
         {"message":"membership: peerURL exists"}
       requestBody: { $ref: '#/components/requestBodies/PeerURLs' }
       responses:
         '201':
-          description: The member, without a name until it starts.
+          description: The new member. It has no name until it starts.
           headers: *clusterHeaders
           content:
             application/json:
@@ -1859,7 +1931,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: The id of a member, in hexadecimal.
+        description: The ID of a member, in hexadecimal.
         schema: { type: string }
         example: 5282b16e923af92f
     put:
@@ -1869,7 +1941,7 @@ paths:
       requestBody: { $ref: '#/components/requestBodies/PeerURLs' }
       responses: &memberResponses
         '204':
-          description: The change is applied in all groups.
+          description: The change was applied in all Raft groups.
           headers: *clusterHeaders
         '400': *message
         '401': { $ref: '#/components/responses/NotRoot' }
@@ -1887,7 +1959,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/members/5282b16e923af92f -XDELETE
         {"message":"No such member: 5282b16e923af92f"}
-      description: The member shuts down. Its id is never used again.
+      description: The removed member shuts down, and its ID is never reused.
       responses: *memberResponses
   /v2/members/leader:
     get:
@@ -1899,7 +1971,7 @@ paths:
         {"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}
       responses:
         '200':
-          description: The leader; with several key groups, that of the first.
+          description: The leader. If the v2 keys are split across several Raft groups, this is the leader of the first group.
           headers: *clusterHeaders
           content:
             application/json:
@@ -1910,7 +1982,7 @@ paths:
     head:
       tags: [members]
       operationId: headLeader
-      summary: The headers of the leader
+      summary: Get the headers for the leader
       responses: *plainHead
   /v2/machines:
     get:
@@ -1930,14 +2002,14 @@ paths:
     head:
       tags: [members]
       operationId: headMachines
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
 
   /v2/stats/store:
     get:
       tags: [operations]
       operationId: getStoreStats
-      summary: Successes and failures of each operation on this member since it started
+      summary: Count the successful and failed operations on this member since it started
       responses:
         '200':
           description: The counts.
@@ -1947,35 +2019,35 @@ paths:
     head:
       tags: [operations]
       operationId: headStoreStats
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/stats/self:
     get:
       tags: [operations]
       operationId: getSelfStats
-      summary: This member's identity, state and leader
+      summary: Show this member's identity, state and leader
       responses:
         '200':
-          description: The member. The counters cover the append messages of all groups.
+          description: The member's statistics. The counters include the append messages of all Raft groups.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/SelfStats' }
     head:
       tags: [operations]
       operationId: headSelfStats
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/stats/leader:
     get:
       tags: [operations]
       operationId: getLeaderStats
-      summary: The leader's statistics of its followers
+      summary: Show the leader's statistics about its followers
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/stats/leader
         {"leader":"…","followers":{}}
       responses:
         '200':
-          description: The followers by their ids. Latencies are in milliseconds.
+          description: The statistics for each follower, by member ID. Latencies are in milliseconds.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/LeaderStats' }
@@ -1984,14 +2056,14 @@ paths:
     head:
       tags: [operations]
       operationId: headLeaderStats
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/stats/groups:
     get:
       tags: [operations]
       operationId: getGroupStats
-      summary: This member's replica of each raft group
-      description: Not in etcd. Replicas of a group that have applied the same `raftIndex` have the same `hash`.
+      summary: Show the state of each Raft group on this member
+      description: 'You can use this to compare members: replicas of a group that have applied the same `raftIndex` have the same `hash`. Not in etcd.'
       responses:
         '200':
           description: The groups.
@@ -2001,17 +2073,19 @@ paths:
     head:
       tags: [operations]
       operationId: headGroupStats
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/cluster:
     get:
       tags: [operations]
       operationId: getCluster
-      summary: The state of all members, and what looks wrong
-      description: >-
-        Not in etcd. The member asks the others on their peer ports. It answers within about two seconds, also without a quorum, and
-        callers share one report for a second. It needs no credentials. They only decide which entries below `/services` the findings name.
-        Those findings can be 30 seconds old.
+      summary: Show the state of all members, and any problems found
+      description: |
+        The member queries the other members on their peer ports, and responds within about two seconds, even without a quorum. It caches
+        the report for one second. Not in etcd.
+
+        You do not need credentials. If you send them, they only determine which keys below `/services` can be named in `findings`. Findings
+        about services can be up to 30 seconds old.
       responses:
         '200':
           description: The report.
@@ -2023,38 +2097,39 @@ paths:
     head:
       tags: [operations]
       operationId: headCluster
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/usage:
     get:
       tags: [operations]
       operationId: getUsage
-      summary: Keys, bytes and changes of v2 by prefix
+      summary: Count v2 keys, bytes and changes by prefix
       description: >-
-        Not in etcd. It counts the keys that the caller may read, hidden keys too, in this member's copy. It reads all keys below the prefix
-        and the whole history, so do not poll it. A member runs one such scan at a time, and further requests wait.
+        The member counts all keys in its local replica that you have permission to read, including hidden keys. Do not poll this route,
+        because each request scans all keys below the prefix and the whole history. A member runs one scan at a time, and further requests
+        wait. Not in etcd.
       parameters: &usageParameters
-        - { name: prefix, in: query, description: 'In v2 a directory or a key, in v3 the first bytes of the keys. The default is all keys.', schema: { type: string } }
-        - { name: depth, in: query, description: How many levels below the prefix the children are., schema: { type: integer, minimum: 1, maximum: 100, default: 1 } }
-        - { name: separator, in: query, description: The text that ends a level., schema: { type: string, default: / } }
-        - { name: sort, in: query, description: 'What makes a child large: its bytes, keys or changes.', schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
-        - { name: limit, in: query, description: How many of the largest children are listed., schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
+        - { name: prefix, in: query, description: 'The keys to count. In v2, this is a directory or a key. In v3, it is a key prefix. The default is all keys.', schema: { type: string } }
+        - { name: depth, in: query, description: How many levels below the prefix to group the keys. Each group is an entry in `children`., schema: { type: integer, minimum: 1, maximum: 100, default: 1 } }
+        - { name: separator, in: query, description: The text that separates the levels of a key., schema: { type: string, default: / } }
+        - { name: sort, in: query, description: 'Whether to rank `children` by bytes, keys or changes.', schema: { type: string, enum: [bytes, keys, changes], default: bytes } }
+        - { name: limit, in: query, description: How many of the largest entries to list in `children`., schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
       responses:
         '200': &usageReport
-          description: The sums.
+          description: The totals.
           content: { application/json: { schema: { $ref: '#/components/schemas/Usage' } } }
         default: { $ref: '#/components/responses/Error' }
     head:
       tags: [operations]
       operationId: headUsage
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v3/usage:
     get:
       tags: [operations]
       operationId: getV3Usage
-      summary: Keys, bytes and changes of v3 by prefix
-      description: Not in etcd. It is `/v2/usage` for the keys and users of v3.
+      summary: Count v3 keys, bytes and changes by prefix
+      description: This works like `/v2/usage`, but with the keys and users of the v3 API. Not in etcd.
       parameters: *usageParameters
       responses:
         '200': *usageReport
@@ -2062,7 +2137,7 @@ paths:
     head:
       tags: [operations]
       operationId: headV3Usage
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/traffic:
     get:
@@ -2070,12 +2145,13 @@ paths:
       operationId: getTraffic
       summary: Sample the requests and watches of all members
       description: >-
-        Not in etcd. It covers both APIs, over HTTP and gRPC, and responds when the duration is over. The member asks the others on their peer ports.
-        With auth it needs the role root. A member takes up to eight samples at a time.
+        The sample covers both APIs, over HTTP and gRPC. The member collects data from the other members on their peer ports, and responds
+        after `duration`. A member can run up to eight samples at a time. If authentication is enabled, you need the `root` role. Not in
+        etcd.
       parameters:
-        - { name: duration, in: query, description: From `100ms` to `1m`., schema: { type: string, default: 5s } }
-        - { name: sort, in: query, description: 'What makes a row heavy: its requests, bytes, time or watches, or its largest `share` of any of them.', schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
-        - { name: limit, in: query, description: Rows are merged until there are at most so many., schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
+        - { name: duration, in: query, description: 'How long to sample, from `100ms` to `1m`.', schema: { type: string, default: 5s } }
+        - { name: sort, in: query, description: 'Whether to rank the rows by requests, bytes, time or watches. `share` ranks each row by its largest share of any of these four totals.', schema: { type: string, enum: [share, requests, bytes, time, watches], default: share } }
+        - { name: limit, in: query, description: 'The maximum number of rows. If there are more, they are merged to fit.', schema: { type: integer, minimum: 1, maximum: 400, default: 20 } }
       responses:
         '200':
           description: The sample.
@@ -2085,19 +2161,19 @@ paths:
     head:
       tags: [operations]
       operationId: headTraffic
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/auth/enable:
     get:
       tags: [auth]
       operationId: getAuthEnabled
-      summary: Whether auth is enabled
+      summary: Check whether authentication is enabled
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/enable
         {"enabled":false}
       responses:
         '200':
-          description: The state. It needs no credentials.
+          description: The current setting. You can read it without credentials.
           headers: &authHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
           content:
@@ -2112,20 +2188,26 @@ paths:
     head:
       tags: [auth]
       operationId: headAuthEnabled
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
     put:
       tags: [auth]
       operationId: enableAuth
-      summary: Enable auth
-      description: >-
-        The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything.
-        While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty.
-        Where these routes act on v3's users, auth is enabled already, and the response is 200.
-        409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+      summary: Enable authentication
+      description: |
+        Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
+        default, this lets clients without credentials read and write all keys.
+
+        If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
+        created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
+        already enabled, and the response is 200 OK.
+
+        The request fails with 409 Conflict if there is no `root` user, if authentication was already enabled, or if an existing `guest`
+        role would expose all the v2 keys that v3 authentication protects. You also receive 409 Conflict if the request did enable
+        authentication, but a member has not confirmed the change.
       responses: &authSwitched
         '200': &authDone
-          description: Done, on every member.
+          description: The change has taken effect on every member.
           headers: *authHeaders
         '401': &notRoot { $ref: '#/components/responses/NotRoot' }
         '409': *message
@@ -2133,20 +2215,24 @@ paths:
     delete:
       tags: [auth]
       operationId: disableAuth
-      summary: Disable auth
-      description: Users and roles are kept. Credentials are ignored from then on.
+      summary: Disable authentication
+      description: Users and roles are kept, but the server ignores credentials from then on.
       responses: *authSwitched
   /v2/auth/unified:
     get:
       tags: [auth]
       operationId: getUnified
-      summary: Whether the cluster is unified, and what depends on it
+      summary: Check whether the cluster is unified, and what that setting affects
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/unified
         {"unified":true,"authEnabled":[],"users":[],"roles":[],"serviceKeys":[],"serviceKeyCount":0}
-      description: >-
-        Not in etcd. In a unified cluster with auth in one API, the users and roles of that API guard the keys of the other too, and v3 keys below `/services/` are services.
-        All fields but `unified` are the same whether the setting is on or off, so they show what a change would give or take.
+      description: |
+        In a *unified* cluster, the two APIs share users and services. If authentication is enabled in only one API, its users and roles
+        also control access to the keys of the other API. In addition, v3 keys below `/services/` are treated as service instances. Not in
+        etcd.
+
+        Apart from `unified`, the response is the same whether the setting is on or off. You can therefore use it to preview which access a
+        change would grant or revoke.
       responses:
         '200':
           description: The setting.
@@ -2160,32 +2246,32 @@ paths:
     head:
       tags: [auth]
       operationId: headUnified
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
     put:
       tags: [auth]
       operationId: unify
       summary: Unify the cluster
-      description: 409 means that the cluster does not have version 3 yet.
+      description: This requires cluster version 3. At an earlier version, the request fails with 409 Conflict.
       responses: *authSwitched
     delete:
       tags: [auth]
       operationId: separate
-      summary: Turn the setting off
-      description: While only one API has auth enabled, the keys of the other are then refused, and their watches end.
+      summary: Turn off the unified setting
+      description: If authentication is enabled in only one API, the cluster then rejects requests for the keys of the other API, and cancels the watches on them.
       responses: *authSwitched
   /v2/auth/whoami:
     get:
       tags: [auth]
       operationId: whoami
-      summary: Show the caller and its permissions
+      summary: Show your user and permissions
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/whoami
         {"enabled":false,"user":"","method":"none","roles":[],"permissions":{"kv":{"read":["/*"],"write":["/*"]}}}
       description: Not in etcd.
       responses:
         '200':
-          description: The caller.
+          description: Your identity and permissions.
           headers: *authHeaders
           content:
             application/json:
@@ -2196,7 +2282,7 @@ paths:
     head:
       tags: [auth]
       operationId: headWhoami
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/auth/users:
     get:
@@ -2205,7 +2291,7 @@ paths:
       summary: List the users
       responses:
         '200':
-          description: The users by name, null if there are none. Roles that do not exist are left out.
+          description: The users, sorted by name, or null if there are none. Roles that do not exist are omitted.
           headers: *authHeaders
           content:
             application/json:
@@ -2219,7 +2305,7 @@ paths:
     head:
       tags: [auth]
       operationId: headUsers
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/auth/users/{name}:
     parameters:
@@ -2231,7 +2317,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/users/ada
         {"user":"ada"}
-      description: As in etcd, the status is also 404 if one of the user's roles does not exist.
+      description: As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
       responses:
         '200':
           description: The user.
@@ -2247,7 +2333,7 @@ paths:
     head:
       tags: [auth]
       operationId: headUser
-      summary: The headers of a user
+      summary: Get the headers for a user
       responses: *plainHead
     put:
       tags: [auth]
@@ -2304,7 +2390,7 @@ paths:
       summary: List the roles
       responses:
         '200':
-          description: The roles by name. `root` is always among them.
+          description: The roles, sorted by name. The list always includes `root`.
           headers: *authHeaders
           content:
             application/json:
@@ -2318,7 +2404,7 @@ paths:
     head:
       tags: [auth]
       operationId: headRoles
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v2/auth/roles/{name}:
     parameters:
@@ -2345,7 +2431,7 @@ paths:
     head:
       tags: [auth]
       operationId: headRole
-      summary: The headers of a role
+      summary: Get the headers for a role
       responses: *plainHead
     put:
       tags: [auth]
@@ -2388,9 +2474,11 @@ paths:
         $ curl http://127.0.0.1:2379/v2/backup -o /dev/null -w '%{http_code} %{content_type}'
         200 application/zstd
       description: |
-        Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+        To create a cluster from the backup, run `witan restore --from FILE`. If the connection breaks during the download, the backup is
+        incomplete. Not in etcd.
 
-        A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+        If the member has no quorum, the request fails with 503 Service Unavailable. To back up that member's local data anyway, add
+        `?stale=true`. Such a backup may lack acknowledged writes, and is marked with the header `X-Witan-No-Quorum: true`.
       responses:
         '200':
           description: The backup, compressed with zstd.
@@ -2398,10 +2486,10 @@ paths:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
             Content-Disposition:
-              description: A name for the file.
+              description: A suggested file name.
               schema: { type: string }
             X-Witan-No-Quorum:
-              description: Only with the copy of a member that has no quorum. It is `true`.
+              description: '`true` if the backup comes from a member without a quorum. Otherwise, the header is omitted.'
               schema: { type: string }
           content:
             application/zstd:
@@ -2413,18 +2501,18 @@ paths:
     head:
       tags: [operations]
       operationId: headBackup
-      summary: The headers of a backup
+      summary: Get the headers for a backup
       responses: *plainHead
 
   /:
     get:
       tags: [documentation]
       operationId: getIndex
-      summary: The main paths
+      summary: List the server's main paths
       x-curl: |
         $ curl http://127.0.0.1:2379/
         {"name":"witan","api":"etcd v2","console":"/ui/","docs":"/docs/","openapi":"/openapi.yaml","keys":"/v2/keys","v3Keys":"/v3/keys","members":"/v2/members","health":"/health","version":"/version"}
-      description: A browser (a client that accepts `text/html`) is redirected to `/ui/`, or with `--console=false` to `/docs/`.
+      description: Browsers (clients that accept `text/html`) are redirected to `/ui/`. If the server runs with `--console=false`, they are redirected to `/docs/` instead.
       responses:
         '200':
           description: The name of the server and its main paths.
@@ -2438,13 +2526,13 @@ paths:
     head:
       tags: [documentation]
       operationId: headIndex
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /ui:
     get:
       tags: [documentation]
       operationId: getConsoleRedirect
-      summary: A redirect to /ui/
+      summary: Redirect to /ui/
       responses:
         '302': *toPage
         '404': &noConsole
@@ -2452,14 +2540,14 @@ paths:
     head:
       tags: [documentation]
       operationId: headConsoleRedirect
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /ui/:
     get:
       tags: [documentation]
       operationId: getConsole
-      summary: The web console
-      description: The page calls only this API, and loads nothing from other servers. A gateway serves its own copy.
+      summary: Open the web console
+      description: The console calls only this API, and loads nothing from other servers. A gateway serves its own copy of the console.
       responses:
         '200':
           description: The page.
@@ -2468,21 +2556,21 @@ paths:
           content:
             text/html: { schema: { type: string } }
         '304': &sameFile
-          description: The file has the `ETag` of `If-None-Match`.
+          description: 'The file is unchanged: its `ETag` matches `If-None-Match`.'
           headers: *fileHeaders
         '404': *noConsole
     head:
       tags: [documentation]
       operationId: headConsole
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /ui/{file}:
     parameters:
-      - { name: file, in: path, required: true, description: A path that the console refers to., schema: { type: string }, example: favicon.svg }
+      - { name: file, in: path, required: true, description: The path of a file that the console loads., schema: { type: string }, example: favicon.svg }
     get:
       tags: [documentation]
       operationId: getConsoleFile
-      summary: A script, style sheet or image of the console
+      summary: Get a script, style sheet or image for the console
       responses:
         '200':
           description: The file.
@@ -2496,25 +2584,25 @@ paths:
     head:
       tags: [documentation]
       operationId: headConsoleFile
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /docs:
     get:
       tags: [documentation]
       operationId: getDocsRedirect
-      summary: A redirect to /docs/
+      summary: Redirect to /docs/
       responses:
         '302': *toPage
     head:
       tags: [documentation]
       operationId: headDocsRedirect
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /docs/:
     get:
       tags: [documentation]
       operationId: getDocs
-      summary: This document as a page on which requests can be tried
+      summary: Open the interactive API reference
       description: The page loads nothing from other servers.
       responses:
         '200':
@@ -2524,15 +2612,15 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocs
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /docs/{file}:
     parameters:
-      - { name: file, in: path, required: true, description: A name that the page refers to., schema: { type: string }, example: start.js }
+      - { name: file, in: path, required: true, description: The name of a file that the page loads., schema: { type: string }, example: start.js }
     get:
       tags: [documentation]
       operationId: getDocsFile
-      summary: A script or style sheet of that page
+      summary: Get a script or style sheet for the interactive API reference
       responses:
         '200':
           description: The file.
@@ -2544,13 +2632,13 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocsFile
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /openapi.yaml:
     get:
       tags: [documentation]
       operationId: getDocument
-      summary: This document
+      summary: Get the OpenAPI document in YAML
       responses:
         '200':
           description: The document in YAML.
@@ -2561,52 +2649,52 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocument
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /openapi.json:
     get:
       tags: [documentation]
       operationId: getDocumentJSON
-      summary: This document in JSON
+      summary: Get the OpenAPI document in JSON
       responses:
         '200':
-          description: The same, for tools that read no YAML.
+          description: The document in JSON, for tools that cannot read YAML.
           content:
             application/json:
               schema: { type: object }
     head:
       tags: [documentation]
       operationId: headDocumentJSON
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
 
   /v3/keys/{key}:
-    summary: A key of the flat key space
+    summary: A key of the v3 API
     parameters:
       - name: key
         in: path
         required: true
-        description: The key or the prefix byte for byte; a first slash is part of it.
+        description: The exact key or prefix. A leading slash is part of the key, so the key `/a` is at `/v3/keys//a`.
         schema: { type: string }
         example: message
     put:
       tags: [flat keys]
       operationId: putFlatKey
-      summary: Set a key to the body
+      summary: Write a key
       x-curl: |
         $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d blue
         {"key":"app/color","createRevision":2,"modRevision":2,"version":1}
         $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d green -H 'If-Match: "2"'
         {"key":"app/color","createRevision":2,"modRevision":3,"version":2}
-      description: The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+      description: The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
       parameters: &flatPutParameters
         - name: ttl
           in: query
-          description: Put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
+          description: Attach the key to a new lease with this TTL, in seconds or as a duration such as `1m30s`.
           schema: { type: string }
         - name: lease
           in: query
-          description: Put the key on the lease that has this id, in decimal.
+          description: Attach the key to the lease with this decimal ID.
           schema: { type: string }
         - $ref: '#/components/parameters/flatIfMatch'
         - $ref: '#/components/parameters/flatIfNoneMatch'
@@ -2633,46 +2721,52 @@ paths:
         $ curl 'http://127.0.0.1:2379/v3/keys/app/?prefix=true&wait=true&revision=3'
         {"revision":3,"events":[{"type":"put","key":"app/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
       description: |
-        The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
-        All pages show one revision.
+        By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
+        until a response has none. All pages show the same revision.
 
-        With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
-        With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
-        the history is status 410, or the event `compacted`.
+        If you set `wait`, the response contains the next changes. The changes of one revision are never split across responses. To continue
+        without gaps or duplicates, follow the `Link` header. If you also send `Accept: text/event-stream`, the changes arrive as
+        server-sent events named `put` and `delete`.
+
+        If the requested revision has been compacted, the request fails with 410 Gone. A stream of server-sent events reports this with a
+        `compacted` event.
       parameters: &flatReadParameters
         - $ref: '#/components/parameters/flatPrefix'
         - name: revision
           in: query
-          description: Read the keys as they were at this revision. With `wait`, the first revision to report.
+          description: Read the keys as they were at this revision. If you set `wait`, this is the first revision to watch.
           schema: { type: integer, format: int64, minimum: 1 }
         - $ref: '#/components/parameters/atTime'
         - name: serializable
           in: query
-          description: Read this member's copy, which needs no quorum and may be behind.
+          description: Read this member's local replica. This works without a quorum, but may return stale data.
           schema: { type: boolean }
         - name: limit
           in: query
-          description: The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+          description: The maximum number of keys and prefixes in a page. The default is 1,000. A page also ends when it reaches 4 MiB.
           schema: { type: integer, minimum: 1, maximum: 10000 }
         - name: after
           in: query
-          description: The page begins after this key or sub-prefix.
+          description: Start the page after this key, or after this entry of `prefixes`.
           schema: { type: string }
         - name: keysOnly
           in: query
-          description: Leave out the values of a page or of events.
+          description: Omit the values from listings and events.
           schema: { type: boolean }
         - name: delimiter
           in: query
-          description: Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+          description: >-
+            Group keys like directories. A key that contains this text after the prefix is not listed. Instead, its beginning, up to and
+            including the delimiter, appears once in `prefixes`. For example, with the prefix `app/` and the delimiter `/`, the key
+            `app/db/host` appears as `app/db/`.
           schema: { type: string, minLength: 1 }
         - name: leases
           in: query
-          description: Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+          description: Include `lease` and `ttl` for each listed key that has a lease, even if you set `keysOnly`.
           schema: { type: boolean }
         - name: q
           in: query
-          description: The page has only keys in which this text is found. It can be empty and still have a next one.
+          description: List only the keys that match this search text. A page can be empty even though more pages follow.
           schema: { type: string, minLength: 1, maxLength: 1024 }
         - name: in
           in: query
@@ -2680,7 +2774,7 @@ paths:
           schema: { type: string, enum: [key, value, both], default: both }
         - name: match
           in: query
-          description: With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+          description: With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
           schema: { type: string, enum: [substring, glob], default: substring }
         - name: case
           in: query
@@ -2692,23 +2786,25 @@ paths:
           schema: { type: boolean }
         - name: wait
           in: query
-          description: Wait for changes of the key or the prefix.
+          description: Wait for changes to the key or prefix.
           schema: { type: boolean }
         - name: timeout
           in: query
-          description: End a wait after this time, with status 204.
+          description: If nothing changes within this time, stop waiting and respond with 204 No Content.
           schema: { type: string }
         - name: heartbeat
           in: query
-          description: The time after which idle server-sent events get a new id (15 s).
+          description: How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
           schema: { type: string }
         - name: maxStale
           in: query
-          description: With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+          description: >-
+            The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the
+            request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
           schema: { type: string }
         - name: Last-Event-ID
           in: header
-          description: With server-sent events, resume after this revision. It takes precedence over `revision`.
+          description: Resume a stream of server-sent events after this revision. It takes precedence over `revision`.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/flatIfMatch'
         - $ref: '#/components/parameters/flatIfNoneMatch'
@@ -2722,11 +2818,11 @@ paths:
         '410': { $ref: '#/components/responses/FlatReadError' }
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
-    head: { tags: [flat keys], operationId: headFlatKey, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
+    head: { tags: [flat keys], operationId: headFlatKey, summary: Get only the headers, parameters: *flatReadParameters, responses: *plainHead }
     delete:
       tags: [flat keys]
       operationId: deleteFlatKey
-      summary: Delete a key, or all keys that have a prefix
+      summary: Delete a key, or all keys with a prefix
       x-curl: |
         $ curl -X DELETE 'http://127.0.0.1:2379/v3/keys/app/?prefix=true'
         {"revision":4,"deleted":1}
@@ -2741,18 +2837,18 @@ paths:
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
   /v3/keys:
-    summary: The empty prefix, or a key in the query
+    summary: All v3 keys, or a key given in the query string
     parameters:
       - name: key
         in: query
-        description: The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+        description: The key or prefix. Use this parameter instead of `/v3/keys/{key}` if a proxy might rewrite the path.
         schema: { type: string }
         example: message
     put:
       tags: [flat keys]
       operationId: putFlatKeyByQuery
-      summary: Set the key that the query names
-      description: It needs `key`.
+      summary: Write a key given in the query string
+      description: The `key` parameter is required.
       parameters: *flatPutParameters
       requestBody: *flatPutBody
       responses: *flatPutResponses
@@ -2760,7 +2856,7 @@ paths:
       tags: [flat keys]
       operationId: getFlatKeys
       summary: List all keys, or wait for any change
-      description: It needs `prefix=true`, or `key` to read what that names.
+      description: Set `prefix=true` to select all keys, or set `key` to select one key or prefix. You must set at least one of them.
       parameters: *flatReadParameters
       responses:
         '200': { $ref: '#/components/responses/FlatRead' }
@@ -2772,17 +2868,17 @@ paths:
         '410': { $ref: '#/components/responses/FlatReadError' }
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
-    head: { tags: [flat keys], operationId: headFlatKeys, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
+    head: { tags: [flat keys], operationId: headFlatKeys, summary: Get only the headers, parameters: *flatReadParameters, responses: *plainHead }
     delete:
       tags: [flat keys]
       operationId: deleteFlatKeys
       summary: Delete all keys
-      description: With `key` it deletes only that key or prefix.
+      description: If you set `key`, only that key or prefix is deleted.
       parameters:
         - $ref: '#/components/parameters/flatPrefix'
         - name: all
           in: query
-          description: Confirms a DELETE of the empty prefix, which an unset shell variable would otherwise cause.
+          description: Confirm that you want to delete all keys. This is required when the prefix is empty, so that an unset shell variable cannot delete everything.
           schema: { type: boolean }
       responses: *flatDeleteResponses
 
@@ -2820,7 +2916,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Txn
-      summary: Compare, then read and write, as one revision
+      summary: Run a transaction that compares, reads and writes in one revision
       x-grpc: /etcdserverpb.KV/Txn
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnRequest' }, example: { compare: [{ key: Zm9v, target: VALUE, value: YmFy }], success: [{ request_put: { key: Zm9v, value: YmF6 } }] } } } }
       responses:
@@ -2830,7 +2926,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Compact
-      summary: Drop the history before a revision
+      summary: Compact the history before a revision
       x-grpc: /etcdserverpb.KV/Compact
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CompactionRequest' }, example: { revision: '1' } } } }
       responses:
@@ -2840,17 +2936,17 @@ paths:
     post:
       tags: [v3]
       operationId: v3Watch
-      summary: Follow changes of keys
+      summary: Watch keys for changes
       x-grpc: /etcdserverpb.Watch/Watch
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3WatchRequest' }, example: { create_request: { key: Zm9v } } } } }
       responses:
-        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3WatchResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3WatchResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/lease/grant:
     post:
       tags: [v3]
       operationId: v3LeaseGrant
-      summary: Make a lease
+      summary: Grant a lease
       x-grpc: /etcdserverpb.Lease/LeaseGrant
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseGrantRequest' }, example: { TTL: '60' } } } }
       responses:
@@ -2860,7 +2956,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3LeaseRevoke
-      summary: End a lease and delete its keys
+      summary: Revoke a lease and delete its keys
       x-grpc: /etcdserverpb.Lease/LeaseRevoke
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
       responses:
@@ -2870,7 +2966,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3KVLeaseRevoke
-      summary: End a lease and delete its keys
+      summary: Revoke a lease and delete its keys
       x-grpc: /etcdserverpb.Lease/LeaseRevoke
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
       responses:
@@ -2884,13 +2980,13 @@ paths:
       x-grpc: /etcdserverpb.Lease/LeaseKeepAlive
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseKeepAliveRequest' }, example: { ID: '1' } } } }
       responses:
-        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaseKeepAliveResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaseKeepAliveResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/lease/timetolive:
     post:
       tags: [v3]
       operationId: v3LeaseTimeToLive
-      summary: Show the time and the keys of a lease
+      summary: Show a lease's remaining TTL and its keys
       x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
       responses:
@@ -2900,7 +2996,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3KVLeaseTimeToLive
-      summary: Show the time and the keys of a lease
+      summary: Show a lease's remaining TTL and its keys
       x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
       responses:
@@ -2930,7 +3026,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Lock
-      summary: Wait for a lock, and take it
+      summary: Wait for a lock and acquire it
       x-grpc: /v3lockpb.Lock/Lock
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LockRequest' }, example: { name: am9i } } } }
       responses:
@@ -2950,7 +3046,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Campaign
-      summary: Wait until the caller leads an election
+      summary: Wait to become the leader of an election
       x-grpc: /v3electionpb.Election/Campaign
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' }, example: { name: bWFpbg==, value: aG9zdC1h } } } }
       responses:
@@ -2980,17 +3076,17 @@ paths:
     post:
       tags: [v3]
       operationId: v3Observe
-      summary: Follow the leaders of an election
+      summary: Watch the leader of an election
       x-grpc: /v3electionpb.Election/Observe
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: bWFpbg== } } } }
       responses:
-        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/election/resign:
     post:
       tags: [v3]
       operationId: v3Resign
-      summary: Give up the lead
+      summary: Resign the leadership
       x-grpc: /v3electionpb.Election/Resign
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' }, example: { leader: { name: bWFpbg==, key: bWFpbi8x, rev: '2', lease: '1' } } } } }
       responses:
@@ -3030,7 +3126,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3MemberPromote
-      summary: Give a learner a vote
+      summary: Promote a learner to a voting member
       x-grpc: /etcdserverpb.Cluster/MemberPromote
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteRequest' }, example: { ID: '5945509546540333359' } } } }
       responses:
@@ -3050,7 +3146,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Status
-      summary: Describe this member's replica
+      summary: Show this member's status
       x-grpc: /etcdserverpb.Maintenance/Status
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3StatusRequest' } } } }
       responses:
@@ -3070,7 +3166,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3Defragment
-      summary: Give unused disk space back now
+      summary: Reclaim unused disk space now
       x-grpc: /etcdserverpb.Maintenance/Defragment
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3DefragmentRequest' } } } }
       responses:
@@ -3101,17 +3197,19 @@ paths:
       tags: [v3]
       operationId: v3Snapshot
       summary: Stream a backup of the cluster
-      description: The blobs of all lines, decoded and joined, are a file for `witan restore`. `remaining_bytes` is a lower bound, and is missing only in the last line.
+      description: >-
+        To build a file for `witan restore`, decode the `blob` of each line and concatenate the results. `remaining_bytes` is a lower bound,
+        and is present in every line except the last.
       x-grpc: /etcdserverpb.Maintenance/Snapshot
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3SnapshotRequest' } } } }
       responses:
-        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3SnapshotResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3SnapshotResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/maintenance/transfer-leadership:
     post:
       tags: [v3]
       operationId: v3MoveLeader
-      summary: Make another member the leader
+      summary: Transfer the leadership to another member
       x-grpc: /etcdserverpb.Maintenance/MoveLeader
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderRequest' }, example: { targetID: '5945509546540333359' } } } }
       responses:
@@ -3121,49 +3219,49 @@ paths:
     get:
       tags: [v3]
       operationId: v3Whoami
-      summary: Show the caller of the v3 API and its permissions
+      summary: Show your user and permissions in the v3 API
       x-curl: |
         $ curl http://127.0.0.1:2379/v3/auth/whoami
         {"enabled":false,"locked":false,"user":"","method":"none","roles":[],"root":true,"permissions":{"read":[{"key":"AA==","range_end":"AA=="}],"write":[{"key":"AA==","range_end":"AA=="}]}}
-      description: Not in etcd. It needs no credentials.
+      description: You can call this route without credentials. Not in etcd.
       responses:
         '200':
-          description: The caller.
+          description: Your identity and permissions.
           content:
             application/json:
               schema:
                 type: object
                 required: [enabled, locked, user, method, roles, root, permissions]
                 properties:
-                  enabled: { type: boolean, description: Whether v3 has auth enabled. }
-                  locked: { type: boolean, description: 'Whether the keys are refused to everybody, because only v2 has auth enabled.' }
-                  guardedBy: { type: string, description: '`v2` while the users of v2 guard the keys. The user and the roles are then those of v2.' }
-                  user: { type: string, description: The user of v3. Empty without credentials and while auth is disabled. }
-                  method: { type: string, description: '`password`, `token`, `certificate` or `none`.' }
+                  enabled: { type: boolean, description: Whether authentication is enabled in the v3 API. }
+                  locked: { type: boolean, description: Whether all access to the v3 keys is blocked because authentication is enabled only in the v2 API. }
+                  guardedBy: { type: string, description: Set to `v2` if the v2 users control access to the v3 keys. The response then shows your v2 user and roles. }
+                  user: { type: string, description: Your v3 user name. Empty if you sent no credentials or authentication is disabled. }
+                  method: { type: string, description: 'How you authenticated: `password`, `token`, `certificate` or `none`.' }
                   roles: { type: array, items: { type: string } }
-                  root: { type: boolean, description: Whether the caller may make the calls that need the role `root`. }
+                  root: { type: boolean, description: Whether you may make calls that require the `root` role. }
                   permissions:
                     type: object
                     properties:
                       read: &flatRanges
                         type: array
-                        description: The ranges of all roles, merged and in order. A `range_end` of one zero byte follows all keys.
+                        description: The key ranges of all your roles, merged and sorted. A `range_end` of one zero byte means that the range has no upper bound.
                         items: { type: object, properties: { key: { type: string, format: byte }, range_end: { type: string, format: byte } } }
                       write: *flatRanges
         '401':
-          description: Auth is enabled, and the request has a wrong password or a token that has ended.
+          description: Authentication is enabled, and the password is wrong or the token is no longer valid.
           content: { application/json: { schema: { $ref: '#/components/schemas/V3Error' } } }
         default: { $ref: '#/components/responses/V3Error' }
     head:
       tags: [v3]
       operationId: headV3Whoami
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /v3/auth/status:
     post:
       tags: [v3]
       operationId: v3AuthStatus
-      summary: Say whether auth is enabled
+      summary: Check whether authentication is enabled
       x-grpc: /etcdserverpb.Auth/AuthStatus
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthStatusRequest' } } } }
       responses:
@@ -3173,7 +3271,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3AuthEnable
-      summary: Enable auth
+      summary: Enable authentication
       x-grpc: /etcdserverpb.Auth/AuthEnable
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthEnableRequest' } } } }
       responses:
@@ -3183,7 +3281,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3AuthDisable
-      summary: Disable auth
+      summary: Disable authentication
       x-grpc: /etcdserverpb.Auth/AuthDisable
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthDisableRequest' } } } }
       responses:
@@ -3253,7 +3351,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3UserGrantRole
-      summary: Give a role to a user
+      summary: Grant a role to a user
       x-grpc: /etcdserverpb.Auth/UserGrantRole
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' }, example: { user: alice, role: app } } } }
       responses:
@@ -3263,7 +3361,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3UserRevokeRole
-      summary: Take a role from a user
+      summary: Revoke a role from a user
       x-grpc: /etcdserverpb.Auth/UserRevokeRole
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' }, example: { name: alice, role: app } } } }
       responses:
@@ -3313,7 +3411,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3RoleGrantPermission
-      summary: Give a role a permission on a key or a range
+      summary: Grant a role a permission on a key or range
       x-grpc: /etcdserverpb.Auth/RoleGrantPermission
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' }, example: { name: app, perm: { permType: READ, key: Zm9v } } } } }
       responses:
@@ -3323,7 +3421,7 @@ paths:
     post:
       tags: [v3]
       operationId: v3RoleRevokePermission
-      summary: Take a permission from a role
+      summary: Revoke a permission from a role
       x-grpc: /etcdserverpb.Auth/RoleRevokePermission
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' }, example: { role: app, key: Zm9v } } } }
       responses:
@@ -3331,42 +3429,42 @@ paths:
         default: { $ref: '#/components/responses/V3Error' }
   /v3/{call}:
     parameters: &v3Parameters
-      - { name: call, in: path, required: true, description: 'The rest of a path of the JSON API, such as `kv/range`.', schema: { type: string }, example: kv/range }
+      - { name: call, in: path, required: true, description: "The rest of the call's path, such as `kv/range`.", schema: { type: string }, example: kv/range }
     post:
       tags: [v3]
       operationId: postV3
-      summary: Any other path
-      description: Those of downgrades are refused, mostly with 501, and unknown ones with 404.
+      summary: Unsupported and unknown calls
+      description: etcd's downgrade calls are rejected, in most cases with 501 Not Implemented. Unknown calls fail with 404 Not Found.
       responses: &v3Responses
         '501': { $ref: '#/components/responses/V3Error' }
         default: { $ref: '#/components/responses/V3Error' }
-    get: { tags: [v3], operationId: getV3, summary: Any other path, responses: *v3Responses }
-    head: { tags: [v3], operationId: headV3, summary: The status alone, responses: *plainHead }
+    get: { tags: [v3], operationId: getV3, summary: Unsupported and unknown calls, responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3, summary: Get only the status code, responses: *plainHead }
   /v3beta/{call}:
     parameters: *v3Parameters
     post:
       tags: [v3]
       operationId: postV3beta
-      summary: The same as below /v3, for older clients
+      summary: An alias of /v3 for older clients
       requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object }, example: { key: Zm9v } } } }
       responses: &v3AnyResponses
         '200': { description: The response., content: { application/json: { schema: { type: object } } } }
         '501': { $ref: '#/components/responses/V3Error' }
         default: { $ref: '#/components/responses/V3Error' }
-    get: { tags: [v3], operationId: getV3beta, summary: 'The same as below /v3, for older clients', responses: *v3Responses }
-    head: { tags: [v3], operationId: headV3beta, summary: The status alone, responses: *plainHead }
+    get: { tags: [v3], operationId: getV3beta, summary: An alias of /v3 for older clients, responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3beta, summary: Get only the status code, responses: *plainHead }
   /v3alpha/{call}:
     parameters: *v3Parameters
-    post: { tags: [v3], operationId: postV3alpha, summary: 'The same as below /v3, for older clients', requestBody: *v3AnyRequest, responses: *v3AnyResponses }
-    get: { tags: [v3], operationId: getV3alpha, summary: 'The same as below /v3, for older clients', responses: *v3Responses }
-    head: { tags: [v3], operationId: headV3alpha, summary: The status alone, responses: *plainHead }
+    post: { tags: [v3], operationId: postV3alpha, summary: An alias of /v3 for older clients, requestBody: *v3AnyRequest, responses: *v3AnyResponses }
+    get: { tags: [v3], operationId: getV3alpha, summary: An alias of /v3 for older clients, responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3alpha, summary: Get only the status code, responses: *plainHead }
 
   /version:
     get:
       tags: [health]
       operationId: getVersion
-      summary: The version of etcd whose API is served
-      description: A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+      summary: Show the etcd version that witan reports to clients
+      description: A cluster that was created without the v3 API reports 2.3.8 and omits `storage`. To report another version, set `--etcd-version`.
       x-curl: |
         $ curl http://127.0.0.1:2379/version
         {"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}
@@ -3386,20 +3484,22 @@ paths:
     head:
       tags: [health]
       operationId: headVersion
-      summary: The headers that a GET would have
+      summary: Get only the headers of the GET response
       responses: *plainHead
   /health:
     get:
       tags: [health]
       operationId: getHealth
-      summary: Whether a quorum responds
-      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+      summary: Check whether the member can reach a quorum
+      description: As in etcd, `?serializable=true` skips the quorum check. `?exclude=NOSPACE` ignores the NOSPACE alarm and a full disk.
       x-curl: |
         $ curl http://127.0.0.1:2379/health
         {"health":"true"}
       responses:
         '200': &health
-          description: '`{"health":"true"}`, or `"false"` with status 503: without a quorum or, with a `reason`, when the disk is nearly full or an alarm is raised.'
+          description: >-
+            A healthy member returns `{"health":"true"}`. If there is no quorum, the disk is nearly full, or an alarm is active, it returns
+            `"false"` with 503 Service Unavailable. In the last two cases, the body includes a `reason`.
           content:
             text/plain:
               schema: { type: string }
@@ -3414,23 +3514,23 @@ paths:
     head:
       tags: [health]
       operationId: headHealth
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /metrics:
     get:
       tags: [health]
       operationId: getMetrics
-      summary: Metrics for Prometheus
-      description: The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
+      summary: Get Prometheus metrics
+      description: The metrics cover only the member or gateway that receives the request. They are listed in `docs/monitoring.md`.
       responses:
         '200':
-          description: The Prometheus text format.
+          description: The metrics in the Prometheus text format.
           content:
             text/plain:
               schema: { type: string }
               example: "# TYPE witan_has_leader gauge\nwitan_has_leader 1\n"
         '503':
-          description: Eight other requests for the metrics are being served.
+          description: The server is already handling eight other requests for metrics.
           content:
             text/plain:
               schema: { type: string }
@@ -3438,14 +3538,14 @@ paths:
     head:
       tags: [health]
       operationId: headMetrics
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /config/local/log:
     put:
       tags: [health]
       operationId: setLogLevel
       summary: Change the log level
-      description: It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+      description: The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
       requestBody:
         required: true
         content:
@@ -3454,10 +3554,10 @@ paths:
               type: object
               required: [Level]
               properties:
-                Level: { type: string, description: 'CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE, in any case.' }
+                Level: { type: string, description: 'CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE (case-insensitive).' }
             example: { Level: DEBUG }
       responses:
-        '204': { description: The level is changed. }
+        '204': { description: The log level was changed. }
         '400': { $ref: '#/components/responses/Message' }
         '401': { $ref: '#/components/responses/Message' }
         '403': { $ref: '#/components/responses/Message' }
@@ -3466,24 +3566,24 @@ paths:
       - name: profile
         in: path
         required: true
-        description: '`profile` for the CPU, `trace`, `heap`, `allocs`, `goroutine`, or another name that the page `/debug/pprof/` lists, except `cmdline` and `symbol`.'
+        description: 'The profile to return: `profile` (CPU), `trace`, `heap`, `allocs`, `goroutine`, or another name listed at `/debug/pprof/`. `cmdline` and `symbol` are not supported.'
         schema: { type: string }
         example: heap
     get:
       tags: [operations]
       operationId: getProfile
-      summary: A profile of the process
+      summary: Get a Go runtime profile
       description: |
-        For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
-        while auth is enabled. A gateway forwards the request to a member.
+        For example, run `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. The member must run with `--enable-pprof`. If
+        authentication is enabled, you need the `root` role. A gateway forwards the request to a member.
       parameters:
         - name: seconds
           in: query
-          description: How long to measure. The default is 30 for `profile` and 1 for `trace`; the others then show the difference over that time.
+          description: How many seconds to measure. The default is 30 for `profile` and 1 for `trace`. If you set it for another profile, the result shows what changed during that time.
           schema: { type: integer, minimum: 1 }
         - name: debug
           in: query
-          description: 1 or 2 for text. Not for `profile` and `trace`.
+          description: Set this to 1 or 2 for text output. It does not apply to `profile` and `trace`.
           schema: { type: integer }
       responses:
         '200':
@@ -3494,7 +3594,7 @@ paths:
             text/plain:
               schema: { type: string }
         '400':
-          description: A parameter is wrong.
+          description: A parameter is invalid.
           content: &profileError
             text/plain:
               schema: { type: string }
@@ -3508,28 +3608,28 @@ paths:
     head:
       tags: [operations]
       operationId: headProfile
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /livez:
     get:
       tags: [health]
       operationId: getLive
-      summary: Whether the process serves requests
+      summary: Check whether the process is alive
       x-curl: |
         $ curl http://127.0.0.1:2379/livez
         {"status":"ok"}
-      description: A supervisor may restart a process that does not respond. It responds while the member is starting, too.
+      description: This route responds even while the member is starting, so a supervisor can restart the process if there is no response.
       parameters:
         - &verbose
           name: verbose
           in: query
-          description: List every check. The name alone, `?verbose`, is enough.
+          description: List the result of every check. You can write `?verbose` without a value.
           allowEmptyValue: true
           schema: { type: boolean }
         - &exclude
           name: exclude
           in: query
-          description: Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+          description: The name of a check to skip. etcd's name `linearizable_read` skips `started`, `leader` and `quorum`. Unknown names are ignored.
           schema: { type: array, items: { type: string } }
       responses:
         '200': &ok
@@ -3541,13 +3641,13 @@ paths:
     head:
       tags: [health]
       operationId: headLive
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /readyz:
     get:
       tags: [health]
       operationId: getReady
-      summary: Whether the server is ready for clients
+      summary: Check whether the server is ready for clients
       x-curl: |
         $ curl http://127.0.0.1:2379/readyz
         {"status":"ok"}
@@ -3556,7 +3656,7 @@ paths:
         - *exclude
         - name: include
           in: query
-          description: Let the check `non_learner` fail the probe, or `disk`, which otherwise does not count for Kubernetes and at `--listen-metrics-urls`.
+          description: The name of an optional check that must also pass. `non_learner` is always optional. `disk` is optional for Kubernetes probes and for requests to `--listen-metrics-urls`.
           schema: { type: array, items: { type: string } }
       responses:
         '200': *ok
@@ -3569,20 +3669,20 @@ paths:
     head:
       tags: [health]
       operationId: headReady
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /livez/{check}:
     parameters:
       - name: check
         in: path
         required: true
-        description: '`serializable_read`, as in etcd, or `serving`. They are the same check.'
+        description: Either `serving`, or etcd's name for the same check, `serializable_read`.
         schema: { type: string }
         example: serializable_read
     get:
       tags: [health]
       operationId: getLiveCheck
-      summary: One check of /livez
+      summary: Run one liveness check
       x-curl: |
         $ curl http://127.0.0.1:2379/livez/serializable_read
         ok
@@ -3602,21 +3702,21 @@ paths:
     head:
       tags: [health]
       operationId: headLiveCheck
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
   /readyz/{check}:
     parameters:
       - name: check
         in: path
         required: true
-        description: etcd's `data_corruption`, `serializable_read`, `linearizable_read` or `non_learner`, or a check that `/readyz?verbose` lists.
+        description: "A check that `/readyz?verbose` lists, or one of etcd's checks: `data_corruption`, `serializable_read`, `linearizable_read` or `non_learner`."
         schema: { type: string }
         example: linearizable_read
     get:
       tags: [health]
       operationId: getReadyCheck
-      summary: One check of /readyz
-      description: A gateway has the checks `shutdown` and `members`, and forwards the others to a member.
+      summary: Run one readiness check
+      description: A gateway runs the `shutdown` and `members` checks itself, and forwards all other checks to a member.
       x-curl: |
         $ curl http://127.0.0.1:2379/readyz/linearizable_read
         ok
@@ -3633,7 +3733,7 @@ paths:
     head:
       tags: [health]
       operationId: headReadyCheck
-      summary: The status alone
+      summary: Get only the status code
       responses: *plainHead
 
 components:
@@ -3641,18 +3741,21 @@ components:
     basic:
       type: http
       scheme: basic
-      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies in v2. Below `/v3` the user is one of v3. While only one API has auth enabled, its root administers both, and in a unified cluster its users count in both.
+      description: >-
+        A user name and password, which are ignored while authentication is disabled. In the v2 API, requests without credentials have the
+        role `guest`. Routes below `/v3` expect a v3 user. If authentication is enabled in only one API, that API's root administers both
+        APIs. If the cluster is also unified, that API's users are valid in both.
     token:
       type: http
       scheme: bearer
-      description: A token of the v3 API, from `/v3/auth/authenticate`. The word `Bearer` may be left out.
+      description: A v3 token from `/v3/auth/authenticate`. The word `Bearer` is optional.
 
   parameters:
     key:
       name: key
       in: path
       required: true
-      description: The key without its first slash. Clients may write `/` as `%2F`.
+      description: The key, without its leading slash. You can write `/` as `%2F`.
       schema: { type: string, maxLength: 32768 }
       example: message
     recursive:
@@ -3663,57 +3766,59 @@ components:
     sorted:
       name: sorted
       in: query
-      description: Accepted as in etcd; listings are always sorted.
+      description: Accepted for compatibility with etcd. Listings are always sorted.
       schema: { type: boolean }
     quorum:
       name: quorum
       in: query
-      description: Make the read linearizable. Without it this member's replica is read, which may be stale.
+      description: Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
       schema: { type: boolean }
     wait:
       name: wait
       in: query
-      description: Watch, that is, respond at the next change.
+      description: Wait for the next change before responding (a watch).
       schema: { type: boolean }
     waitIndex:
       name: waitIndex
       in: query
-      description: With `wait`, the first index to watch.
+      description: The index at which the watch starts. Use it with `wait`.
       schema: { type: integer, format: int64, minimum: 0 }
     stream:
       name: stream
       in: query
-      description: With `wait`, keep the response open and send every change.
+      description: Keep the response open and send every change. Use it with `wait`.
       schema: { type: boolean }
     rawValue:
       name: raw
       in: query
-      description: Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+      description: >-
+        Return only the value, as `text/plain` if it is valid UTF-8 and otherwise as `application/octet-stream`. For a directory, the
+        request fails with error code 102. Not in etcd.
       schema: { type: boolean }
     valueEncoding:
       name: encoding
       in: query
-      description: Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+      description: Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
       schema: { type: string, enum: [base64] }
     limit:
       name: limit
       in: query
-      description: The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+      description: The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
       schema: { type: integer, minimum: 1, maximum: 10000 }
     after:
       name: after
       in: query
-      description: In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+      description: Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
       schema: { type: string }
     maxBytes:
       name: maxBytes
       in: query
-      description: End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+      description: End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
       schema: { type: integer, minimum: 1, maximum: 2147483647 }
     depth:
       name: depth
       in: query
-      description: How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+      description: The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
       schema: { type: integer, minimum: 1, maximum: 2147483647 }
     keysOnly:
       name: keysOnly
@@ -3723,7 +3828,7 @@ components:
     count:
       name: count
       in: query
-      description: Return only the number of nodes that the listing would have. Not in etcd.
+      description: Return the number of nodes instead of listing them. Not in etcd.
       schema: { type: boolean }
     hidden:
       name: hidden
@@ -3733,84 +3838,94 @@ components:
     atIndex:
       name: atIndex
       in: query
-      description: Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+      description: >-
+        Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state
+        is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     atTime:
       name: atTime
       in: query
       description: >-
-        Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC.
-        It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+        Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as
+        `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as
+        `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the
+        history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
       schema: { type: string }
     partial:
       name: partial
       in: query
-      description: With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+      description: When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
       schema: { type: boolean }
     minIndex:
       name: minIndex
       in: query
-      description: First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+      description: >-
+        Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request
+        fails with 504 Gateway Timeout. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     timeout:
       name: timeout
       in: query
-      description: How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+      description: >-
+        How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch
+        responds with 204 No Content, and a stream ends. Not in etcd.
       schema: { type: string }
     heartbeat:
       name: heartbeat
       in: query
-      description: With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
+      description: >-
+        Send a heartbeat when a stream has been idle for this long (at least `100ms`). The heartbeat is a newline if you set `stream`, or a
+        comment line for server-sent events. Not in etcd.
       schema: { type: string }
     prefix:
       name: prefix
       in: query
-      description: The directory to read. It is a whole key, so `/a` does not include `/ab`.
+      description: The directory to read. Only whole path segments match, so `/a` does not include `/ab`.
       schema: { type: string, default: / }
     knownETags:
       name: If-None-Match
       in: header
-      description: Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+      description: Respond with 304 Not Modified if the key has one of these ETags. For a key with a TTL, a JSON response is always sent in full. Not in etcd.
       schema: { type: string }
     lastEventID:
       name: Last-Event-ID
       in: header
-      description: With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
+      description: Resume a stream of server-sent events after this index. It takes precedence over `waitIndex`. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     value:
       name: value
       in: query
-      description: The value, if it is not in the body.
+      description: The value to write. You can send it in the body instead.
       schema: { type: string }
     ttl:
       name: ttl
       in: query
-      description: The seconds until the key expires. A write without it makes the key permanent.
+      description: The number of seconds until the key expires. A write without `ttl` makes the key permanent.
       schema: { type: integer, format: int64, minimum: 0, maximum: 7000000000 }
     dir:
       name: dir
       in: query
-      description: The key is a directory.
+      description: Treat the key as a directory.
       schema: { type: boolean }
     refresh:
       name: refresh
       in: query
-      description: Set the TTL, keep the value, and notify no watcher.
+      description: Set a new TTL without changing the value or notifying watchers.
       schema: { type: boolean }
     prevExist:
       name: prevExist
       in: query
-      description: The key must exist (`true`) or must not (`false`).
+      description: Require that the key exists (`true`) or does not exist (`false`).
       schema: { type: boolean }
     prevIndex:
       name: prevIndex
       in: query
-      description: The `modifiedIndex` that the key must have. 0 is no condition.
+      description: Require that the key has this `modifiedIndex`. 0 disables the condition.
       schema: { type: integer, format: int64, minimum: 0 }
     prevValue:
       name: prevValue
       in: query
-      description: The value that the key must have.
+      description: Require that the key has this value.
       schema: { type: string }
     noValueOnSuccess:
       name: noValueOnSuccess
@@ -3820,160 +3935,170 @@ components:
     rawBody:
       name: raw
       in: query
-      description: The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+      description: Store the request body as the value, regardless of its media type. You must then send all parameters in the query string. Not in etcd.
       schema: { type: boolean }
     writeEncoding:
       name: encoding
       in: query
-      description: "`value` and `prevValue` are in base64, and so are the values of the response. Not in etcd."
+      description: Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
       schema: { type: string, enum: [base64] }
     ifMatch:
       name: If-Match
       in: header
-      description: The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+      description: Require that the key has this `ETag` (strong or weak), like `prevIndex`. `*` requires only that the key exists, like `prevExist=true`. Not in etcd.
       schema: { type: string }
     ifAbsent:
       name: If-None-Match
       in: header
-      description: Only `*`, which is the same as `prevExist=false`. Not in etcd.
+      description: Send `*` to require that the key does not exist, like `prevExist=false`. No other value is accepted. Not in etcd.
       schema: { type: string }
     seen:
       name: X-Etcd-Index
       in: header
       description: |
-        The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+        The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+        are split across several Raft groups. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     holdTTL:
       name: ttl
       in: query
-      description: How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+      description: How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
       schema: { type: string }
       example: '60'
     waitForTurn:
       name: wait
       in: query
-      description: Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+      description: >-
+        Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job
+        or a message. HEAD requests cannot wait.
       schema: { type: boolean }
     waitTimeout:
       name: timeout
       in: query
-      description: The longest wait. By default there is no limit.
+      description: The maximum time to wait. By default, there is no limit.
       schema: { type: string }
     idempotencyKey:
       name: Idempotency-Key
       in: header
-      description: Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+      description: >-
+        A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten
+        minutes, on any member, it takes effect only once.
       schema: { type: string }
     nameFilter:
       name: q
       in: query
-      description: Only the names that contain this text.
+      description: List only the names that contain this text.
       schema: { type: string }
     pageLimit:
       name: limit
       in: query
-      description: A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+      description: The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
       schema: { type: integer, minimum: 1, maximum: 1000 }
     pageAfter:
       name: after
       in: query
-      description: For a page of names, jobs or subscribers, the `after` of the page before.
+      description: To read the next page, pass the `after` value from the previous page.
       schema: { type: string }
     maxCount:
       name: maxCount
       in: query
-      description: Stop each count of jobs or messages at this number, and set `atLeast`.
+      description: Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
       schema: { type: integer, minimum: 1, maximum: 10000000, default: 10000 }
     resumeIndex:
       name: waitIndex
       in: query
-      description: Elections and topics take it only with server-sent events, where a topic resumes at this index.
+      description: The index at which a topic's stream resumes. Elections and topics accept this parameter only with server-sent events.
       schema: { type: integer, format: int64, minimum: 0 }
     resumeID:
       name: Last-Event-ID
       in: header
-      description: A topic's stream resumes after this id. An election's stream always begins with the current leader.
+      description: A topic's stream resumes after this ID. An election's stream always begins with the current leader.
       schema: { type: string }
     flatPrefix:
       name: prefix
       in: query
-      description: "`true` means all keys that begin with the key in the path."
+      description: Treat the key as a prefix, and select all keys that begin with it.
       schema: { type: boolean }
     flatIfMatch:
       name: If-Match
       in: header
-      description: The status is 412 unless the key has this `ETag`, or with `*` exists.
+      description: Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
       schema: { type: string }
     flatIfNoneMatch:
       name: If-None-Match
       in: header
-      description: "`*` makes a PUT only create, and the key's `ETag` makes a GET 304."
+      description: In a PUT, send `*` to write only if the key does not exist. In a GET, send an `ETag` to receive 304 Not Modified if the key is unchanged.
       schema: { type: string }
 
   headers:
     X-Etcd-Cluster-Id:
-      description: The id of the cluster, in hexadecimal.
+      description: The ID of the cluster, in hexadecimal.
       schema: { type: string }
     X-Etcd-Index:
-      description: The index up to which this member has the changes of the requested part of the tree.
+      description: This member has applied all changes to the requested part of the tree up to this index.
       schema: { type: integer, format: int64 }
     X-Raft-Index:
-      description: The position in the raft log, for diagnosis only.
+      description: The position in the Raft log, for diagnostics only.
       schema: { type: integer, format: int64 }
     X-Raft-Term:
-      description: The raft term, for diagnosis only.
+      description: The Raft term, for diagnostics only.
       schema: { type: integer, format: int64 }
     ETag:
-      description: The `modifiedIndex` of the key, or below `/v3/keys` its `modRevision`, in quotes. Directories have none.
+      description: The key's `modifiedIndex` (v2) or `modRevision` (v3), in quotes. Directories have no ETag.
       schema: { type: string }
     Link:
-      description: The next page, if there is one, with `rel="next"`. Resolve it against the URL of the request, since behind a proxy it is only a query.
+      description: The URL of the next page, if there is one, marked with `rel="next"`. Resolve it relative to the request URL, because behind a proxy it consists of only a query string.
       schema: { type: string }
     X-Witan-After:
-      description: If there is a next page, its `after`, percent-encoded where a query needs that.
+      description: The `after` value for the next page, if there is one. It is already percent-encoded for use in a query string.
       schema: { type: string }
     X-Witan-Revision:
-      description: The revision of the flat key space that the response shows. Wait from the next one to miss nothing.
+      description: The v3 revision that the response shows. To avoid missing a change, watch from this revision + 1.
       schema: { type: integer, format: int64 }
     X-Witan-Time:
-      description: The moment that `atTime` names, in RFC 3339; also with status 404. If it is missing, the server has ignored `atTime`.
+      description: The time that `atTime` selected, in RFC 3339 format. It is also sent with 404 Not Found. If this header is missing, the server ignored `atTime`.
       schema: { type: string }
     X-Witan-Unknown:
-      description: With `partial`, the keys at or below which nodes may be missing, percent-encoded and separated by commas. The listed nodes are right. Each page may name other keys.
+      description: >-
+        If you set `partial`, this header lists the keys whose history is incomplete, percent-encoded and separated by commas. Nodes at or
+        below these keys may be missing from the response, but the returned nodes are correct. Each page may list different keys.
       schema: { type: string }
     X-Witan-Unknown-Causes:
       description: >-
-        A word for each key of `X-Witan-Unknown`. `expiring`: only keys with a TTL are missing there. `unkept`: the key is rewritten all the time,
-        has lost its TTL, or holds queues and the like. `lost`: versions were evicted or forgotten.
+        Why the history is incomplete, as one word for each key in `X-Witan-Unknown`. `expiring` means that only keys with a TTL are
+        missing. `unkept` means that no version history is stored, because the key is rewritten constantly, had its TTL removed, or holds
+        data such as queues. `lost` means that versions were evicted, or erased with `/v2/forget`.
       schema: { type: string }
     X-Witan-Since:
-      description: The history has every change of the key after this index. 0 means that it has all.
+      description: The key's history is complete after this index. 0 means that no change is missing at all.
       schema: { type: integer, format: int64 }
     X-Witan-Since-Time:
-      description: The history has every change of the key after this time, in RFC 3339.
+      description: The key's history is complete after this time, in RFC 3339 format.
       schema: { type: string }
     X-Witan-Revision-Time:
-      description: When `X-Witan-Revision` was made, in RFC 3339. Only for one key at a past revision or time; also with status 404.
+      description: >-
+        When the revision in `X-Witan-Revision` was written, in RFC 3339 format. It is sent only when you read a single key at a past
+        revision or time, even if the result is 404 Not Found.
       schema: { type: string }
     X-Witan-Create-Revision:
       description: The revision that created the key.
       schema: { type: integer, format: int64 }
     X-Witan-Mod-Revision:
-      description: The revision of the last change of the key.
+      description: The revision that last changed the key.
       schema: { type: integer, format: int64 }
     X-Witan-Version:
       description: The number of puts since the key was created.
       schema: { type: integer, format: int64 }
     X-Witan-Lease:
-      description: The id of the key's lease in decimal, if it has one.
+      description: The ID of the key's lease in decimal, if it has one.
       schema: { type: string }
     X-Witan-TTL:
-      description: The seconds that the lease has left. Not with `serializable` or `revision`.
+      description: The remaining TTL of the lease in seconds. Omitted if you set `serializable` or `revision`.
       schema: { type: integer, format: int64 }
 
   requestBodies:
     Change:
-      description: The parameters as a form, which takes precedence over the query; or with `raw=true` the value.
+      description: Send the parameters as a form, which takes precedence over the query string. If you set `raw=true`, send only the value.
       content:
         application/x-www-form-urlencoded:
           schema:
@@ -3991,9 +4116,9 @@ components:
           example: { value: Hello world }
         '*/*': &rawValue
           # No type: Perl's OpenAPI::Client checks every body, also a form, against the media type that sorts first.
-          schema: { description: 'With `raw=true`, the value.' }
+          schema: { description: 'The value, if you set `raw=true`.' }
     Creation:
-      description: The parameters as a form, which takes precedence over the query; or with `raw=true` the value.
+      description: Send the parameters as a form, which takes precedence over the query string. If you set `raw=true`, send only the value.
       content:
         application/x-www-form-urlencoded:
           schema:
@@ -4007,13 +4132,13 @@ components:
           example: { value: job1 }
         '*/*': *rawValue
     PlainValue:
-      description: The value, whatever its media type.
+      description: The body is stored as the value, regardless of its media type.
       content:
         text/plain: { schema: { type: string }, example: Hello world }
         application/octet-stream: { schema: { type: string, format: binary } }
     PeerURLs:
       required: true
-      description: The member's peer URLs, `http://HOST:PORT`, at most 16.
+      description: Up to 16 peer URLs for the member, in the form `http://HOST:PORT`.
       content:
         application/json:
           schema:
@@ -4029,7 +4154,7 @@ components:
 
   responses:
     Changed: # not Event: ogen would give it the type name that it makes of the schema Event
-      description: The change.
+      description: The change that was applied.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -4046,7 +4171,9 @@ components:
             compareAndSwap:
               value: { action: compareAndSwap, node: { key: /message, value: Good evening, modifiedIndex: 7, createdIndex: 4 }, prevNode: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }
     Read:
-      description: The node that was read, or the change that was watched. With `raw` the body is the value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`.
+      description: >-
+        The node that you read, or the change that the watch received. If you set `raw`, the body is just the value. Its media type is
+        `application/json` only if the value is valid JSON and your `Accept` header allows JSON but not `text/plain`.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -4059,13 +4186,13 @@ components:
         Link: { $ref: '#/components/headers/Link' }
         X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
         Content-Security-Policy:
-          description: With `raw`, `sandbox`.
+          description: '`sandbox` if you set `raw`.'
           schema: { type: string }
         X-Content-Type-Options:
-          description: With `raw`, `nosniff`.
+          description: '`nosniff` if you set `raw`.'
           schema: { type: string }
         Retry-After:
-          description: The seconds to wait if a stream of server-sent events cannot be served now.
+          description: How many seconds to wait before you retry, if the server is temporarily unable to stream server-sent events.
           schema: { type: integer }
       content:
         application/json:
@@ -4100,7 +4227,7 @@ components:
         X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
     NotModified:
-      description: The key has an ETag that `If-None-Match` names.
+      description: 'The key is unchanged: its ETag matches `If-None-Match`.'
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -4108,7 +4235,7 @@ components:
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
         ETag: { $ref: '#/components/headers/ETag' }
     Error: &error
-      description: An error with a code.
+      description: The request failed. The body contains an error code.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -4117,26 +4244,29 @@ components:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 100, message: Key not found, cause: /message, index: 12 }
     ReadError:
-      description: An error of a read, with a code.
+      description: The read failed. The body contains an error code.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
       content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     Unavailable:
-      description: The member is starting, overloaded or short of disk space. Nothing was done; retry, or try another member. On etcd's routes, a starting member gives most libraries a closed connection instead.
+      description: >-
+        The member is starting, overloaded or low on disk space. The request had no effect, so you can retry it or try another member. On
+        routes that also exist in etcd, most client libraries do not receive this response from a starting member. It closes their
+        connection instead, so that they try another member.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
         Retry-After:
-          description: The seconds to wait before a retry.
+          description: How many seconds to wait before you retry.
           schema: { type: integer }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 300, message: Raft Internal Error, cause: 'the member has not started yet: it waits for a quorum', index: 0 }
     NotRoot:
-      description: The credentials are wrong, or the operation needs the role root.
+      description: The credentials are wrong, or the operation requires the `root` role.
       content:
         application/json:
           schema:
@@ -4147,10 +4277,10 @@ components:
     Headers: &onlyHeaders
       description: The headers of the response to a GET.
     Message:
-      description: An error with a message.
+      description: The request failed. The body contains an error message.
       headers: &messageHeaders
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-        Retry-After: { description: 'With 429 and 503, the seconds to wait before a retry.', schema: { type: integer } }
+        Retry-After: { description: How many seconds to wait before you retry. Sent with status 429 or 503., schema: { type: integer } }
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
       content:
         application/json:
@@ -4166,34 +4296,34 @@ components:
     OtherError: *error
     OtherHeaders: *onlyHeaders
     OtherMessage:
-      description: An error with a message.
+      description: The request failed. The body contains an error message.
       headers: *messageHeaders
       content: { application/json: { schema: { type: object, x-go-type: Message, properties: *messageProperties } } }
     InstanceInV3:
-      description: The instance is a key of v3, and this route changes only keys of v2.
+      description: The instance is stored in a v3 key, but this route can change only v2 keys.
       headers: *indexHeaders
       content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     Acquired:
-      description: The caller holds the lock, or leads.
+      description: You now hold the lock, or are the leader.
       headers: *heldHeaders
       content: { application/json: { schema: { $ref: '#/components/schemas/Contender' } } }
     Lost:
-      description: Nothing is held under this id. It has expired or was ended, and no request brings it back.
+      description: There is no lock, leadership or claim with this ID. It has expired or was released, and cannot be renewed.
       headers: *indexHeaders
       content:
         application/json:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 100, message: Key not found, cause: 'nothing is held under this id: it has expired or was ended', index: 12 }
     AlreadyEnded:
-      description: The request with this `Idempotency-Key` has succeeded before, and what it took has ended since. Use a new key.
+      description: An earlier request with this `Idempotency-Key` succeeded, but what it acquired (a lock, for example) has since expired or been released. Use a new `Idempotency-Key`.
       headers: *indexHeaders
       content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     KeyReused:
-      description: This `Idempotency-Key` was used with another body or other parameters. Only `wait` and `timeout` may differ.
+      description: This `Idempotency-Key` was already used with a different body or different parameters. When you retry a request, only `wait` and `timeout` may differ.
       headers: *indexHeaders
       content: { application/json: { schema: { $ref: '#/components/schemas/Error' } } }
     FlatPut:
-      description: The key as it is now, without its value. The status is 201 if it is new.
+      description: The key after the write, without its value. If the key is new, the status is 201 Created.
       headers:
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
@@ -4206,7 +4336,7 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/FlatKey' }
     FlatRead:
-      description: With `prefix` or `wait`, JSON or events. Without both, the value of `key`.
+      description: If you set `prefix` or `wait`, the body is a JSON result or a stream of events. Otherwise, it is the value of `key`.
       headers: &flatReadHeaders
         ETag: { $ref: '#/components/headers/ETag' }
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
@@ -4218,7 +4348,7 @@ components:
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
         X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
         Link: { $ref: '#/components/headers/Link' }
-        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+        Retry-After: { description: How many seconds to wait before you retry. The request had no effect., schema: { type: integer } }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/FlatResult' }
@@ -4226,7 +4356,9 @@ components:
         application/octet-stream: { schema: { type: string, format: binary } }
         text/event-stream: { schema: { type: string } }
     FlatValue:
-      description: The value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`. With `prefix` or `wait`, JSON or events.
+      description: >-
+        The key's value. Its media type is `application/json` only if the value is valid JSON and your `Accept` header allows JSON but not
+        `text/plain`. If you set `prefix` or `wait`, the body is a JSON result or a stream of events instead.
       headers: *flatReadHeaders
       content: # those of FlatRead, but text is first: openapi-python-client decodes every response as the first type
         text/plain: { schema: { type: string } }
@@ -4255,7 +4387,7 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/FlatResult' }
     FlatConflict:
-      description: A condition has failed. The headers show the key as it is.
+      description: A condition was not met. The headers describe the current state of the key.
       headers:
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
         X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
@@ -4270,35 +4402,37 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
     V3Error:
-      description: An error of the v3 API.
+      description: The request failed with a v3 API error.
       headers:
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
-        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+        Retry-After: { description: How many seconds to wait before you retry. The request had no effect., schema: { type: integer } }
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
     FlatReadError:
-      description: The key is missing, or the history does not reach back so far.
+      description: The key does not exist, or the history does not reach back to the requested revision or time.
       headers:
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
         X-Witan-Time: { $ref: '#/components/headers/X-Witan-Time' }
         X-Witan-Revision-Time: { $ref: '#/components/headers/X-Witan-Revision-Time' }
-        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+        Retry-After: { description: How many seconds to wait before you retry. The request had no effect., schema: { type: integer } }
       content: { application/json: { schema: { $ref: '#/components/schemas/V3Error' } } }
     FlatUnauthorized:
-      description: Auth is enabled, and the request has no credentials, a wrong password, or a token that has ended.
+      description: Authentication is enabled, and the credentials are missing, the password is wrong, or the token is no longer valid.
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
     FlatForbidden:
-      description: The user lacks the permission, only v2 has auth enabled and the cluster is not unified, or a page of another origin asks for a change.
+      description: >-
+        The user lacks permission, or a web page from another origin tried to make a change. You also receive this response if
+        authentication is enabled only in the v2 API and the cluster is not unified.
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
     V3StreamRefused:
-      description: An error before the first response of a stream. It is a `V3Error`, or its `error` is a `V3StreamError`.
+      description: The stream failed before its first response. The body is either a `V3Error`, or an object whose `error` field is a `V3StreamError`.
       headers:
-        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+        Retry-After: { description: How many seconds to wait before you retry. The request had no effect., schema: { type: integer } }
       content:
         application/json:
           schema:
@@ -4317,11 +4451,11 @@ components:
         status: { type: string, description: '`ok` or `failed`.' }
         reasons:
           type: array
-          description: One for each check that has failed.
+          description: The reason for each failed check.
           items: { type: string }
         checks:
           type: array
-          description: With `verbose`, every check.
+          description: The result of every check, if you set `verbose`.
           items:
             type: object
             required: [name, status]
@@ -4333,12 +4467,12 @@ components:
       type: object
       description: A key with a value, or a directory.
       properties:
-        key: { type: string, description: Absent for the root. }
+        key: { type: string, description: The full path of the node. Omitted for the root directory. }
         value: { type: string }
         encoding: { type: string, description: '`base64` if the value is in base64.' }
         dir: { type: boolean }
-        expiration: { type: string, format: date-time, description: 'When it expires, by the clock of the member that set the TTL.' }
-        ttl: { type: integer, format: int64, description: The seconds left. }
+        expiration: { type: string, format: date-time, description: 'When the node expires, according to the clock of the member that set the TTL.' }
+        ttl: { type: integer, format: int64, description: The remaining TTL in seconds. }
         nodes:
           type: array
           items: { $ref: '#/components/schemas/Node' }
@@ -4353,13 +4487,13 @@ components:
           enum: [get, set, create, update, delete, compareAndSwap, compareAndDelete, expire, count]
         node: { $ref: '#/components/schemas/Node' }
         prevNode: { $ref: '#/components/schemas/Node' }
-        count: { type: integer, format: int64, description: The result of `count=true`. }
+        count: { type: integer, format: int64, description: 'The number of nodes, if you set `count=true`.' }
     EventPage:
       type: object
       required: [index, events]
       properties:
         index: { type: integer, format: int64, description: The page is complete up to this index. }
-        more: { type: boolean, description: "The page was cut short, perhaps inside a batch." }
+        more: { type: boolean, description: 'True if the page ended early, possibly in the middle of a batch.' }
         events:
           type: array
           items: { $ref: '#/components/schemas/Event' }
@@ -4370,25 +4504,25 @@ components:
         changes:
           type: array
           items: { $ref: '#/components/schemas/Change' }
-        next: { type: integer, format: int64, description: The `after` of the next page. }
-        since: { type: integer, format: int64, description: No change after this index is missing. 0 means that none is. }
-        sinceTime: { type: string, format: date-time, description: No change after this time is missing. }
+        next: { type: integer, format: int64, description: Pass this as `after` to read the next page. }
+        since: { type: integer, format: int64, description: The list of changes is complete after this index. 0 means that no change is missing at all. }
+        sinceTime: { type: string, format: date-time, description: The list of changes is complete after this time. }
         busy:
           type: array
-          description: Up to 20 of the keys whose changes only `all` lists.
+          description: Up to 20 frequently written keys for which some changes were omitted. Set `all` to list those changes.
           items: { type: string }
     Change:
       type: object
       required: [index, firstIndex, keys]
       properties:
         index: { type: integer, format: int64, description: The last index of the write or batch. }
-        firstIndex: { type: integer, format: int64, description: Its first index. }
+        firstIndex: { type: integer, format: int64, description: The first index of the write or batch. }
         time: { type: string, format: date-time }
         user: { type: string }
         keys:
           type: array
           items: { $ref: '#/components/schemas/ChangedKey' }
-        incomplete: { type: boolean, description: It may have changed more keys. }
+        incomplete: { type: boolean, description: True if the change may have affected more keys than `keys` lists. }
     ChangedKey:
       type: object
       required: [key, action]
@@ -4399,35 +4533,35 @@ components:
         new: { $ref: '#/components/schemas/KeyState' }
     KeyState:
       type: object
-      description: A key before or after a change. It is absent if the key was.
+      description: The state of a key before or after a change. It is omitted if the key did not exist at that point.
       properties:
-        value: { type: string, description: Only with `values`. }
+        value: { type: string, description: Included only if you set `values`. }
         dir: { type: boolean }
-        expires: { type: boolean, description: It had a TTL. }
-        unknown: { type: boolean, description: The version was forgotten or is not kept. }
+        expires: { type: boolean, description: True if the key had a TTL. }
+        unknown: { type: boolean, description: True if this version was erased or is not stored in the history. }
     Settings:
       type: object
       required: [view, index, exists, values]
       properties:
-        view: { type: string, description: "A hash of `exists`, the names and the values. It holds at every member, and after a restore." }
+        view: { type: string, description: 'A hash of `exists` and of all names and values. It is valid on every member, and remains valid after a restore.' }
         index: { type: integer, format: int64, description: An index at which the directory had these values. }
         exists: { type: boolean, description: Whether the directory exists. }
         values:
           type: object
-          description: The values, by their paths below the directory.
+          description: A map from each key's path, relative to the directory, to its value.
           additionalProperties: { type: string }
         base64:
           type: object
-          description: The keys whose name or value is not UTF-8, with both in base64. They are not in `values`.
+          description: Keys whose name or value is not valid UTF-8 appear here instead of in `values`. Both the name and the value are encoded in base64.
           additionalProperties: { type: string }
     ServiceList:
       type: object
       required: [index, view, services, skipped]
       properties:
         index: { type: integer, format: int64, description: The index at which the keys were read. }
-        view: { type: string, description: "Stands for the caller's permissions, and for the revision at which v3's keys were read." }
+        view: { type: string, description: An opaque value that identifies your permissions and the revision at which the v3 keys were read. }
         apis: { $ref: '#/components/schemas/ServiceAPIs' }
-        partial: { type: boolean, description: "If true, `services` has only those that may have changed. One that is gone has no instances, and `skipped` is empty." }
+        partial: { type: boolean, description: 'If true, `services` contains only the services that may have changed, and `skipped` is empty. A service that was removed is listed without instances.' }
         services:
           type: array
           items: { $ref: '#/components/schemas/Service' }
@@ -4447,7 +4581,7 @@ components:
       required: [index, view, name, instances, skipped]
       properties:
         index: { type: integer, format: int64, description: The index at which the keys were read. }
-        view: { type: string, description: "Stands for the caller's permissions, and for the revision at which v3's keys were read." }
+        view: { type: string, description: An opaque value that identifies your permissions and the revision at which the v3 keys were read. }
         apis: { $ref: '#/components/schemas/ServiceAPIs' }
         name: { type: string }
         instances:
@@ -4458,63 +4592,63 @@ components:
           items: { $ref: '#/components/schemas/SkippedKey' }
     ServiceAPIs:
       type: array
-      description: The APIs whose keys all count as instances, if the caller may read them. Absent unless the cluster is unified.
+      description: The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
       items: { type: string, enum: [v2, v3] }
     Instance:
       type: object
       required: [id, address, host, port, weight, tags, meta]
       properties:
-        id: { type: string, description: Its key after `/services/NAME/`. }
-        api: { type: string, enum: [v2, v3], description: The API that has its key. Absent unless the cluster is unified. }
+        id: { type: string, description: The part of the instance's key after `/services/NAME/`. }
+        api: { type: string, enum: [v2, v3], description: The API in which the instance's key is stored. Present only if the cluster is unified. }
         address: { type: string }
-        host: { type: string, description: Empty if the address has none. }
-        port: { type: integer, description: 0 if the address has none. }
-        weight: { type: integer, minimum: 0, maximum: 255, description: 0 means that it is draining. }
+        host: { type: string, description: 'The host part of the address, or empty if there is none.' }
+        port: { type: integer, description: 'The port of the address, or 0 if there is none.' }
+        weight: { type: integer, minimum: 0, maximum: 255, description: The instance's share of the traffic. 0 means that it is being drained. }
         tags: { type: array, items: { type: string } }
         meta: { type: object, additionalProperties: { type: string } }
-        ttl: { type: integer, format: int64, description: The seconds left. Absent if the key does not expire. }
-        key: { type: string, description: Absent in a list. }
-        warning: { type: string, description: "After a PUT or PATCH, why lists leave the instance out. Absent if they show it." }
+        ttl: { type: integer, format: int64, description: The remaining TTL in seconds. Omitted if the key does not expire. }
+        key: { type: string, description: The key that stores the instance. Omitted in listings. }
+        warning: { type: string, description: 'If the instance will not appear in listings, the response to a PUT or PATCH gives the reason here. Otherwise, this field is omitted.' }
     InstanceFields:
       type: object
       properties:
-        address: { type: string, nullable: true, description: By default the ID. }
-        weight: { type: integer, nullable: true, minimum: 0, maximum: 255, description: 'The share of the traffic, by default 1. 0 drains the instance.' }
+        address: { type: string, nullable: true, description: The address of the instance. The default is its ID. }
+        weight: { type: integer, nullable: true, minimum: 0, maximum: 255, description: The instance's share of the traffic. The default is 1. Set it to 0 to drain the instance. }
         tags: { type: array, nullable: true, items: { type: string } }
         meta: { type: object, nullable: true, additionalProperties: { type: string, nullable: true } }
       example: { address: '10.0.0.5:8080', weight: 3, tags: [canary], meta: { zone: eu } }
     SkippedKey:
       type: object
-      description: A key below `/services` that is no instance.
+      description: A key below `/services` that is not treated as an instance.
       required: [key, reason]
       properties:
-        api: { type: string, enum: [v2, v3], description: The API that has the key. Absent unless the cluster is unified. }
+        api: { type: string, enum: [v2, v3], description: The API in which the key is stored. Present only if the cluster is unified. }
         key: { type: string }
         reason: { type: string }
-        cause: { type: string, description: "For the keys of an open API: why the cluster keeps services in the other API, and how to undo that." }
+        cause: { type: string, description: "Present if the key was skipped because its API accepts writes without authentication. The text explains why the cluster uses only the other API's instances, and how to change that." }
     TargetGroups:
       type: array
-      description: One group for each instance that has a host.
+      description: One Prometheus target group for each instance that has a host.
       items: { $ref: '#/components/schemas/TargetGroup' }
     TargetGroup:
       type: object
       required: [targets, labels]
       properties:
         targets: { type: array, items: { type: string } }
-        labels: { type: object, additionalProperties: { type: string }, description: Their names begin with `__meta_witan_`. }
+        labels: { type: object, additionalProperties: { type: string }, description: "The target's labels, whose names begin with `__meta_witan_`." }
     Contender:
       type: object
-      description: A holder of a lock, a waiter for it, or a leader.
+      description: A client that holds a lock, is waiting for a lock, or is the leader of an election.
       required: &contenderRequired [id, ttl, token, key, check]
       properties: &contenderProperties
         id: { type: string }
-        ttl: &secondsLeft { type: integer, format: int64, description: The seconds left. }
-        token: &fencingToken { type: integer, format: int64, description: For fencing. Whoever comes later has a higher token. }
+        ttl: &secondsLeft { type: integer, format: int64, description: The remaining TTL in seconds. }
+        token: &fencingToken { type: integer, format: int64, description: The fencing token. A client that arrives later has a higher token. }
         key: { type: string }
         check: { $ref: '#/components/schemas/BatchOp' }
-        limit: { type: integer, description: 'How many may hold the lock, if more than one.' }
+        limit: { type: integer, description: How many clients can hold the lock at the same time. Present only if it is more than one. }
         value: { type: string }
-        valueBase64: &valueBase64 { type: string, format: byte, description: In place of a `value` that is not UTF-8. }
+        valueBase64: &valueBase64 { type: string, format: byte, description: The value in base64. It replaces `value` if the value is not valid UTF-8. }
       example: &holder
         id: 5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s
         ttl: 60
@@ -4555,7 +4689,7 @@ components:
             type: object
             required: [name, holderCount, waiterCount]
             properties: { name: { type: string }, holderCount: { type: integer }, waiterCount: { type: integer } }
-        after: &nextPage { type: string, description: 'Where the next page begins, also after a short or empty page. Absent on the last.' }
+        after: &nextPage { type: string, description: 'Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.' }
       example: { locks: [{ name: nightly, holderCount: 1, waiterCount: 2 }] }
     Election:
       type: object
@@ -4563,8 +4697,8 @@ components:
       properties:
         name: { type: string }
         # A copy of Contender, because OpenAPI 3.0 cannot make a reference nullable, not even inside allOf.
-        leader: &leaderOrNull { type: object, nullable: true, x-go-type: Contender, required: *contenderRequired, properties: *contenderProperties, description: Null if nobody leads. }
-        candidates: { type: integer, description: The leader and those who wait. }
+        leader: &leaderOrNull { type: object, nullable: true, x-go-type: Contender, required: *contenderRequired, properties: *contenderProperties, description: 'The current leader, or null if there is none.' }
+        candidates: { type: integer, description: 'The number of candidates, including the leader.' }
       example: &election
         name: scheduler
         leader: &leader
@@ -4602,13 +4736,13 @@ components:
       properties:
         message: { type: string }
         count: { type: integer }
-        present: { type: array, items: { type: string }, description: 'Who was waiting at the end, with the caller.' }
-        left: { type: array, items: { type: string }, description: 'Who was seen waiting, but gave up or died.' }
-        missing: { type: array, items: { type: string }, description: Who is in `expect` and was never seen. }
+        present: { type: array, items: { type: string }, description: 'The participants that were waiting when the request ended, including you.' }
+        left: { type: array, items: { type: string }, description: 'The participants that were waiting earlier, but gave up or failed.' }
+        missing: { type: array, items: { type: string }, description: The participants in `expect` that were never seen at the barrier. }
       example: { message: 2 of 3 are at the barrier, count: 3, present: [a, b], left: [], missing: [c] }
     Item:
       type: object
-      description: A message.
+      description: A message in a topic.
       required: [id]
       properties:
         id: { type: string }
@@ -4624,8 +4758,8 @@ components:
         key: { type: string }
         check: { $ref: '#/components/schemas/BatchOp' }
         queue: { type: string, description: The name of the job's queue. }
-        job: { type: string, description: The id of the job. }
-        try: { type: integer, description: 1 for the job's first claim. }
+        job: { type: string, description: The ID of the job. }
+        try: { type: integer, description: "The attempt number, which is 1 for the job's first claim." }
         value: { type: string }
         valueBase64: *valueBase64
       example: &claim
@@ -4648,17 +4782,17 @@ components:
       type: object
       required: [ids]
       properties:
-        ids: { type: array, minItems: 1, maxItems: 100, items: { type: string }, description: 'The `id` of each claim, and not that of its job.' }
+        ids: { type: array, minItems: 1, maxItems: 100, items: { type: string }, description: The `id` of each claim. Do not pass job IDs. }
       example: { ids: [00000000000000000012.5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s-try1] }
     LostClaims:
       type: object
       required: [lost]
       properties:
-        lost: { type: array, items: { type: string }, description: The ids of the claims that had expired or ended. }
+        lost: { type: array, items: { type: string }, description: The IDs of the claims that had already expired or been released. }
       example: { lost: [] }
     NewJob:
       type: object
-      description: A job has either `value` or `valueBase64`.
+      description: A job to add. Set either `value` or `valueBase64`.
       properties:
         value: { type: string }
         valueBase64: *valueBase64
@@ -4682,10 +4816,10 @@ components:
         value: { type: string }
         valueBase64: *valueBase64
         state: { type: string, description: '`ready`, `claimed`, `delayed` or `failed`.' }
-        tries: { type: integer, description: How often the job was claimed. }
-        age: { type: integer, format: int64, description: 'Seconds since the job was added, was delayed, became due or failed. It is missing if that is older than the history of events.' }
+        tries: { type: integer, description: How many times the job has been claimed. }
+        age: { type: integer, format: int64, description: 'The number of seconds since the job was added, was delayed, became due or failed. Omitted if that event is no longer in the event history.' }
         due: { type: string, format: date-time, description: When a delayed job is due. }
-        reason: { type: string, description: The `fail` with which a worker has made the job a dead letter. }
+        reason: { type: string, description: The reason that the worker gave in `fail` when it marked the job as failed. }
       example: &job { id: '00000000000000000012', value: welcome ada, state: failed, tries: 1, age: 42, reason: no such mailbox }
     JobState:
       type: object
@@ -4693,7 +4827,7 @@ components:
       properties:
         job: { type: string }
         state: { type: string, enum: [done, ready, delayed, failed, dropped] }
-        was: { type: string, description: "After a cancel, the state that the job had. If it is `claimed`, the work may have happened." }
+        was: { type: string, description: 'The state of the job before you cancelled it. If it was `claimed`, a worker may already have done the work.' }
       example: { job: '00000000000000000012', state: ready }
     JobPage:
       type: object
@@ -4711,7 +4845,7 @@ components:
         claimed: { type: integer }
         delayed: { type: integer }
         failed: { type: integer }
-        atLeast: &atLeast { type: boolean, description: A count has stopped at `maxCount`. }
+        atLeast: &atLeast { type: boolean, description: 'True if counting stopped at `maxCount`, so the real number may be higher.' }
       example: &queue { name: mail, ready: 40, claimed: 2, delayed: 1, failed: 0 }
     QueuePage:
       type: object
@@ -4725,9 +4859,9 @@ components:
       required: [messages, missed, position]
       properties:
         messages: { type: array, items: { $ref: '#/components/schemas/Item' } }
-        missed: { type: integer, description: How many messages before and among these have expired or were deleted. }
-        unverified: { type: boolean, description: More messages may be gone than `missed` says. }
-        position: { type: string, description: The `after` of the next request. }
+        missed: { type: integer, description: The number of messages before or between the returned messages that have expired or been deleted. }
+        unverified: { type: boolean, description: True if more messages may be missing than `missed` reports. }
+        position: { type: string, description: Pass this as `after` in your next request. }
       example: { messages: [{ id: '00000000000000000012', value: web 1.4 }], missed: 0, position: '00000000000000000013' }
     Subscriber:
       type: object
@@ -4735,7 +4869,7 @@ components:
       properties:
         name: { type: string }
         position: { type: string }
-        lag: { type: integer, description: The number of kept messages after the position. Absent in the response to a PUT. }
+        lag: { type: integer, description: The number of stored messages after the subscriber's position. Omitted in the response to a PUT. }
         atLeast: *atLeast
       example: &subscriber { name: audit, position: '00000000000000000012', lag: 3 }
     Topic:
@@ -4745,9 +4879,9 @@ components:
         name: { type: string }
         messageCount: { type: integer }
         subscriberCount: { type: integer }
-        lag: { type: integer, description: That of the subscriber that is furthest behind. }
+        lag: { type: integer, description: The lag of the subscriber that is furthest behind. }
         atLeast: *atLeast
-        subscribers: { type: array, items: { $ref: '#/components/schemas/Subscriber' }, description: Absent in a list of topics. }
+        subscribers: { type: array, items: { $ref: '#/components/schemas/Subscriber' }, description: The topic's subscribers. Omitted in a list of topics. }
         after: *nextPage
       example: { name: deploys, messageCount: 20, subscriberCount: 1, lag: 3, subscribers: [*subscriber] }
     TopicPage:
@@ -4766,7 +4900,7 @@ components:
         nodes:
           type: array
           items: { $ref: '#/components/schemas/Node' }
-        after: { type: string, description: 'If the search is not complete, where it continues.' }
+        after: { type: string, description: Present if the search is not complete. Pass it as `after` to continue. }
     Error:
       type: object
       required: [errorCode, message, index]
@@ -4775,7 +4909,7 @@ components:
         message: { type: string }
         cause: { type: string }
         index: { type: integer, format: int64, description: The index that the member had reached. }
-        op: { type: integer, description: 'Which operation of a batch was refused, counted from 0.' }
+        op: { type: integer, description: 'The position of the failed operation in a batch, counted from 0.' }
     BatchRequest:
       type: object
       required: [ops]
@@ -4784,28 +4918,28 @@ components:
         ops: { type: array, minItems: 1, maxItems: 1000, items: { $ref: '#/components/schemas/BatchOp' } }
     BatchOp:
       type: object
-      description: The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
+      description: One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
       required: [op, key]
       additionalProperties: false
       properties:
         op: { type: string, enum: [set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete, check] }
         key: { type: string }
         value: { type: string }
-        encoding: { type: string, enum: [base64], description: Of `value` and `prevValue`. }
+        encoding: { type: string, enum: [base64], description: The encoding of `value` and `prevValue`. }
         ttl: { type: integer, format: int64, minimum: 0 }
         dir: { type: boolean }
-        recursive: { type: boolean, description: For `delete`. }
-        refresh: { type: boolean, description: 'For `set`, `update` and `compareAndSwap`.' }
-        prevValue: { type: string, description: 'For `compareAndSwap`, `compareAndDelete` and `check`; in a `check` it may be empty.' }
-        prevIndex: { type: integer, format: int64, minimum: 0, description: 'For `compareAndSwap`, `compareAndDelete` and `check`.' }
-        prevExist: { type: boolean, description: For `check`. }
+        recursive: { type: boolean, description: Applies to `delete`. }
+        refresh: { type: boolean, description: 'Applies to `set`, `update` and `compareAndSwap`.' }
+        prevValue: { type: string, description: 'Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.' }
+        prevIndex: { type: integer, format: int64, minimum: 0, description: 'Applies to `compareAndSwap`, `compareAndDelete` and `check`.' }
+        prevExist: { type: boolean, description: Applies to `check`. }
     BatchResult:
       type: object
       required: [action, index, events]
       properties:
         action: { type: string, enum: [batch] }
         index: { type: integer, format: int64, description: The index after the batch. }
-        events: { type: array, description: One for each operation that is not a `check`., items: { $ref: '#/components/schemas/Event' } }
+        events: { type: array, description: 'One event for each operation, except for `check` operations.', items: { $ref: '#/components/schemas/Event' } }
     HistoryPage:
       type: object
       required: [index, events]
@@ -4814,13 +4948,13 @@ components:
         events: { type: array, items: { $ref: '#/components/schemas/Revision' } }
     Revision:
       type: object
-      description: An event with what was recorded about its request.
+      description: An event in a key's history, with the time and user of the request that caused it.
       required: [action, node]
       properties:
         action: { type: string, enum: [set, create, update, delete, compareAndSwap, compareAndDelete, expire] }
         node: { $ref: '#/components/schemas/Node' }
         prevNode: { $ref: '#/components/schemas/Node' }
-        time: { type: string, format: date-time, description: By the clock of the member that accepted the request. An expiry has none. }
+        time: { type: string, format: date-time, description: 'The time of the change, according to the clock of the member that accepted the request. Omitted for an expiry.' }
         user: { type: string, description: 'The authenticated user, if there was one.' }
     Member:
       type: object
@@ -4830,10 +4964,12 @@ components:
         name: { type: string }
         peerURLs: { type: array, items: { type: string } }
         clientURLs: { type: array, items: { type: string } }
-        isLearner: { type: boolean, description: 'True for a learner, which serves clients but does not vote. Absent for other members.' }
+        isLearner: { type: boolean, description: 'True for a learner, which serves clients but does not vote. Omitted for voting members.' }
     Permissions:
       type: object
-      description: Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+      description: >-
+        The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix.
+        Any other pattern matches exactly one key.
       properties:
         kv:
           type: object
@@ -4848,10 +4984,10 @@ components:
         permissions: { $ref: '#/components/schemas/Permissions' }
     RoleChange:
       type: object
-      description: With `grant` or `revoke` the role is changed; otherwise it is created with `permissions`.
+      description: To change an existing role, set `grant` or `revoke`. If you set neither, the role is created with `permissions`.
       required: [role]
       properties:
-        role: { type: string, description: The name in the path. }
+        role: { type: string, description: The same name as in the URL path. }
         permissions: { $ref: '#/components/schemas/Permissions' }
         grant: { $ref: '#/components/schemas/Permissions' }
         revoke: { $ref: '#/components/schemas/Permissions' }
@@ -4869,11 +5005,11 @@ components:
         roles: *texts
     UserChange:
       type: object
-      description: '`roles` is for a new user; `grant` and `revoke` change the roles of one that exists.'
+      description: To assign roles to a new user, set `roles`. To change the roles of an existing user, set `grant` or `revoke`.
       required: [user]
       properties:
-        user: { type: string, description: The name in the path. }
-        password: { type: string, format: password, description: At most 72 bytes. }
+        user: { type: string, description: The same name as in the URL path. }
+        password: { type: string, format: password, description: 'The password, which can be up to 72 bytes.' }
         roles: *texts
         grant: *texts
         revoke: *texts
@@ -4881,12 +5017,12 @@ components:
       type: object
       required: [enabled, user, method, roles, permissions]
       properties:
-        enabled: { type: boolean, description: Whether v2 has auth enabled. }
-        locked: { type: boolean, description: 'True if the keys are refused to everybody, because only v3 has auth enabled. Otherwise it is left out.' }
-        guardedBy: { type: string, description: '`v3` while the users of v3 guard the keys. The user and the roles are then those of v3, and the permissions are the paths in their ranges.' }
-        clusterKey: { type: boolean, description: 'The member runs with a cluster key, so the cluster has one set of users.' }
-        user: { type: string, description: Empty for a guest and while auth is disabled. }
-        method: { type: string, description: '`password`, `certificate` or `none`; for a user of v3 also `token`.' }
+        enabled: { type: boolean, description: Whether authentication is enabled in the v2 API. }
+        locked: { type: boolean, description: 'True if all access to the v2 keys is blocked because authentication is enabled only in the v3 API. Otherwise, this field is omitted.' }
+        guardedBy: { type: string, description: "Set to `v3` if the v3 users control access to the v2 keys. The response then shows your v3 user and roles, and the permissions list the v2 paths that those roles' key ranges cover." }
+        clusterKey: { type: boolean, description: 'True if the member runs with a cluster key, so that the cluster has one set of users.' }
+        user: { type: string, description: Your user name. Empty if you are a guest or authentication is disabled. }
+        method: { type: string, description: 'How you authenticated: `password`, `certificate`, `token` (v3 users only) or `none`.' }
         roles: { type: array, items: { type: string } }
         permissions: { $ref: '#/components/schemas/Permissions' }
     Unified:
@@ -4894,16 +5030,18 @@ components:
       required: [unified, authEnabled, users, roles, serviceKeys, serviceKeyCount]
       properties:
         unified: { type: boolean }
-        authEnabled: { type: array, items: { type: string }, description: 'The APIs that have auth enabled: `v2`, `v3`.' }
-        unprotected: { type: string, description: 'The API whose keys this member opens to everybody by `--unprotected-api`, whatever the setting is.' }
-        users: { type: array, items: { $ref: '#/components/schemas/Gain' }, description: 'With auth in one API, its users that have keys of the other API through the setting.' }
-        roles: { type: array, items: { $ref: '#/components/schemas/Gain' }, description: The same for its roles. }
+        authEnabled: { type: array, items: { type: string }, description: 'The APIs in which authentication is enabled: `v2`, `v3`, both or neither.' }
+        unprotected: { type: string, description: The API whose keys this member serves without authentication because of `--unprotected-api`. This applies whether or not the cluster is unified. }
+        users: { type: array, items: { $ref: '#/components/schemas/Gain' }, description: The users that gain access to the other API's keys when the cluster is unified. This applies if authentication is enabled in only one API. }
+        roles: { type: array, items: { $ref: '#/components/schemas/Gain' }, description: The roles that gain access to the other API's keys when the cluster is unified. }
         guest: { $ref: '#/components/schemas/Gain' }
-        serviceKeys: { type: array, items: { type: string }, description: 'The first 1,000 keys of v3 below `/services/`.' }
+        serviceKeys: { type: array, items: { type: string }, description: 'The first 1,000 v3 keys below `/services/`.' }
         serviceKeyCount: { type: integer, format: int64 }
     Gain:
       type: object
-      description: Keys for people to read. Each is a key, a prefix and `*`, or a range as `[KEY,END)`, and is quoted as in Go unless it is printable.
+      description: >-
+        The keys that a user or role can access in the other API when the cluster is unified, formatted for display. Each entry is a key, a
+        prefix followed by `*`, or a range written as `[KEY,END)`. Text with unprintable characters is quoted as a Go string.
       required: [name, read, write]
       properties:
         name: { type: string }
@@ -4961,7 +5099,7 @@ components:
       type: object
       required: [closedIndex, groups, meta]
       properties:
-        closedIndex: { type: integer, format: int64, description: This member has every change of every group up to this index. }
+        closedIndex: { type: integer, format: int64, description: This member has applied all changes in all Raft groups up to this index. }
         groups:
           type: array
           items:
@@ -4975,65 +5113,67 @@ components:
               index: { type: integer, format: int64 }
               hash: { type: string }
               voters: { type: array, items: { type: string } }
-              storeBytes: { type: integer, format: int64, description: Disk space of the group's store on this member. }
+              storeBytes: { type: integer, format: int64, description: The disk space that the group's store uses on this member. }
               skippedEntries: { type: integer, format: int64 }
         meta:
           type: object
-          description: 'The meta group, which holds the members, users and roles.'
+          description: The meta group, which is the Raft group that stores members, users and roles.
           properties:
             leader: { type: string }
             term: { type: integer, format: int64 }
             voters: { type: array, items: { type: string } }
         added:
           type: array
-          description: The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
+          description: Additional Raft groups that store no v2 keys, such as the group for the v3 API. Omitted if there are none.
           items: { $ref: '#/components/schemas/AddedGroupStats' }
         upgrade: { $ref: '#/components/schemas/UpgradeStats' }
         origin:
           type: object
-          description: Where the cluster's history begins. A higher index or revision means newer data only within one timeline.
+          description: >-
+            The start of the cluster's timeline, which is its history since it was last bootstrapped, restored or recovered. A higher index
+            or revision means newer data only within the same timeline.
           properties:
-            founding: { type: string, description: 'The random id of the timeline, which changes with every bootstrap, restore and recovery.' }
+            founding: { type: string, description: 'The random ID of the timeline, which changes with every bootstrap, restore and recovery.' }
             parent: { type: string, description: The timeline that the cluster was recovered from. }
             firstIndex: { type: integer, format: int64, description: The index at which a restored or recovered cluster began. }
     Usage:
       type: object
-      description: What the keys below a prefix take. `total` is exact, and is the sum of `children` and `rest`.
+      description: The storage used by the keys below a prefix. `total` is exact, and equals the sum of `children` and `rest`.
       required: [total, children, rest, mostChanged, approximate, partial]
       properties:
         total: &usageCounts
           type: object
           required: [keys, bytes, changes]
           properties:
-            keys: &usageKeys { type: integer, format: int64, description: Without the directories of v2. }
-            bytes: &usageBytes { type: integer, format: int64, description: 'Of the present names and values, before compression.' }
-            changes: &usageChanges { type: integer, format: int64, description: Events in the history. }
+            keys: &usageKeys { type: integer, format: int64, description: 'The number of keys, not counting v2 directories.' }
+            bytes: &usageBytes { type: integer, format: int64, description: 'The size of the current key names and values, before compression.' }
+            changes: &usageChanges { type: integer, format: int64, description: The number of events in the history. }
         children:
           type: array
-          description: The largest first. Up to three with many changes follow beyond the limit.
+          description: The entries below the prefix, largest first. Up to three entries with many changes may be added beyond `limit`.
           items:
             type: object
             required: [prefix, dir, keys, bytes, changes]
             properties:
-              prefix: &usagePrefix { type: string, description: 'At most 1024 bytes of the name. If it is not UTF-8, it has escapes such as `\xff`.' }
-              prefixBase64: &usageRaw { type: string, format: byte, description: Only if the name is not UTF-8. }
-              dir: { type: boolean, description: Whether it stands for the keys below it. }
+              prefix: &usagePrefix { type: string, description: "The entry's name, truncated to 1,024 bytes. If the name is not valid UTF-8, it contains escapes such as `\\xff`." }
+              prefixBase64: &usageRaw { type: string, format: byte, description: The name in base64. Present only if the name is not valid UTF-8. }
+              dir: { type: boolean, description: 'True if the entry covers all keys below this prefix, rather than a single key.' }
               keys: *usageKeys
               bytes: *usageBytes
               changes: *usageChanges
         rest: *usageCounts
         mostChanged:
           type: array
-          description: Up to five keys of any depth. If over 10,000 keys have changed, their counts may be too low.
+          description: Up to five of the most frequently changed keys, at any depth. If more than 10,000 keys have changed, the counts may be too low.
           items:
             type: object
             required: [prefix, changes]
             properties: { prefix: *usagePrefix, prefixBase64: *usageRaw, changes: *usageChanges }
-        approximate: { type: boolean, description: 'There are over 10,000 children, so a part of a listed child may be in `rest`.' }
-        partial: { type: boolean, description: The caller may read only some of the keys that can have the prefix. }
+        approximate: { type: boolean, description: "True if there are more than 10,000 children. Some of a listed child's usage may then be counted in `rest`." }
+        partial: { type: boolean, description: True if your read permissions cover only part of the prefix. }
     Traffic:
       type: object
-      description: The load during a sample, as totals.
+      description: The load during a sample. The figures are totals, not rates.
       required: [seconds, members, rows]
       properties:
         seconds: { type: number, description: The duration of the sample. }
@@ -5045,24 +5185,24 @@ components:
             properties:
               id: { type: string }
               name: { type: string }
-              error: { type: string, description: Why the clients of this member are missing. }
+              error: { type: string, description: The reason why this member's traffic is missing from the sample. }
               requests: &trafficRequests { type: integer, format: int64 }
-              bytes: &trafficBytes { type: integer, format: int64, description: 'Of requests, responses and events, without headers.' }
-              seconds: &trafficSeconds { type: number, description: 'The durations of the requests, except those that wait, as for an event or a lock.' }
-              watches: &trafficWatches { type: integer, format: int64, description: The watches and other waiting requests that were open at the end. }
+              bytes: &trafficBytes { type: integer, format: int64, description: 'The total size of requests, responses and events, excluding headers.' }
+              seconds: &trafficSeconds { type: number, description: 'The total duration of the requests. Requests that wait, for example for an event or a lock, are excluded.' }
+              watches: &trafficWatches { type: integer, format: int64, description: The number of watches and other waiting requests that were open at the end of the sample. }
         rows:
           type: array
           description: >-
-            The heaviest first. Light rows are merged under a shorter prefix, and then under the address, user and operation `*`.
-            Each request counts in one row.
+            The sources of traffic, highest load first. Each request is counted in exactly one row. Rows with little load are first merged
+            under a shorter prefix, and then into rows that show `*` as the address, user and operation.
           items:
             type: object
             required: [user, address, operation, prefix, requests, bytes, seconds, watches]
             properties:
-              user: { type: string, description: Empty without a user. }
-              address: { type: string, description: 'An IP address, or `CLIENT via PROXY`. The client is then taken from `X-Forwarded-For`, unverified.' }
-              operation: { type: string, description: Such as `GET /v2/keys` or `KV/Range`. }
-              prefix: { type: string, description: A key or the beginning of several. A batch or a transaction counts under its first key. }
+              user: { type: string, description: 'The user name, or empty for unauthenticated requests.' }
+              address: { type: string, description: "The client's IP address, or `CLIENT via PROXY`. In the second form, `CLIENT` comes from the `X-Forwarded-For` header and is not verified." }
+              operation: { type: string, description: 'The type of request, such as `GET /v2/keys` or `KV/Range`.' }
+              prefix: { type: string, description: 'A key, or the common prefix of several keys. A batch or transaction is counted under its first key.' }
               requests: *trafficRequests
               bytes: *trafficBytes
               seconds: *trafficSeconds
@@ -5071,19 +5211,19 @@ components:
       type: object
       required: [self, time, quorum, members, groups, findings]
       properties:
-        self: { type: string, description: The id of the member that reports. }
-        time: { type: string, format: date-time, description: 'When it asked the members, by its clock.' }
+        self: { type: string, description: The ID of the member that produced the report. }
+        time: { type: string, format: date-time, description: 'When the reporting member queried the members, according to its own clock.' }
         quorum:
           type: object
           required: [ok, voters, reachable]
           properties:
-            ok: { type: boolean, description: Whether it reaches a quorum of every group. }
-            reason: { type: string, description: Why not. }
-            voters: { type: integer, description: Members that have started and are no learners. }
-            reachable: { type: integer, description: Those of them that it reaches. }
+            ok: { type: boolean, description: Whether the reporting member can reach a quorum in every Raft group. }
+            reason: { type: string, description: The reason why it cannot reach a quorum. }
+            voters: { type: integer, description: The number of voting members that have started. }
+            reachable: { type: integer, description: The number of those voting members that the reporting member can reach. }
         members:
           type: array
-          description: Sorted by name.
+          description: The members, sorted by name.
           items:
             type: object
             required: [id, name, peerURLs, clientURLs, state]
@@ -5093,8 +5233,8 @@ components:
               peerURLs: { type: array, items: { type: string } }
               clientURLs: { type: array, items: { type: string } }
               isLearner: { type: boolean }
-              state: { type: string, description: '`ready`, `unready`, `reachable` (an older release), `unreachable` or `unstarted`. More may be added.' }
-              reason: { type: string, description: Why it is not ready. }
+              state: { type: string, description: '`ready`, `unready`, `reachable` (for a member that runs an older release), `unreachable` or `unstarted`. Future releases may add states.' }
+              reason: { type: string, description: The reason why the member is not ready. }
               figures: { $ref: '#/components/schemas/MemberFigures' }
         groups:
           type: array
@@ -5102,14 +5242,14 @@ components:
             type: object
             required: [name, leader, term, voters]
             properties:
-              name: { type: string, description: 'The number of a key group, `flat` for the keys of v3, or `meta`.' }
-              leader: { type: string, description: 'A member''s id, or empty if none is known.' }
+              name: { type: string, description: 'The name of the Raft group: a number for a group of v2 keys, `flat` for the v3 keys, or `meta`.' }
+              leader: { type: string, description: "The member ID of the group's leader, or empty if no leader is known." }
               term: { type: integer, format: int64 }
               voters: { type: array, items: { type: string } }
         upgrade: { $ref: '#/components/schemas/UpgradeStats' }
         findings:
           type: array
-          description: Those of `witanctl doctor`, the most severe first.
+          description: The same findings that `witanctl doctor` reports, most severe first.
           items:
             type: object
             required: [severity, what, advice]
@@ -5119,20 +5259,20 @@ components:
               advice: { type: string }
     MemberFigures:
       type: object
-      description: What a member says about itself. Missing if it has not answered.
+      description: The statistics that a member reports about itself. Omitted if the member did not respond.
       required: [version, startTime, index, lag, sizeBytes, memoryBytes, diskBytes, diskFreeBytes, certificates, traffic]
       properties:
         version: { type: string }
         startTime: { type: string, format: date-time }
         index: { type: integer, format: int64 }
-        lag: { type: integer, format: int64, description: Log entries behind the most advanced replicas. Members are not asked at exactly the same time. }
-        sizeBytes: { type: integer, format: int64, description: Disk space of the stores and the raft log. }
+        lag: { type: integer, format: int64, description: 'How many log entries this member is behind the most up-to-date replicas. The number is approximate, because members are not queried at exactly the same time.' }
+        sizeBytes: { type: integer, format: int64, description: The disk space used by the stores and the Raft log. }
         memoryBytes: { type: integer, format: int64 }
         diskBytes: { type: integer, format: int64 }
         diskFreeBytes: { type: integer, format: int64 }
         v3:
           type: object
-          description: Missing until the cluster serves the v3 API.
+          description: Omitted until the cluster serves the v3 API.
           properties:
             revision: { type: integer, format: int64 }
             compactedRevision: { type: integer, format: int64 }
@@ -5152,35 +5292,35 @@ components:
               kind: { type: string, description: '`certificate`, `intermediate`, `ca`, `extra-ca` or `crl`.' }
               subject: { type: string }
               expires: { type: string, format: date-time }
-              soon: { type: boolean, description: Whether the log warns of it. }
-              renews: { type: boolean, description: Whether the member renews it by itself. }
+              soon: { type: boolean, description: True if it expires soon enough that the member logs a warning. }
+              renews: { type: boolean, description: True if the member renews it automatically. }
         backup:
           type: object
-          description: Missing if the member makes no scheduled backups.
+          description: The state of scheduled backups. Omitted if the member makes none.
           required: [intervalSeconds, failures]
           properties:
-            last: { type: string, format: date-time, description: Missing if no good backup is known. }
+            last: { type: string, format: date-time, description: The time of the last successful backup. Omitted if none is known. }
             intervalSeconds: { type: number }
             failures: { type: integer, format: int64 }
         archive:
           type: object
-          description: Missing unless the member has `--backup-continuous`.
+          description: The state of continuous backup. Present only if the member runs with `--backup-continuous`.
           required: [ageSeconds, late, failures]
           properties:
-            ageSeconds: { type: number, description: The time whose writes would be lost with all machines. It is below 10 while all is well. }
-            late: { type: boolean, description: Whether the age is above 30 seconds. A finding then gives the cause. }
-            failures: { type: integer, format: int64, description: Failed uploads and gaps since `startTime`. }
+            ageSeconds: { type: number, description: How many seconds of recent writes you would lose if all machines were lost now. It is normally below 10. }
+            late: { type: boolean, description: True if `ageSeconds` is above 30. An entry in `findings` then gives the cause. }
+            failures: { type: integer, format: int64, description: The number of failed uploads and gaps in the backup archive since `startTime`. }
         traffic:
           type: object
-          description: Requests for keys and leases since `startTime`, without those that wait on purpose.
+          description: The requests for keys and leases since `startTime`. Requests that wait by design, such as watches, are excluded.
           required: [reads, writes, failed, latency]
           properties:
             reads: { type: integer, format: int64 }
             writes: { type: integer, format: int64 }
-            failed: { type: integer, format: int64, description: Those of both that ended with an error of the server. }
+            failed: { type: integer, format: int64, description: The number of reads and writes that failed with a server error. }
             latency:
               type: array
-              description: A cumulative histogram, in ascending order. The slowest requests are in no bucket.
+              description: A cumulative latency histogram, in ascending order. Requests that are slower than the last bucket's limit are not counted in any bucket.
               items:
                 type: object
                 required: [seconds, count]
@@ -5200,16 +5340,16 @@ components:
         storeBytes: { type: integer, format: int64 }
     UpgradeStats:
       type: object
-      description: "The cluster's version, which says what members may store and send. A member that sends none supports version 1."
+      description: The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
       required: [clusterVersion, supported, offered, directory, waitsFor]
       properties:
         clusterVersion: { type: integer }
-        supported: { type: integer, description: "The newest version that this member's binary knows." }
-        offered: { type: integer, description: The newest version that its `--max-cluster-version` allows. }
-        directory: { type: integer, description: The version that a binary must support to open its data directory. }
+        supported: { type: integer, description: The newest cluster version that this member's binary supports. }
+        offered: { type: integer, description: The newest cluster version that this member's `--max-cluster-version` allows. }
+        directory: { type: integer, description: The cluster version that a binary must support to open this member's data directory. }
         waitsFor:
           type: array
-          description: The members that keep the cluster below `supported`.
+          description: The members that prevent the cluster from upgrading to the `supported` version.
           items: { $ref: '#/components/schemas/UpgradeWait' }
     UpgradeWait:
       type: object
@@ -5217,13 +5357,13 @@ components:
       properties:
         id: { type: string }
         name: { type: string }
-        reason: { type: string, description: '`older-binary`, `held`, `unreachable` or `starting`. More may be added.' }
+        reason: { type: string, description: '`older-binary`, `held` (by `--max-cluster-version`), `unreachable` or `starting`. Future releases may add reasons.' }
     FlatKey:
       type: object
-      description: A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
+      description: A v3 key, or a change to one. A key or value that is not valid UTF-8 is returned in `keyBase64` or `valueBase64` instead.
       required: [modRevision]
       properties:
-        type: { type: string, enum: [put, delete], description: Only in an event. A delete has only the key and `modRevision`. }
+        type: { type: string, enum: [put, delete], description: The type of change. Present only in events. A delete event carries only the key and `modRevision`. }
         key: { type: string }
         keyBase64: { type: string, format: byte }
         value: { type: string }
@@ -5232,10 +5372,10 @@ components:
         modRevision: { type: integer, format: int64 }
         version: { type: integer, format: int64 }
         lease: { type: string }
-        ttl: { type: integer, format: int64, description: 'After a PUT with `ttl`, the seconds that were granted. With `leases`, those that are left.' }
+        ttl: { type: integer, format: int64, description: "The lease's TTL in seconds. After a PUT with `ttl`, this is the granted TTL. In a listing with `leases`, it is the remaining TTL." }
     FlatSubPrefix:
       type: object
-      description: The common beginning of keys, which ends with the `delimiter`.
+      description: A common prefix of keys, ending with the `delimiter`.
       properties:
         key: { type: string }
         keyBase64: { type: string, format: byte }
@@ -5249,16 +5389,16 @@ components:
         events: { type: array, items: { $ref: '#/components/schemas/FlatKey' } }
         count: { type: integer, format: int64 }
         deleted: { type: integer, format: int64 }
-        next: { type: string, description: 'The query of the next page, as in `Link`.' }
+        next: { type: string, description: 'The query string for the next page, as in the `Link` header.' }
     V3Error:
       type: object
       properties:
         error: { type: string }
         message: { type: string, description: The same as `error`. }
-        code: { type: integer, description: The status code of gRPC. }
+        code: { type: integer, description: The gRPC status code. }
     V3StreamError:
       type: object
-      description: It ends a stream. `grpc_code` is the same as `code`.
+      description: The error that ended a stream. `grpc_code` has the same value as `code`.
       properties:
         grpc_code: { type: integer }
         http_code: { type: integer }
@@ -5820,7 +5960,7 @@ components:
         name: { type: string }
         password: { type: string }
         options: { $ref: '#/components/schemas/V3UserAddOptions' }
-        hashedPassword: { type: string, description: A bcrypt hash in base64. It counts if `password` is empty. }
+        hashedPassword: { type: string, description: A bcrypt hash in base64. It is used only if `password` is empty. }
     V3AuthUserAddResponse:
       type: object
       x-proto: etcdserverpb.AuthUserAddResponse

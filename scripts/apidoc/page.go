@@ -14,10 +14,14 @@ const preface = `<!-- Generated from openapi/openapi.yaml by "go generate ./open
 
 # API reference
 
-A running member shows this reference at <http://127.0.0.1:2379/docs/>, where requests can be tried. Every GET also has a HEAD.
-[Conventions](#conventions) has the error codes, and [Responses](#responses) and [Schemas](#schemas) have
-what requests share. A parameter is in the query unless its type says path or header. Bodies are JSON unless another type is named.
-A test runs the examples in order against a new member; "…" stands for what differs from run to run.`
+This page describes every route of witan's HTTP API. To try requests in a browser, open <http://127.0.0.1:2379/docs/> on a running member.
+[Conventions](#conventions) explains the general rules and the error codes. [Responses](#responses) and [Schemas](#schemas) describe
+the responses and data types that several routes share.
+
+Send parameters in the query string, unless the type column says "path" or "header". Request and response bodies are JSON,
+unless another media type is given. Every route that supports GET also supports HEAD.
+
+The examples build on each other, and are tested in order against a new member. In their output, "…" replaces text that varies between runs.`
 
 // page is Markdown being written.
 type page struct {
@@ -107,7 +111,7 @@ func (p *page) operation(op operation) {
 	p.paragraph("### " + op.title)
 	p.paragraph(op.Summary + ". " + op.Description)
 	if len(op.aliases) > 0 {
-		p.paragraph("The same holds for " + strings.Join(op.aliases, ", ") + ".")
+		p.paragraph("This also applies to " + strings.Join(op.aliases, ", ") + ".")
 	}
 	if session, ok := op.Extensions["x-curl"].(string); ok {
 		p.paragraph("```console\n" + session + "```")
