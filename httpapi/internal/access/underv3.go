@@ -35,7 +35,7 @@ func (g *Guard) admitUnderV3(r *http.Request, need route.Access, t tables) (*Cal
 		if _, some := g.guestGrant(t.v3); some {
 			return g.guest, nil
 		}
-		return nil, apierror.New(apierror.Denied, Denied().Cause+": auth is enabled in the v3 API, so this needs a user of v3")
+		return nil, apierror.New(apierror.Denied, Denied().Cause+": auth is enabled, so this request needs a user name and password; the v2 API uses the same users as the v3 API")
 	}
 	RecordOf(r.Context()).SetUser(login.user)
 	if need == route.Root {

@@ -48,6 +48,8 @@ func printUsers(w io.Writer, verb string, v2, v3 offline.UserReport, unified boo
 	printUsersOf(w, "v3", verb, v3)
 	switch api := loneauth.Without(v2.Enabled, v3.Enabled); {
 	case api == "":
+	case unified && v3.Enabled:
+		fmt.Fprintln(w, "auth is enabled for both APIs: they share the users and roles of the v3 API")
 	case unified:
 		fmt.Fprintln(w, loneauth.Guarded(api))
 	default:
