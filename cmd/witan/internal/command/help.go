@@ -15,7 +15,7 @@ func Help() Command {
 		Name:        "help",
 		Summary:     "describe a command",
 		Usage:       []string{"[COMMAND]"},
-		Text:        `Without COMMAND, it lists all commands and settings.`,
+		Text:        `Without COMMAND, list all commands and settings.`,
 		MaxOperands: 2, // the help of snapshot covers "snapshot restore"
 		Define: NoFlags(func(_ context.Context, call *Call) error {
 			if len(call.Operands) == 0 {
@@ -50,17 +50,17 @@ func (c *Command) WriteHelp(w io.Writer) {
 // WriteHelp prints the --help of the program.
 func (p *Program) WriteHelp() {
 	w := p.Stdout
-	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 and v3 APIs.
+	fmt.Fprint(w, `witan is a highly available key-value store that implements etcd's v2 and v3 APIs.
 
 Examples:
-  witan                            one member; its console is at http://localhost:2379/ui/
+  witan                            run one member; its console is at http://localhost:2379/ui/
   witan --data-dir data --backup-dir backups
                                    the same, with scheduled backups
   witan init --address 10.0.0.1    prepare a cluster with TLS and users, then on each machine:
   witan --cluster-key cluster.key --address ITS-ADDRESS --join 10.0.0.1
 
 The flags that most people need:
-  where the data is        --data-dir
+  the data directory       --data-dir
   a secure cluster         --cluster-key, --address, --join
   another port             --listen-client-urls, --advertise-client-urls, --listen-peer-urls
   backups                  --backup-dir
@@ -77,11 +77,13 @@ Commands:
 		fmt.Fprintf(w, "  %-11s %s\n", c.Name, c.Summary)
 	}
 	fmt.Fprint(w, `
-Flags may have one dash or two. Each setting can also be given as WITAN_NAME
-(capitals, "_" for "-"), or in the YAML file that --config-file names. Settings
-that etcd has also take ETCD_NAME. The first of these wins: a flag, WITAN_NAME,
-ETCD_NAME, the file. --print-config shows the result. Other flags of etcd are
-accepted; the log says which have no effect.
+Flags may start with one dash or two. You can also set each flag through an
+environment variable (WITAN_DATA_DIR for --data-dir), or in the YAML file given
+by --config-file. For flags that etcd also has, ETCD_ variables work too.
+
+Flags take precedence, followed by WITAN_ variables, ETCD_ variables and the file.
+Use --print-config to see the result. witan also accepts etcd flags that are not
+listed here, and logs which of them have no effect.
 `)
 	section := ""
 	for _, f := range config.FlagDocs() {

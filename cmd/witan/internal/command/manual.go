@@ -22,15 +22,15 @@ witan \- replicated key-value store that serves etcd's v2 and v3 APIs
 .B witan
 \fIcommand\fR [\fIargument\fR ...]
 .SH DESCRIPTION
-Without a command, witan runs a member of a cluster until it gets SIGTERM or SIGINT.
-Each setting comes from the first of these that has it: a flag, a WITAN_ variable,
-an ETCD_ variable, the YAML file that \fB\-\-config\-file\fR names.
+Without a command, witan runs a member of a cluster until it receives SIGTERM or SIGINT.
+If a setting is given more than once, a flag takes precedence, followed by a WITAN_ variable,
+an ETCD_ variable, and the YAML file given by \fB\-\-config\-file\fR.
 .SH OPTIONS
 `
 
 const manualTail = `.SH EXIT STATUS
-0 for success, 2 for a command line that cannot be read, 1 for any other failure.
-The command snapshot has those of etcdutl: 128 for wrong arguments, 4 for an unknown output format, and else 1.
+0 for success, 2 for a command line that cannot be parsed, 1 for any other failure.
+The snapshot command follows etcdutl: 128 for invalid arguments, 4 for an unknown output format, and 1 for other failures.
 .SH FILES
 .TP
 .I /etc/witan/witan.conf
@@ -52,7 +52,7 @@ func Man() Command {
 		Name:    "man",
 		Summary: "print the manual page",
 		Usage:   []string{"| man -l -"},
-		Text:    `The page has all commands and settings.`,
+		Text:    `The manual page describes all commands and settings.`,
 		Define: NoFlags(func(_ context.Context, call *Call) error {
 			call.writeManual(call.Stdout)
 			return nil

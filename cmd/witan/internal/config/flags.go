@@ -32,98 +32,98 @@ import (
 type Config struct {
 	_ section `title:"Secure cluster" env:"WITAN"`
 
-	ClusterKey string `flag:"cluster-key" path:"true" help:"the key file that witan init has written; the member signs its own certificates with it"`
-	Address    string `flag:"address" help:"IP address or host name of this machine; gives the member's name and its https URLs, on ports 2379 and 2380"`
-	Join       List   `flag:"join" help:"addresses of members through which to join the cluster: HOST[:PORT],HOST[:PORT]; a member needs their peer ports, and a gateway their client ports"`
-	TLSSAN     List   `flag:"tls-san" help:"more addresses and names for the member's certificate, such as a load balancer's: HOST,HOST"`
+	ClusterKey string `flag:"cluster-key" path:"true" help:"path to the cluster key file created by witan init; the member uses it to sign its own certificates"`
+	Address    string `flag:"address" help:"IP address or host name of this machine; sets the member's name and its https URLs, on ports 2379 and 2380"`
+	Join       List   `flag:"join" help:"addresses of existing members, as HOST[:PORT],HOST[:PORT]; use their peer ports to join as a member, or their client ports for a gateway"`
+	TLSSAN     List   `flag:"tls-san" help:"additional IP addresses and host names for the member's certificate, for example a load balancer's: HOST,HOST"`
 
 	_ section `title:"Member" env:"WITAN ETCD"`
 
 	Name            string `flag:"name" default:"default" validate:"required,excludesall=0x2C=" help:"the member's name in the cluster"`
-	DataDir         string `flag:"data-dir" help:"where the member keeps its data (default NAME.etcd)"`
-	ListenClient    List   `flag:"listen-client-urls" default:"http://localhost:2379" help:"URLs to serve clients on"`
-	AdvertiseClient List   `flag:"advertise-client-urls" default:"http://localhost:2379" help:"client URLs told to others"`
-	ListenMetrics   List   `flag:"listen-metrics-urls" help:"URLs to serve /metrics, /health, /livez, /readyz and /version on, and nothing else"`
-	MetricsUser     string `flag:"metrics-user" help:"user whose permissions decide which queues, topics and services /metrics names while auth is enabled; empty means guests"`
-	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to serve the other members on"`
-	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"log entries between two snapshots"`
+	DataDir         string `flag:"data-dir" help:"path to the member's data directory (default NAME.etcd)"`
+	ListenClient    List   `flag:"listen-client-urls" default:"http://localhost:2379" help:"URLs to listen on for client requests"`
+	AdvertiseClient List   `flag:"advertise-client-urls" default:"http://localhost:2379" help:"URLs at which clients can reach this member; published in the member list"`
+	ListenMetrics   List   `flag:"listen-metrics-urls" help:"additional URLs that serve only /metrics, /health, /livez, /readyz and /version"`
+	MetricsUser     string `flag:"metrics-user" help:"when authentication is enabled, /metrics names only the queues, topics and services that this user may read; if empty, guest permissions apply"`
+	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to listen on for connections from other members"`
+	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"number of Raft log entries between snapshots"`
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
-	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election; each member waits between this time and about twice as long"`
-	CORS            List   `flag:"cors" help:"origins that browsers may call from, * for all (default none)"`
-	EnableV2        bool   `flag:"enable-v2" default:"true" help:"accepted: the v2 API is always on"`
+	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without contact from a leader before a member starts an election; the actual wait is between this value and about twice as long"`
+	CORS            List   `flag:"cors" help:"origins from which browsers may send cross-origin requests, or * for all (default none)"`
+	EnableV2        bool   `flag:"enable-v2" default:"true" help:"ignored; the v2 API is always on"`
 
 	_ section `title:"Cluster (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
-	InitialCluster List   `flag:"initial-cluster" help:"all first members: NAME=URL,NAME=URL (default this one alone)"`
-	AdvertisePeer  List   `flag:"initial-advertise-peer-urls" default:"http://localhost:2380" help:"peer URLs told to others"`
-	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new; existing to join a running cluster; auto to join if there is one"`
-	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" help:"keeps clusters apart: the same on all members"`
+	InitialCluster List   `flag:"initial-cluster" help:"names and peer URLs of all initial members: NAME=URL,NAME=URL (default only this member)"`
+	AdvertisePeer  List   `flag:"initial-advertise-peer-urls" default:"http://localhost:2380" help:"URLs at which the other members can reach this member"`
+	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new to create a cluster, existing to join a running one, or auto to join if one is running and otherwise create it"`
+	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" help:"name that distinguishes this cluster from others; must be the same on all members"`
 
 	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
 
-	StrictReconfig    bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
-	ForceNewCluster   bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
-	MaxLearners       int  `flag:"max-learners" alias:"experimental-max-learners" default:"-1" validate:"min=-1" help:"refuse to add a learner when there are so many, -1 for no limit"`
-	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release; 0 means no limit"`
+	StrictReconfig    bool `flag:"strict-reconfig-check" default:"true" help:"reject membership changes that would leave the cluster without a quorum"`
+	ForceNewCluster   bool `flag:"force-new-cluster" help:"create a single-member cluster from this member's data, after the other members are permanently lost"`
+	MaxLearners       int  `flag:"max-learners" alias:"experimental-max-learners" default:"-1" validate:"min=-1" help:"maximum number of learners (non-voting members), -1 for no limit"`
+	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster version at or below this number, so that you can still downgrade; 0 for no limit"`
 
 	V3   V3
 	GRPC GRPC
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
-	Discovery         string `flag:"discovery" path:"true" help:"URL where the first members find each other"`
+	Discovery         string `flag:"discovery" path:"true" help:"URL of a discovery service through which the initial members find each other"`
 	DiscoveryProxy    string `flag:"discovery-proxy" path:"true" help:"HTTP proxy through which to reach --discovery"`
-	DiscoveryFallback string `flag:"discovery-fallback" default:"proxy" validate:"oneof=proxy exit" help:"proxy or exit, when the cluster is full"`
-	DiscoverySRV      string `flag:"discovery-srv" help:"DNS domain whose SRV records name the first members"`
-	DiscoverySRVName  string `flag:"discovery-srv-name" help:"suffix of the service name to ask for"`
+	DiscoveryFallback string `flag:"discovery-fallback" default:"proxy" validate:"oneof=proxy exit" help:"what to do if the discovered cluster already has all its members: proxy (run as a gateway) or exit"`
+	DiscoverySRV      string `flag:"discovery-srv" help:"DNS domain whose SRV records list the initial members"`
+	DiscoverySRVName  string `flag:"discovery-srv-name" help:"suffix to add to the service name in SRV queries"`
 
 	_ section `title:"Gateway (times in milliseconds)" env:"WITAN ETCD"`
 
-	Proxy             string `flag:"proxy" default:"off" validate:"oneof=off on readonly" help:"on or readonly: keep no data, forward requests to the members"`
-	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long a failed member is skipped"`
-	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" help:"time between two refreshes of the member list"`
-	ProxyDialTimeout  uint   `flag:"proxy-dial-timeout" default:"1000" help:"limit for connecting, 0 for none"`
-	ProxyWriteTimeout uint   `flag:"proxy-write-timeout" default:"5000" help:"limit for sending a request, 0 for none"`
-	ProxyReadTimeout  uint   `flag:"proxy-read-timeout" help:"limit for reading an answer, 0 for none (watches need that)"`
+	Proxy             string `flag:"proxy" default:"off" validate:"oneof=off on readonly" help:"set to on or readonly to run as a gateway, which stores no data and forwards requests to the members"`
+	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long the gateway avoids a member that has failed"`
+	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" help:"how often the gateway refreshes the member list"`
+	ProxyDialTimeout  uint   `flag:"proxy-dial-timeout" default:"1000" help:"timeout for connecting to a member, 0 for none"`
+	ProxyWriteTimeout uint   `flag:"proxy-write-timeout" default:"5000" help:"timeout for sending a request to a member, 0 for none"`
+	ProxyReadTimeout  uint   `flag:"proxy-read-timeout" help:"timeout for reading a member's response, 0 for none; use 0 if clients watch keys"`
 
 	_ section `title:"Access" env:"WITAN ETCD"`
 
-	HostWhitelist List `flag:"host-whitelist" help:"host names that requests without TLS may be sent to (default all)"`
-	BcryptCost    int  `flag:"bcrypt-cost" default:"10" help:"cost of new password hashes; one more takes twice as long"`
-	EnablePprof   bool `flag:"enable-pprof" help:"serve /debug/pprof/; only to root while auth is enabled"`
+	HostWhitelist List `flag:"host-whitelist" help:"host names allowed in the Host header of requests without TLS (default all)"`
+	BcryptCost    int  `flag:"bcrypt-cost" default:"10" help:"bcrypt cost of new password hashes; adding 1 doubles the hashing time"`
+	EnablePprof   bool `flag:"enable-pprof" help:"serve Go profiles at /debug/pprof/; only root can read them when authentication is enabled"`
 
-	AuthToken    string `flag:"auth-token" default:"simple" help:"tokens of the v3 API: simple, or jwt,sign-method=METHOD,priv-key=FILE[,pub-key=FILE][,ttl=TIME]"`
-	AuthTokenTTL string `flag:"auth-token-ttl" default:"300" help:"seconds without use after which a simple token ends"`
+	AuthToken    string `flag:"auth-token" default:"simple" help:"type of authentication token in the v3 API: simple, or jwt,sign-method=METHOD,priv-key=FILE[,pub-key=FILE][,ttl=TIME]"`
+	AuthTokenTTL string `flag:"auth-token-ttl" default:"300" help:"seconds of inactivity after which a simple token expires"`
 
 	_ section `title:"Access" env:"WITAN"`
 
-	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"none, read or all: what guests may do when auth is first enabled"`
-	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"v2 or v3: its keys stay open to everybody while only the other API has auth enabled (default that API's users guard them; see witanctl unify)"`
+	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access given to guests (clients without credentials) when authentication is first enabled: none, read or all"`
+	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"v2 or v3: leave this API's keys open to everybody while only the other API has authentication enabled (by default the other API's users and roles apply; see witanctl unify)"`
 	Console        bool   `flag:"console" default:"true" help:"serve the web console at /ui/"`
-	AuditLog       string `flag:"audit-log" path:"true" help:"file that records who did what, - for standard output (default none)"`
+	AuditLog       string `flag:"audit-log" path:"true" help:"file for the audit log, which records who did what, or - for standard output (default none)"`
 
 	TLS TLS
 
 	_ section `title:"Beyond etcd" env:"WITAN"`
 
-	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these public keys of age or SSH; may be repeated"`
-	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one a line"`
+	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these age or SSH public keys; may be repeated"`
+	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one per line"`
 
-	EtcdVersion      string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that began without the v3 API)"`
-	BackupDir        string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
-	BackupTo         string        `flag:"backup-to" path:"true" help:"where to put scheduled backups in S3: s3://BUCKET/PREFIX[?endpoint=URL]"`
-	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m or 1d, 0 for none"`
-	BackupKeep       int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
-	BackupContinuous bool          `flag:"backup-continuous" help:"archive every change beside the scheduled backups, to restore to any second"`
-	SnapshotFormat   string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"witan or etcd: what etcdctl snapshot save gets; etcd's tools read only etcd's format, and witan reads both"`
-	Groups           int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; cannot be changed later"`
-	EventHistory     int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
-	KeepVersions     time.Duration `flag:"keep-versions" default:"720h" help:"how long the replaced versions of v2's keys without a TTL are kept for undo; 0 drops them"`
-	MaxValueBytes    int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
-	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
+	EtcdVersion      string        `flag:"etcd-version" help:"etcd version to report at /version (default 3.7.4, or 2.3.8 in a cluster that was created without the v3 API)"`
+	BackupDir        string        `flag:"backup-dir" help:"directory for scheduled backups (by default none are made)"`
+	BackupTo         string        `flag:"backup-to" path:"true" help:"S3 location for scheduled backups: s3://BUCKET/PREFIX[?endpoint=URL]"`
+	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between scheduled backups, such as 6h30m or 1d; 0 disables them"`
+	BackupKeep       int           `flag:"backup-keep" default:"7" validate:"min=1" help:"number of scheduled backups to keep"`
+	BackupContinuous bool          `flag:"backup-continuous" help:"save every change to a backup archive next to the scheduled backups, for point-in-time recovery to any second"`
+	SnapshotFormat   string        `flag:"snapshot-format" default:"witan" validate:"oneof=witan etcd" help:"format of the file that etcdctl snapshot save downloads: witan or etcd; etcd's tools read only etcd's format, while witan reads both"`
+	Groups           int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"number of Raft groups that the v2 keys are spread over, 1 to 64; cannot be changed later"`
+	EventHistory     int           `flag:"event-history" default:"100000" validate:"min=1" help:"number of past events that each Raft group keeps for v2 watches"`
+	KeepVersions     time.Duration `flag:"keep-versions" default:"720h" help:"how long to keep the version history of v2 keys without a TTL, for undo; 0 discards it"`
+	MaxValueBytes    int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"maximum size of a value, in bytes"`
+	MaxBatchBytes    int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"maximum size of a batch, in bytes of JSON"`
 	MemoryLimit      string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default the cgroup's limit, or half of the machine's memory)"`
-	ReplaceLostSelf  bool          `flag:"replace-lost-self" help:"with --initial-cluster-state=auto, and by default with --cluster-key: a member that lost its data takes its own place again"`
-	LeaderPriority   int           `flag:"leader-priority" help:"a leader hands over to a healthy voter with a higher number; -1 keeps the lead off this member"`
+	ReplaceLostSelf  bool          `flag:"replace-lost-self" help:"let a member that has lost its data rejoin automatically as its own replacement; works with --initial-cluster-state=auto, and is on by default with --cluster-key"`
+	LeaderPriority   int           `flag:"leader-priority" help:"a leader transfers leadership to a healthy voting member with a higher priority; set -1 on a member that should not lead"`
 
 	DNS    DNS
 	Limits Limits
@@ -132,17 +132,17 @@ type Config struct {
 
 	AccessLog        bool          `flag:"access-log" help:"log every request, with its X-Request-Id"`
 	TraceEndpoint    string        `flag:"trace-endpoint" path:"true" validate:"omitempty,http_url" help:"OTLP/HTTP collector for traces, such as http://localhost:4318 (default no tracing)"`
-	TraceSampleRatio float64       `flag:"trace-sample-ratio" default:"1" validate:"min=0,max=1" help:"share of requests that begin a trace, 0 to 1"`
-	ShutdownDelay    time.Duration `flag:"shutdown-delay" validate:"min=0" help:"how long to keep serving after a signal to stop, while /readyz fails, such as 5s"`
+	TraceSampleRatio float64       `flag:"trace-sample-ratio" default:"1" validate:"min=0,max=1" help:"fraction of requests that start a trace, 0 to 1"`
+	ShutdownDelay    time.Duration `flag:"shutdown-delay" validate:"min=0" help:"how long to keep serving after a stop signal, such as 5s; /readyz fails during this time"`
 
 	_ section `title:"Logging" env:"WITAN ETCD"`
 
-	LogLevel string `flag:"log-level" default:"info" validate:"oneof=debug info warn error dpanic panic fatal" help:"debug, info, warn, error, panic or fatal"`
+	LogLevel string `flag:"log-level" default:"info" validate:"oneof=debug info warn error dpanic panic fatal" help:"lowest level to log: debug, info, warn, error, panic or fatal"`
 	Debug    bool   `flag:"debug" help:"the same as --log-level=debug"`
 
 	_ section `title:"Configuration file" env:"WITAN ETCD"`
 
-	ConfigFile string `flag:"config-file" help:"settings in YAML, with the names of flags for keys"`
+	ConfigFile string `flag:"config-file" help:"path to a YAML configuration file, whose keys are flag names"`
 
 	_ section `title:"Information"`
 
@@ -168,23 +168,23 @@ type Config struct {
 type Limits struct {
 	_ section `title:"Limits for clients" env:"WITAN"`
 
-	KeyBytes    int `flag:"max-key-bytes" default:"32768" validate:"min=1,max=32768" help:"longest key that can be written"`
-	KeyDepth    int `flag:"max-key-depth" default:"128" validate:"min=1,max=128" help:"most parts of a key that can be written"`
-	HeaderBytes int `flag:"max-header-bytes" default:"1048576" validate:"min=1024,max=1048576" help:"longest request line and headers"`
-	BodyBytes   int `flag:"max-body-bytes" default:"10485760" validate:"min=1024,max=67108864" help:"longest body of a request"`
-	BufferBytes int `flag:"max-buffer-bytes" validate:"min=0" help:"memory for large bodies and answers, 0 for an eighth of --memory-limit"`
+	KeyBytes    int `flag:"max-key-bytes" default:"32768" validate:"min=1,max=32768" help:"maximum length of a key that can be written, in bytes"`
+	KeyDepth    int `flag:"max-key-depth" default:"128" validate:"min=1,max=128" help:"maximum number of path segments in a key that can be written"`
+	HeaderBytes int `flag:"max-header-bytes" default:"1048576" validate:"min=1024,max=1048576" help:"maximum size of the request line and headers, in bytes"`
+	BodyBytes   int `flag:"max-body-bytes" default:"10485760" validate:"min=1024,max=67108864" help:"maximum size of a request body, in bytes"`
+	BufferBytes int `flag:"max-buffer-bytes" validate:"min=0" help:"bytes of memory for buffering large requests and responses, 0 for one eighth of --memory-limit"`
 
-	Connections        int `flag:"max-connections" validate:"min=0" help:"open connections, 0 for what ulimit -n leaves"`
-	InFlight           int `flag:"max-inflight-requests" default:"8192" validate:"min=0" help:"requests served at once, without watches, 0 for no limit"`
-	InFlightPerAddress int `flag:"max-inflight-per-address" default:"4096" validate:"min=0" help:"requests of one IP address served at once, 0 for no limit"`
-	Watches            int `flag:"max-watches" default:"100000" validate:"min=0" help:"open watches, 0 for no limit"`
-	Rate               int `flag:"max-request-rate" validate:"min=0" help:"requests per second of one user or IP address, 0 for no limit"`
+	Connections        int `flag:"max-connections" validate:"min=0" help:"maximum number of open connections, 0 to derive it from ulimit -n"`
+	InFlight           int `flag:"max-inflight-requests" default:"8192" validate:"min=0" help:"maximum number of concurrent requests, excluding watches, 0 for no limit"`
+	InFlightPerAddress int `flag:"max-inflight-per-address" default:"4096" validate:"min=0" help:"maximum number of concurrent requests from one IP address, 0 for no limit"`
+	Watches            int `flag:"max-watches" default:"100000" validate:"min=0" help:"maximum number of open watches, 0 for no limit"`
+	Rate               int `flag:"max-request-rate" validate:"min=0" help:"maximum requests per second from one user or IP address, 0 for no limit"`
 
-	HandshakeTimeout time.Duration `flag:"handshake-timeout" default:"10s" validate:"min=100ms" help:"time for the TLS handshake"`
-	HeaderTimeout    time.Duration `flag:"header-timeout" default:"30s" validate:"min=100ms" help:"time to send the headers of a request"`
-	BodyTimeout      time.Duration `flag:"body-timeout" default:"30s" validate:"min=100ms" help:"time to send a body; each 32 KiB add a second"`
-	WriteTimeout     time.Duration `flag:"write-timeout" default:"10s" validate:"min=100ms" help:"time to read an event or 64 KiB of an answer"`
-	IdleTimeout      time.Duration `flag:"idle-timeout" default:"3m" validate:"min=100ms" help:"time between two requests of a connection"`
+	HandshakeTimeout time.Duration `flag:"handshake-timeout" default:"10s" validate:"min=100ms" help:"how long a client may take to complete the TLS handshake"`
+	HeaderTimeout    time.Duration `flag:"header-timeout" default:"30s" validate:"min=100ms" help:"how long a client may take to send the request headers"`
+	BodyTimeout      time.Duration `flag:"body-timeout" default:"30s" validate:"min=100ms" help:"how long a client may take to send a request body, plus one second per 32 KiB"`
+	WriteTimeout     time.Duration `flag:"write-timeout" default:"10s" validate:"min=100ms" help:"how long a client may take to read one event or 64 KiB of a response"`
+	IdleTimeout      time.Duration `flag:"idle-timeout" default:"3m" validate:"min=100ms" help:"how long a connection may be idle between requests"`
 }
 
 // TLS holds the flags of docs/without-key.md.
@@ -194,14 +194,14 @@ type TLS struct {
 
 	_ section `title:"TLS for peers" env:"WITAN"`
 
-	PeerInsecure bool `flag:"peer-insecure" help:"the network protects the peer port: do not warn of it"`
+	PeerInsecure bool `flag:"peer-insecure" help:"do not warn about an unprotected peer port; set this if your network restricts access to it"`
 
 	_ section `title:"TLS for both" env:"WITAN ETCD"`
 
-	MinVersion   string `flag:"tls-min-version" default:"TLS1.2" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3"`
-	MaxVersion   string `flag:"tls-max-version" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3 (default the newest)"`
-	CipherSuites List   `flag:"cipher-suites" help:"cipher suites of TLS 1.2, by their IANA names"`
-	AutoYears    uint   `flag:"self-signed-cert-validity" default:"1" help:"years that a self-signed certificate lasts"`
+	MinVersion   string `flag:"tls-min-version" default:"TLS1.2" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"oldest TLS version to accept: TLS1.2 or TLS1.3"`
+	MaxVersion   string `flag:"tls-max-version" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"newest TLS version to accept: TLS1.2 or TLS1.3 (default the newest)"`
+	CipherSuites List   `flag:"cipher-suites" help:"TLS 1.2 cipher suites to allow, by their IANA names"`
+	AutoYears    uint   `flag:"self-signed-cert-validity" default:"1" help:"validity period of self-signed certificates, in years"`
 }
 
 // TLSSide holds the TLS settings that exist once for clients and once for peers. Its tags are the
@@ -209,17 +209,17 @@ type TLS struct {
 type TLSSide struct {
 	_ section `title:"TLS for clients" env:"WITAN ETCD" block:"client-transport-security"`
 
-	CertFile         string `flag:"cert-file" key:"cert-file" help:"certificate for https URLs, in PEM"`
-	KeyFile          string `flag:"key-file" key:"key-file" help:"key of --cert-file"`
-	ClientCertFile   string `flag:"client-cert-file" key:"client-cert-file" help:"another certificate for outgoing connections"`
-	ClientKeyFile    string `flag:"client-key-file" key:"client-key-file" help:"key of --client-cert-file"`
-	CAFile           string `flag:"trusted-ca-file" key:"trusted-ca-file" help:"CAs; whoever connects needs a certificate from one"`
+	CertFile         string `flag:"cert-file" key:"cert-file" help:"PEM certificate for https client URLs"`
+	KeyFile          string `flag:"key-file" key:"key-file" help:"private key for --cert-file"`
+	ClientCertFile   string `flag:"client-cert-file" key:"client-cert-file" help:"certificate to use instead of --cert-file for outgoing connections"`
+	ClientKeyFile    string `flag:"client-key-file" key:"client-key-file" help:"private key for --client-cert-file"`
+	CAFile           string `flag:"trusted-ca-file" key:"trusted-ca-file" help:"trusted CA certificates; every client must present a certificate signed by one of them"`
 	LegacyCAFile     string `flag:"ca-file" key:"ca-file"`
-	CRLFile          string `flag:"client-crl-file" key:"crl-file" help:"list of revoked certificates"`
-	CertAuth         bool   `flag:"client-cert-auth" key:"client-cert-auth" help:"require a certificate; its common name is the user"`
-	Auto             bool   `flag:"auto-tls" key:"auto-tls" help:"make and renew a self-signed certificate"`
-	AllowedHosts     List   `flag:"client-cert-allowed-hostname" key:"allowed-hostname" help:"admit only certificates for one of these hosts"`
-	AllowedCNs       List   `flag:"client-cert-allowed-cn" key:"allowed-cn" help:"admit only certificates with one of these common names"`
+	CRLFile          string `flag:"client-crl-file" key:"crl-file" help:"certificate revocation list (CRL) for clients"`
+	CertAuth         bool   `flag:"client-cert-auth" key:"client-cert-auth" help:"require a client certificate, and use its common name as the user name"`
+	Auto             bool   `flag:"auto-tls" key:"auto-tls" help:"generate and renew a self-signed certificate"`
+	AllowedHosts     List   `flag:"client-cert-allowed-hostname" key:"allowed-hostname" help:"accept only certificates that are valid for one of these hosts"`
+	AllowedCNs       List   `flag:"client-cert-allowed-cn" key:"allowed-cn" help:"accept only certificates with one of these common names"`
 	SkipAddressCheck bool   // no flag for clients
 }
 
@@ -227,18 +227,18 @@ type TLSSide struct {
 type peerTLSSide struct {
 	_ section `title:"TLS for peers" env:"WITAN ETCD" block:"peer-transport-security"`
 
-	CertFile         string `flag:"peer-cert-file" key:"cert-file" help:"certificate for https URLs, in PEM"`
-	KeyFile          string `flag:"peer-key-file" key:"key-file" help:"key of --peer-cert-file"`
-	ClientCertFile   string `flag:"peer-client-cert-file" key:"client-cert-file" help:"another certificate for outgoing connections"`
-	ClientKeyFile    string `flag:"peer-client-key-file" key:"client-key-file" help:"key of --peer-client-cert-file"`
-	CAFile           string `flag:"peer-trusted-ca-file" key:"trusted-ca-file" help:"CAs; whoever connects needs a certificate from one"`
+	CertFile         string `flag:"peer-cert-file" key:"cert-file" help:"PEM certificate for https peer URLs"`
+	KeyFile          string `flag:"peer-key-file" key:"key-file" help:"private key for --peer-cert-file"`
+	ClientCertFile   string `flag:"peer-client-cert-file" key:"client-cert-file" help:"certificate to use instead of --peer-cert-file for outgoing connections"`
+	ClientKeyFile    string `flag:"peer-client-key-file" key:"client-key-file" help:"private key for --peer-client-cert-file"`
+	CAFile           string `flag:"peer-trusted-ca-file" key:"trusted-ca-file" help:"trusted CA certificates; every peer must present a certificate signed by one of them"`
 	LegacyCAFile     string `flag:"peer-ca-file" key:"ca-file"`
-	CRLFile          string `flag:"peer-crl-file" key:"crl-file" help:"list of revoked certificates"`
-	CertAuth         bool   `flag:"peer-client-cert-auth" key:"client-cert-auth" help:"require a certificate"`
-	Auto             bool   `flag:"peer-auto-tls" key:"auto-tls" help:"make and renew a self-signed certificate"`
-	AllowedHosts     List   `flag:"peer-cert-allowed-hostname" key:"allowed-hostname" help:"admit only certificates for one of these hosts"`
-	AllowedCNs       List   `flag:"peer-cert-allowed-cn" key:"allowed-cn" help:"admit only certificates with one of these common names"`
-	SkipAddressCheck bool   `flag:"peer-skip-client-san-verification" alias:"experimental-peer-skip-client-san-verification" key:"skip-client-san-verification" help:"admit a peer from an address that its certificate lacks"`
+	CRLFile          string `flag:"peer-crl-file" key:"crl-file" help:"certificate revocation list (CRL) for peers"`
+	CertAuth         bool   `flag:"peer-client-cert-auth" key:"client-cert-auth" help:"require a certificate from every peer that connects"`
+	Auto             bool   `flag:"peer-auto-tls" key:"auto-tls" help:"generate and renew a self-signed certificate"`
+	AllowedHosts     List   `flag:"peer-cert-allowed-hostname" key:"allowed-hostname" help:"accept only certificates that are valid for one of these hosts"`
+	AllowedCNs       List   `flag:"peer-cert-allowed-cn" key:"allowed-cn" help:"accept only certificates with one of these common names"`
+	SkipAddressCheck bool   `flag:"peer-skip-client-san-verification" alias:"experimental-peer-skip-client-san-verification" key:"skip-client-san-verification" help:"accept a peer even if its certificate does not list the address that it connects from"`
 }
 
 // legacyFlags are flags of etcd that have been replaced by others, or that ask for an unsupported

@@ -50,29 +50,33 @@ type options struct {
 func Command() command.Command {
 	return command.Command{
 		Name:    "health",
-		Summary: "ask whether members or gateways are ready",
+		Summary: "check whether members or gateways are ready",
 		Usage:   []string{"[--endpoints URL,URL] [--wait DURATION]"},
-		Text: `It fails unless all endpoints are healthy and, without --live, belong to one cluster.
+		Text: `The check succeeds only if all endpoints are healthy. Unless you pass --live, they must also
+belong to the same cluster.
 
-Without --endpoints it asks this machine's member. It takes the URL and the TLS files from
-the member's variables, or from an https member in /etc/witan/witan.conf or /etc/etcd/etcd.conf.
-Failing that, it asks the https URLs of $WITANCTL_ENDPOINTS too, if their cluster has a member
-here. For those URLs and for --endpoints, it also reads witanctl's variables for TLS files.`,
+Without --endpoints, the command checks the member on this machine. It reads the URL and the
+TLS files from the member's environment variables or, for a member that uses https, from
+/etc/witan/witan.conf or /etc/etcd/etcd.conf. If it finds no such settings, it also checks the
+https URLs in $WITANCTL_ENDPOINTS, provided that their cluster has a member on this machine.
+
+For URLs from $WITANCTL_ENDPOINTS or --endpoints, the TLS files can also come from witanctl's
+environment variables.`,
 		Define: define,
 	}
 }
 
 func define(flags *flag.FlagSet) command.Run {
 	o := &options{timeout: 3 * time.Second}
-	flags.Var(config.Adding{List: &o.endpoints}, "endpoints", "the URLs to ask; may be repeated")
-	flags.BoolVar(&o.live, "live", false, "ask only whether the process responds")
-	flags.Func("timeout", "limit for one request (default 3s)", command.Duration(&o.timeout))
-	flags.Func("wait", "keep asking for this long, such as 1m", command.Duration(&o.wait))
-	flags.StringVar(&o.caFile, "ca-file", "", "verify members with these CAs")
-	flags.StringVar(&o.certFile, "cert-file", "", "a client certificate")
-	flags.StringVar(&o.keyFile, "key-file", "", "the key of --cert-file")
-	flags.StringVar(&o.clusterKey, "cluster-key", "", "verify members with this cluster key")
-	flags.Func("address", "ask the member that has this --address", func(host string) error {
+	flags.Var(config.Adding{List: &o.endpoints}, "endpoints", "URLs to check; may be repeated")
+	flags.BoolVar(&o.live, "live", false, "check only whether the process responds")
+	flags.Func("timeout", "timeout for each request (default 3s)", command.Duration(&o.timeout))
+	flags.Func("wait", "retry an unhealthy endpoint for up to this long, such as 1m", command.Duration(&o.wait))
+	flags.StringVar(&o.caFile, "ca-file", "", "verify the members' certificates with the CAs in this file")
+	flags.StringVar(&o.certFile, "cert-file", "", "client certificate to present")
+	flags.StringVar(&o.keyFile, "key-file", "", "private key for --cert-file")
+	flags.StringVar(&o.clusterKey, "cluster-key", "", "verify the members' certificates with this cluster key")
+	flags.Func("address", "check the member that was started with this --address", func(host string) error {
 		o.settings = []string{"--address", host}
 		return nil
 	})

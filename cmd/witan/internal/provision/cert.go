@@ -28,19 +28,20 @@ func Cert() command.Command {
 		Name:    "cert",
 		Summary: "sign a certificate for a user or a gateway",
 		Usage:   []string{"NAME --cluster-key FILE [--tls-san HOST,HOST]"},
-		Text: `It writes NAME.crt and NAME.key here, and ca.crt if that is missing. It overwrites nothing,
-and needs no running member. The certificate replaces the password of the existing user NAME.`,
+		Text: `Write a certificate with which the existing user NAME can authenticate without a password.
+The command creates NAME.crt and NAME.key in the current directory, and also ca.crt if it is
+missing. It never overwrites a file, and does not need a running member.`,
 		MinOperands: 1, MaxOperands: 1,
 		Settings:   command.FewSettings,
 		Define:     defineCert,
-		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "the cluster's key file"}},
+		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "path to the cluster key file"}},
 	}
 }
 
 func defineCert(flags *flag.FlagSet) command.Run {
-	days := flags.Int("days", 3650, "how long the certificate is valid (default 3650)")
+	days := flags.Int("days", 3650, "number of days for which the certificate is valid (default 3650)")
 	var hosts config.List // not the member's setting, whose variable would turn a user into a gateway
-	flags.Func("tls-san", "sign for a gateway with these addresses and names, and for no user", func(value string) error {
+	flags.Func("tls-san", "sign a gateway certificate for these IP addresses and host names, instead of a user certificate", func(value string) error {
 		for host := range strings.SplitSeq(value, ",") { // an empty value is an error, not a user's certificate
 			hosts = append(hosts, strings.TrimSpace(host))
 		}

@@ -63,21 +63,22 @@ func Init() command.Command {
 		Name:    "init",
 		Summary: "create a cluster with TLS and users",
 		Usage:   []string{"--address HOST [SETTINGS]"},
-		Text: `Run it once, with the first member's settings, such as --data-dir. It prepares that
-member's data and writes three files, here or beside --cluster-key. It overwrites nothing.
+		Text: `Run this command once, with the first member's settings, such as --data-dir. It prepares that
+member's data directory and writes three files to the current directory, or to the directory
+of --cluster-key if you set that flag. It never overwrites a file.
 
-- cluster.key is for each member. Whoever has it controls the cluster.
-- ca.crt is for each client, and is not secret.
-- root.env has the address and root's password, for a shell.`,
+- cluster.key is needed by every member. Anyone who has it controls the cluster.
+- ca.crt lets clients verify the members. It is not secret.
+- root.env sets shell variables with the cluster's address and root's password.`,
 		Settings:   command.AllSettings,
 		Define:     defineInit,
-		OtherFlags: []command.Flag{{Name: "join", Help: "the other members, for root.env; with --from, init fails if a cluster runs there"}},
+		OtherFlags: []command.Flag{{Name: "join", Help: "addresses of the other members, to list in root.env; with --from, init fails if a cluster already runs at them"}},
 	}
 }
 
 func defineInit(flags *flag.FlagSet) command.Run {
-	from := flags.String("from", "", "use the files of an earlier init in this directory, and write none")
-	keyOnly := flags.Bool("key-only", false, "write the files and no data, for a restore or a cluster that exists")
+	from := flags.String("from", "", "reuse the files that an earlier init wrote to this directory, instead of creating new ones")
+	keyOnly := flags.Bool("key-only", false, "write the three files but no data directory, for use with a restore or an existing cluster")
 	return writing(func(ctx context.Context, call *command.Call) error {
 		c, args := call.Config, call.ConfigArgs
 		if *keyOnly && *from != "" {

@@ -29,18 +29,21 @@ Check that no member is left: witanctl doctor
 func RotateKey() command.Command {
 	return command.Command{
 		Name:    "rotate-key",
-		Summary: "replace the cluster key in two steps, while the cluster serves",
+		Summary: "replace the cluster key in two steps, without downtime",
 		Usage:   []string{"--cluster-key FILE [--finish]"},
-		Text: `Run each step on one machine only, and then copy the file to all members. The first step
-writes new-ca.crt beside the key, for the clients. The second step replaces ca.crt there.`,
+		Text: `The first step adds a new cluster key to FILE, and writes new-ca.crt for the clients to the
+same directory. The second step, with --finish, removes the previous cluster key and replaces
+ca.crt in that directory.
+
+Run each step on one machine only, and copy FILE to all members after each step.`,
 		Settings:   command.FewSettings,
 		Define:     defineRotateKey,
-		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "the key file, which is changed in place"}},
+		OtherFlags: []command.Flag{{Name: "cluster-key", Help: "path to the cluster key file, which is modified in place"}},
 	}
 }
 
 func defineRotateKey(flags *flag.FlagSet) command.Run {
-	finish := flags.Bool("finish", false, "the second step: stop trusting the previous key")
+	finish := flags.Bool("finish", false, "run the second step: stop trusting the previous cluster key")
 	return writing(func(_ context.Context, call *command.Call) error {
 		return rotateKey(call.Config.ClusterKey, *finish, call.Stdout)
 	})

@@ -38,7 +38,7 @@ const (
 	identityHelp = "decrypt with the private key in this file; may be repeated"
 	backupHelp   = "BACKUP is a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input.\n"
 	dirHelp      = "DIR is the data directory of a stopped member.\n"
-	archiveHelp  = "ARCHIVE is the --backup-dir or --backup-to of a member with --backup-continuous.\n"
+	archiveHelp  = "ARCHIVE is a backup archive: the --backup-dir or --backup-to of a member with --backup-continuous.\n"
 )
 
 // archiveSource has the flags that the commands on an archive share.
@@ -49,7 +49,7 @@ type archiveSource struct {
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
-	set.StringVar(&a.founding, "founding", "", "the timeline to take if witan verify lists several")
+	set.StringVar(&a.founding, "founding", "", "ID of the timeline to use, if witan verify lists more than one founding")
 	set.Func("identity", identityHelp, appendTo(&a.identityFiles))
 }
 
@@ -161,8 +161,8 @@ func scratchDir() string {
 type momentFlags struct{ at, before string }
 
 func (m *momentFlags) addFlags(set *flag.FlagSet) {
-	set.StringVar(&m.at, "at", "", "latest, or a time such as "+moment.Forms)
-	set.StringVar(&m.before, "before", "", "in place of --at: just before a time that witan changes has printed")
+	set.StringVar(&m.at, "at", "", "point in time to restore: latest, or a time such as "+moment.Forms)
+	set.StringVar(&m.before, "before", "", "instead of --at, restore the state just before this time, as printed by witan changes")
 }
 
 func (m *momentFlags) given() bool { return m.at != "" || m.before != "" }

@@ -34,11 +34,15 @@ type changesCommand struct {
 func Changes() command.Command {
 	return command.Command{
 		Name:    "changes",
-		Summary: "list the changes of keys in an archive",
+		Summary: "list the changes to keys in a backup archive",
 		Usage:   []string{"ARCHIVE [PREFIX] [--since TIME] [--until TIME]"},
-		Text: `Each line has the time, API, index or revision, action, key, and v2's user.
-In v2, PREFIX is a key or directory, and the removal of a directory above it counts.
-In v3, it is the beginning of keys. $TMPDIR or /var/tmp needs room for a member's data.`,
+		Text: `Each line shows the time, API, index or revision, action and key of one change. For a v2
+change, it also shows the user.
+
+In v2, PREFIX selects a key or a directory, and the list includes removals of its parent
+directories. In v3, PREFIX selects all keys that start with it.
+
+The command needs enough disk space in $TMPDIR or /var/tmp for a copy of a member's data.`,
 		Terms:       archiveHelp,
 		Source:      true,
 		MaxOperands: 1,
@@ -49,9 +53,9 @@ In v3, it is the beginning of keys. $TMPDIR or /var/tmp needs room for a member'
 func defineChanges(flags *flag.FlagSet) command.Run {
 	var c changesCommand
 	c.source.addFlags(flags)
-	flags.StringVar(&c.since, "since", "", "begin at a time such as "+moment.Forms)
-	flags.StringVar(&c.until, "until", "", "end at such a time")
-	flags.StringVar(&c.output, "output", "text", "text, or json for an object on each line; also -o")
+	flags.StringVar(&c.since, "since", "", "list changes since this time, such as "+moment.Forms)
+	flags.StringVar(&c.until, "until", "", "list changes up to this time, in the same formats as --since")
+	flags.StringVar(&c.output, "output", "text", "output format: text, or json for one object per line; also -o")
 	flags.StringVar(&c.output, "o", "text", "")
 	flags.BoolVar(&c.values, "values", false, "also print the values")
 	return func(ctx context.Context, call *command.Call) error {

@@ -21,8 +21,9 @@ func Snapshot() command.Command {
 		Name:    "snapshot",
 		Summary: "restore or describe a backup, as etcdutl does",
 		Usage:   []string{"restore BACKUP [FLAGS]", "status BACKUP [-w simple|json|table|fields]"},
-		Text: `Both have the grammar, defaults, output and exit statuses of etcdutl, and take no settings
-from variables. Called by the name etcdutl, witan has these commands too.`,
+		Text: `Both subcommands have the same syntax, defaults, output and exit statuses as in etcdutl. They
+do not read settings from environment variables. They are also available when you run witan
+under the name etcdutl, for example through a symbolic link.`,
 		Terms: backupHelp,
 		Raw:   true,
 		Define: command.NoFlags(func(ctx context.Context, call *command.Call) error {
@@ -30,17 +31,17 @@ from variables. Called by the name etcdutl, witan has these commands too.`,
 			return command.StatusError(Etcdutl(ctx, "witan", call.Version, args, call.Stdout, call.Stderr))
 		}),
 		OtherFlags: []command.Flag{
-			{Name: "data-dir", Help: "the directory to create (default NAME.etcd)"},
+			{Name: "data-dir", Help: "data directory to create (default NAME.etcd)"},
 			{Name: "name", Help: "the member's name (default \"default\")"},
-			{Name: "initial-cluster", Help: "all members (default default=http://localhost:2380)"},
+			{Name: "initial-cluster", Help: "names and peer URLs of all members (default default=http://localhost:2380)"},
 			{Name: "initial-advertise-peer-urls", Help: "this member's peer URLs (default http://localhost:2380)"},
-			{Name: "initial-cluster-token", Help: "tells the new cluster from others (default etcd-cluster)"},
-			{Name: "bump-revision", Help: "begin exactly so far above the backup's revision"},
+			{Name: "initial-cluster-token", Help: "name that distinguishes the new cluster from others (default etcd-cluster)"},
+			{Name: "bump-revision", Help: "add exactly this number to the backup's revision"},
 			{Name: "mark-compacted", Help: "required with --bump-revision"},
-			{Name: "skip-hash-check", Help: "take a snapshot of etcd whose SHA-256 is missing or wrong"},
+			{Name: "skip-hash-check", Help: "accept an etcd snapshot whose SHA-256 checksum is missing or wrong"},
 			{Name: "wal-dir", Help: "has no effect"},
 			{Name: "initial-memory-map-size", Help: "has no effect"},
-			{Name: "write-out", Help: "the format of status; also -w"},
+			{Name: "write-out", Help: "output format of snapshot status; also -w"},
 			{Name: "identity", Help: identityHelp},
 		},
 	}

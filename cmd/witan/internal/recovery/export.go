@@ -31,11 +31,13 @@ const (
 func Export() command.Command {
 	return command.Command{
 		Name:    "export",
-		Summary: "write a snapshot that etcd 3.4 to 3.7 restore",
+		Summary: "write a snapshot that etcd 3.4 to 3.7 can restore",
 		Usage:   []string{"BACKUP|DIR --to FILE"},
-		Text: `etcd gets the keys, revisions, leases, users and roles of v3. The snapshot carries the rest
-too, for witan restore. The disk of FILE needs room for twice the size of the keys, and for
-a copy of DIR, which is not changed.`,
+		Text: `etcd restores the v3 keys, revisions, leases, users and roles from the snapshot. The file also
+contains the remaining data, such as v2 keys, which only witan restore uses.
+
+The disk that holds FILE needs free space for twice the size of the keys. If you export DIR,
+that disk also needs space for a copy of DIR. The original is not modified.`,
 		Terms:  backupHelp + dirHelp,
 		Source: true,
 		Define: defineExport,
@@ -43,8 +45,8 @@ a copy of DIR, which is not changed.`,
 }
 
 func defineExport(flags *flag.FlagSet) command.Run {
-	to := flags.String("to", "", "a new file, which gets its name when it is complete")
-	salvage := flags.Bool("salvage", false, "take what can be read of a damaged DIR, and say what may be missing")
+	to := flags.String("to", "", "file to create; it appears under this name only when it is complete")
+	salvage := flags.Bool("salvage", false, "export whatever is readable in a damaged DIR, and report what may be missing")
 	var identityFiles []string
 	flags.Func("identity", identityHelp, appendTo(&identityFiles))
 	return func(ctx context.Context, call *command.Call) error {

@@ -22,11 +22,14 @@ import (
 func Recover() command.Command {
 	return command.Command{
 		Name:    "recover",
-		Summary: "go on with one member after a majority is lost for good",
+		Summary: "rebuild a cluster that has permanently lost its quorum",
 		Usage:   []string{"DIR...", "DIR --apply"},
-		Text: `It also serves when the last data directory is damaged. Stop all members first.
-Without --apply it changes nothing: it compares copies of the directories in $TMPDIR, and
-says which to keep and what would be lost. Run --apply as root or as the member's user.`,
+		Text: `Turn one surviving member into a single-member cluster. You can also use this command when
+the only remaining data directory is damaged. Stop all members first.
+
+Without --apply, the command is a dry run. It copies the data directories to $TMPDIR, compares
+them, and reports which one to keep and what would be lost. Then run it with --apply on that
+directory, either as root or as the system user that runs the member.`,
 		Terms:       dirHelp,
 		MaxOperands: command.Many,
 		Define:      defineRecover,
@@ -37,9 +40,9 @@ func defineRecover(flags *flag.FlagSet) command.Run {
 	var dirs []string // not a Source, of which only the last --from counts
 	flags.Func("from", "another way to give a DIR; may be repeated", appendTo(&dirs))
 	flags.Func("data-dir", "the same as --from", appendTo(&dirs))
-	apply := flags.Bool("apply", false, "make the member of DIR the only member; this cannot be undone")
-	keep := flags.Bool("keep-uncommitted", false, "with --apply: also do the writes that are not known to be committed")
-	salvage := flags.Bool("salvage", false, "with --apply: take what can be read of a damaged DIR; without a cluster key, lost users may disable auth")
+	apply := flags.Bool("apply", false, "make the member that owns DIR the only member of the cluster; this cannot be undone")
+	keep := flags.Bool("keep-uncommitted", false, "with --apply: also apply writes in the Raft log that are not known to be committed")
+	salvage := flags.Bool("salvage", false, "with --apply: recover whatever is readable in a damaged DIR; without a cluster key, authentication may be disabled if the users are lost")
 	return func(ctx context.Context, call *command.Call) error {
 		switch dirs = append(dirs, call.Operands...); {
 		case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1:

@@ -25,10 +25,12 @@ type replayCommand struct {
 func Replay() command.Command {
 	return command.Command{
 		Name:    "replay",
-		Summary: "write a backup of any moment in an archive",
+		Summary: "create a point-in-time backup from a backup archive",
 		Usage:   []string{"ARCHIVE --at TIME --to FILE"},
-		Text: `The disk of FILE needs room for a member's data beside the backup.
-witanctl restore then puts keys from FILE back into the running cluster.`,
+		Text: `Write the cluster's state at TIME to the backup FILE. You can then use witanctl restore to
+copy keys from FILE into the running cluster.
+
+The disk that holds FILE needs free space for both the backup and a copy of a member's data.`,
 		Terms:  archiveHelp,
 		Source: true,
 		Define: defineReplay,
@@ -39,9 +41,9 @@ func defineReplay(flags *flag.FlagSet) command.Run {
 	var c replayCommand
 	c.source.addFlags(flags)
 	c.moment.addFlags(flags)
-	flags.StringVar(&c.to, "to", "", "a new file, which gets its name when it is complete")
-	flags.Func("recipient", "encrypt FILE to this public key of age or SSH; may be repeated", appendTo(&c.recipients))
-	flags.Func("recipients-file", "a file of such keys; may be repeated", appendTo(&c.recipientFiles))
+	flags.StringVar(&c.to, "to", "", "file to create; it appears under this name only when it is complete")
+	flags.Func("recipient", "encrypt FILE to this age or SSH public key; may be repeated", appendTo(&c.recipients))
+	flags.Func("recipients-file", "encrypt FILE to the public keys in this file; may be repeated", appendTo(&c.recipientFiles))
 	return func(ctx context.Context, call *command.Call) error {
 		if c.source.from = call.Source; call.Source == "" || c.to == "" || !c.moment.given() {
 			return command.Usagef("replay needs an archive, --at or --before, and --to")

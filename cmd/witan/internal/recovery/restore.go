@@ -32,15 +32,18 @@ type restoration struct {
 func Restore() command.Command {
 	return command.Command{
 		Name:    "restore",
-		Summary: "make the data directory of a new cluster's member from a backup",
+		Summary: "restore a backup into a data directory for a new cluster",
 		Usage:   []string{"BACKUP [SETTINGS]", "ARCHIVE --at TIME [SETTINGS]"},
-		Text: `Give it the settings with which the member will start; --groups defaults to the backup's.
-With --cluster-key, run it on one machine, and start the others empty, with --join.
-Without a key, run it for every member of --initial-cluster before any starts.
-It also takes a snapshot of etcd 3.4 to 3.7.
+		Text: `Pass the same settings that you will start the member with. --groups defaults to the number of
+Raft groups in the backup. BACKUP can also be a snapshot from etcd 3.4 to 3.7.
 
-Clients may have seen higher indexes and revisions than the backup holds, so the new
-cluster takes both from the clock. Check the members' clocks.`,
+With --cluster-key, restore on one machine only, and then start the other members with --join
+and empty data directories. Without a cluster key, restore every member of --initial-cluster
+before you start any of them.
+
+Clients may have seen higher indexes and revisions than the backup contains. To stay above
+those, the new cluster derives its first index and revision from the current time, so check
+that the members' clocks are correct.`,
 		Terms:       backupHelp + archiveHelp,
 		Source:      true,
 		MaxOperands: command.Many, // defineRestore rejects them, with the released exit status
@@ -71,10 +74,10 @@ func defineRestore(flags *flag.FlagSet) command.Run {
 	r := restoration{indexBump: offline.DefaultIndexBump}
 	r.addFlags(flags)
 	r.moment.addFlags(flags)
-	flags.Func("index-bump", "begin exactly so far above the backup's index and revision; fencing tokens can then fall", wholeNumber(&r.indexBump))
-	flags.Func("bump-revision", "etcd's name for --index-bump; 0 means the clock", wholeNumber(&r.revisionBump))
+	flags.Func("index-bump", "add exactly this number to the backup's index and revision instead of using the clock; new fencing tokens may then be lower than old ones", wholeNumber(&r.indexBump))
+	flags.Func("bump-revision", "etcd's name for --index-bump; with 0, the clock is used", wholeNumber(&r.revisionBump))
 	flags.Bool("mark-compacted", false, "has no effect: older revisions always count as compacted")
-	flags.BoolVar(&r.skipHash, "skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is wrong")
+	flags.BoolVar(&r.skipHash, "skip-hash-check", false, "accept an etcd snapshot whose SHA-256 checksum is wrong")
 	return func(ctx context.Context, call *command.Call) error {
 		if call.Source == "" {
 			return errors.New("no backup given; write witan restore FILE")

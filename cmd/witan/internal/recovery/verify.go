@@ -32,11 +32,21 @@ var errHasNoAge = errors.New("--max-age needs an archive or a backup of witan")
 func Verify() command.Command {
 	return command.Command{
 		Name:    "verify",
-		Summary: "check a backup, an archive or a data directory",
+		Summary: "check a backup, a backup archive or a data directory",
 		Usage:   []string{"BACKUP|ARCHIVE|DIR [--max-age AGE]"},
-		Text: `It reads everything, and fails if something is wrong. A snapshot of etcd and a read-only DIR
-need room in $TMPDIR. An archive is replayed there or in /var/tmp, and the spans that can be
-restored are printed. An idle member adds to its archive once a minute.`,
+		Text: `Read all the data, and fail if any of it is damaged or missing. To check an etcd snapshot or a
+read-only DIR, the command needs disk space in $TMPDIR.
+
+For a backup archive, it replays the changes in $TMPDIR or /var/tmp and prints the time ranges
+that you can restore. The report uses these terms:
+
+- A "founding" is a timeline: the history of a cluster since it was created, restored or recovered.
+- A "base" is a base snapshot: a full copy of the data at one point in time.
+- A "piece" is a log segment: a file of changes that are replayed on top of a base snapshot.
+- A "chain" is an unbroken series of these files from one member. Several chains are normal,
+  because every restart begins a new one.
+
+An idle member writes to its archive only once a minute, so allow for that in --max-age.`,
 		Terms:  backupHelp + archiveHelp + dirHelp,
 		Source: true,
 		Define: defineVerify,
