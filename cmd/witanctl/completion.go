@@ -10,7 +10,7 @@ func completionCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
 		Short: "Print a script for tab completion",
-		Long:  "Print a script with which a shell completes commands, flags and the keys of the cluster.",
+		Long:  "Print a shell script that enables tab completion of commands, flags and keys stored in the cluster.",
 		Example: `  source <(witanctl completion bash)
   witanctl completion fish > ~/.config/fish/completions/witanctl.fish`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},

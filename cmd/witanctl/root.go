@@ -30,14 +30,15 @@ import (
 func newRoot(app *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "witanctl",
-		Short: "The command line client of witan",
-		Long: `The command line client of witan, and a replacement for etcdctl.
+		Short: "The command-line client for witan",
+		Long: `The command-line client for witan, and a replacement for etcdctl.
 
-The APIs v2 and v3 have separate keys. A command that both have, such
-as get, is v2's unless it follows the word v3: see "witanctl v3 --help".
+The v2 and v3 APIs store separate sets of keys. A command that exists in both,
+such as get, uses v2 by default. To use v3, put "v3" before the command; see
+"witanctl v3 --help".
 
-Each global flag has two environment variables: --ca-file can also be given as
-WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
+You can also set global flags through environment variables. For example,
+--ca-file can be given as WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 		Example: `  export WITANCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379
   witanctl set /app/db/host db1
   witanctl watch --recursive --forever /app
@@ -74,14 +75,17 @@ func addV3(root *cobra.Command, app *cli.App) {
 	group := &cobra.Command{
 		Use:     "v3",
 		GroupID: v3Heading,
-		Short:   "Run a command on the keys and users of v3",
-		Long: `Run a command on the keys and users of v3, as etcdctl v3 does. "witanctl v3 get",
-"witanctl --api 3 get" and WITANCTL_API=3 are the same. ETCDCTL_API chooses only
-if the program is called etcdctl, as through a link, and only for a command line
-that both APIs have.
+		Short:   "Run a command against the v3 API",
+		Long: `Run a command against the v3 API, as etcdctl v3 does. There are three equivalent
+ways to select v3: "witanctl v3 get", "witanctl --api 3 get", and setting
+WITANCTL_API=3. They also work for tools such as tree, dump and template.
 
-Commands that only v3 has, such as put and lease, need none of these. Tools such
-as tree, dump and template take them too. A command that only v2 has refuses them.`,
+Commands that exist only in v3, such as put and lease, select it automatically.
+Commands that exist only in v2 fail if you select v3.
+
+ETCDCTL_API applies only if you run the program under the name etcdctl, for
+example through a symbolic link, and only if the command line is valid in both
+APIs.`,
 		Example: `  witanctl put greeting hello
   witanctl v3 get --prefix greet
   WITANCTL_API=3 witanctl member list -w table`,

@@ -37,15 +37,17 @@ func Commands(app *cli.App) []*cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench [put] [get] [watch]",
 		Short: "Measure throughput and latency",
-		Long: `Measure puts, gets and watches at the first endpoint that answers. Each client has
-one key, and sends a request when its last one is answered. For a watch, the time
-is from sending a put until both its answer and its event have arrived.
+		Long: `Measure puts, gets and watches at the first endpoint that responds. Each client
+uses one key, and waits for each response before it sends the next request. Watch
+latency is the time from sending a put until both its response and its event have
+arrived.
 
-The keys are in a new directory, which is removed at the end. This is real load:
-it slows other clients down and pushes older changes out of the history.
+The benchmark writes to a new directory, which it removes at the end. Take care on
+a production cluster: the load slows down other clients and pushes older changes
+out of the history.
 
-In v3 the clients share one connection to each endpoint, each key has a lease, and
-a get is serializable unless --quorum is given.`,
+In v3, the clients share one connection to each endpoint, and each key has a
+lease. Gets are serializable unless you pass --quorum.`,
 		Example:   "  witanctl bench\n  witanctl bench put --clients 128 --duration 30s --value-size 1024\n  witanctl v3 bench",
 		ValidArgs: []string{"put", "get", "watch"},
 		Args:      cobra.OnlyValidArgs,
@@ -58,9 +60,9 @@ a get is serializable unless --quorum is given.`,
 	}
 	cmd.Flags().IntVarP(&b.clients, "clients", "c", 16, "`number` of concurrent clients")
 	cmd.Flags().DurationVarP(&b.duration, "duration", "d", 5*time.Second, "how long each workload runs")
-	cmd.Flags().IntVar(&b.valueSize, "value-size", 256, "`bytes` in a value")
-	cmd.Flags().BoolVar(&b.quorum, "quorum", false, "make the gets quorum reads")
-	cmd.Flags().StringVar(&b.dir, "prefix", "/", "create the directory of the keys in this `directory`")
+	cmd.Flags().IntVar(&b.valueSize, "value-size", 256, "size of each value, in `bytes`")
+	cmd.Flags().BoolVar(&b.quorum, "quorum", false, "use linearizable (quorum) reads for gets")
+	cmd.Flags().StringVar(&b.dir, "prefix", "/", "parent `directory` of the benchmark's temporary directory")
 	return []*cobra.Command{cli.BothAPIs(cmd)}
 }
 

@@ -53,8 +53,8 @@ type V3Range struct{ Prefix, FromKey bool }
 
 // Bind defines the flags.
 func (s *V3Range) Bind(flags *pflag.FlagSet) {
-	flags.BoolVar(&s.Prefix, "prefix", false, "all keys that begin with KEY")
-	flags.BoolVar(&s.FromKey, "from-key", false, "all keys from KEY on, in the order of their bytes")
+	flags.BoolVar(&s.Prefix, "prefix", false, "select all keys that begin with KEY")
+	flags.BoolVar(&s.FromKey, "from-key", false, "select KEY and all keys after it in byte order")
 }
 
 // Range returns the range in the terms of the API, where an end of "" is one key, and one of "\x00" is open.

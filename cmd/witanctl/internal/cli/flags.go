@@ -29,8 +29,8 @@ func flagAliases(name string) []string {
 func (a *App) BindFlags(flags *pflag.FlagSet) {
 	c := &a.Connection
 	a.API, a.Output = 2, FormatSimple
-	flags.Var(&a.API, "api", "2 or 3: whose keys, users and commands are meant; its variable is WITANCTL_API, and ETCDCTL_API only under the name etcdctl")
-	flags.VarP(&a.Output, "output", "o", "simple, extended, json or table")
+	flags.Var(&a.API, "api", "API to use, 2 or 3; also set by WITANCTL_API, or by ETCDCTL_API if the program is run as etcdctl")
+	flags.VarP(&a.Output, "output", "o", "output format: simple, extended, json or table")
 	flags.StringSliceVarP(&c.Endpoints, "endpoints", "C", nil, "client `URLs` of members, separated by commas (default "+defaultEndpoints+")")
 	flags.StringVarP(&c.DiscoverySRV, "discovery-srv", "D", "", "find the endpoints in the SRV records of this `domain`")
 	flags.BoolVar(&c.InsecureDiscovery, "insecure-discovery", false, "also accept SRV records of endpoints without TLS")
@@ -38,11 +38,11 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.CAFile, "ca-file", "", "trust the certificate authorities in this `file`")
 	flags.StringVar(&c.CertFile, "cert-file", "", "present the client certificate in this `file`")
 	flags.StringVar(&c.KeyFile, "key-file", "", "`file` with the private key of the client certificate")
-	flags.StringVar(&c.ClusterKey, "cluster-key", "", "act as root with the cluster key in this `file`; it needs no password and no --ca-file")
-	flags.StringVarP(&c.Username, "username", "u", "", "`user[:password]`; a missing password is asked for")
+	flags.StringVar(&c.ClusterKey, "cluster-key", "", "authenticate as root with the cluster key in this `file`; no password or --ca-file is needed")
+	flags.StringVarP(&c.Username, "username", "u", "", "authenticate as `user[:password]`; prompts for the password if you omit it")
 	flags.StringVar(&c.PasswordFile, "password-file", "", "read the user's password from this `file`")
-	flags.DurationVar(&c.Timeout, "timeout", 2*time.Second, "time for one endpoint to respond before the next is tried")
-	flags.DurationVar(&a.TotalTimeout, "total-timeout", 5*time.Second, "time for a command over all endpoints, unless it waits or works on a tree; the default does not apply to changes of members, users and roles")
+	flags.DurationVar(&c.Timeout, "timeout", 2*time.Second, "how long to wait for one endpoint before trying the next")
+	flags.DurationVar(&a.TotalTimeout, "total-timeout", 5*time.Second, "timeout for the whole command, across all endpoints; commands that wait or work on a tree are exempt, and the default does not apply to changes to members, users and roles")
 	flags.BoolVar(&c.Debug, "debug", false, "print each request as a curl command on standard error")
 
 	var aliases []*pflag.Flag

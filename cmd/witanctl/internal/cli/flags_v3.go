@@ -48,17 +48,17 @@ func (w writeOut) String() string {
 // variables, which a script may have set for etcdctl, mean nothing to v2's commands.
 func (a *App) bindV3Flags(flags *pflag.FlagSet) {
 	c := &a.Connection
-	flags.VarP(writeOut{&a.Output}, "write-out", "w", "simple, json, fields, table or protobuf")
-	flags.BoolVar(&a.Hex, "hex", false, "print keys and values, and ids in JSON and fields, in hexadecimal")
-	flags.StringVar(&c.Password, "password", "", "the user's `password`; the name may then contain a colon")
+	flags.VarP(writeOut{&a.Output}, "write-out", "w", "output format: simple, json, fields, table or protobuf")
+	flags.BoolVar(&a.Hex, "hex", false, "print keys and values in hexadecimal; in the json and fields formats, IDs too")
+	flags.StringVar(&c.Password, "password", "", "the user's `password`; with this flag, the user name may contain a colon")
 	flags.StringVar(&c.Token, "auth-jwt-token", "", "send this `token` instead of logging in")
-	flags.StringVar(&c.DiscoverySRVName, "discovery-srv-name", "", "`suffix` of the service in the SRV records")
-	flags.BoolVar(&c.InsecureSkipVerify, "insecure-skip-tls-verify", false, "accept any certificate of a member; for tests only")
-	flags.BoolVar(&a.insecureTransport, "insecure-transport", true, "use no TLS for endpoints without a scheme, unless another flag asks for it")
-	flags.DurationVar(&c.KeepAliveTime, "keepalive-time", defaultKeepAliveTime, "silence after which a connection is probed")
-	flags.DurationVar(&c.KeepAliveTimeout, "keepalive-timeout", defaultKeepAliveTimeout, "time for the answer to a probe")
-	flags.IntVar(&c.MaxRequestBytes, "max-request-bytes", 0, "send no larger request (default: the members decide)")
-	flags.IntVar(&c.MaxResponseBytes, "max-recv-bytes", 0, "accept no larger response (default: any)")
+	flags.StringVar(&c.DiscoverySRVName, "discovery-srv-name", "", "`suffix` to add to the service name in SRV queries")
+	flags.BoolVar(&c.InsecureSkipVerify, "insecure-skip-tls-verify", false, "do not verify the members' certificates; for tests only")
+	flags.BoolVar(&a.insecureTransport, "insecure-transport", true, "connect without TLS to endpoints that have no URL scheme, unless another flag enables TLS")
+	flags.DurationVar(&c.KeepAliveTime, "keepalive-time", defaultKeepAliveTime, "send a keepalive ping after a connection has been idle for this long")
+	flags.DurationVar(&c.KeepAliveTimeout, "keepalive-timeout", defaultKeepAliveTimeout, "how long to wait for the response to a keepalive ping")
+	flags.IntVar(&c.MaxRequestBytes, "max-request-bytes", 0, "maximum size of a request (default: only the members' limit applies)")
+	flags.IntVar(&c.MaxResponseBytes, "max-recv-bytes", 0, "maximum size of a response (default: no limit)")
 }
 
 // useV3Flags makes v3's flags global for one run of cmd. The flags of the output

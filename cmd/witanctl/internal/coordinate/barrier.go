@@ -31,12 +31,12 @@ func barrierCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "barrier NAME COUNT [-- COMMAND [ARG...]]",
 		Short: "Wait until a number of participants have arrived",
-		Long: `Wait until COUNT participants wait at /barriers/NAME, then run the command, if
-there is one, and exit as it did. The barrier closes behind them, so the same
-NAME serves the next round.
+		Long: `Wait until COUNT participants are waiting at /barriers/NAME. Then run the command,
+if you gave one, and exit with its status. The barrier closes again after it has
+released the participants, so you can reuse NAME for the next round.
 
-When --wait has elapsed, the exit code is 75, and the message says who is there
-and, with --expect, who is missing.`,
+If --wait elapses first, witanctl exits with status 75 and lists the participants
+that have arrived. With --expect, it also lists those that are missing.`,
 		Example: `  witanctl barrier loaded 3 -- ./benchmark.sh
   witanctl barrier release-42 3 --name web1 --expect web1,web2,web3 --wait 5m`,
 		Args: nameAnd(1, 1),
@@ -44,7 +44,7 @@ and, with --expect, who is missing.`,
 	}
 	p.command.Bind(cmd)
 	cmd.Flags().Var(&p.ttl, "ttl", "time after which a dead participant no longer counts")
-	cmd.Flags().DurationVar(&p.wait, "wait", 0, "give up after this time with exit code 75; 0 looks once (default: no limit)")
+	cmd.Flags().DurationVar(&p.wait, "wait", 0, "give up after this time and exit with status 75; 0 checks once (default: no limit)")
 	cmd.Flags().StringVar(&p.name, "name", "", "this participant's `name`; those with the same name count as one (default: HOST/PID, or HOST with --expect)")
 	cmd.Flags().StringSliceVar(&p.expected, "expect", nil, "count only participants with these `names`, separated by commas")
 	return cmd

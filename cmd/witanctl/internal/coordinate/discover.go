@@ -35,19 +35,21 @@ func discoverCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "discover NAME",
 		Short: "Print the addresses of a service",
-		Long: `Print the addresses of a service, without those that are draining (weight 0).
-With --long, print all its instances with their weights, tags and metadata.
-In a unified cluster, the instances of both APIs are printed. With --long, a
-terminal and -o json show the API of each.`,
+		Long: `Print the addresses of a service's instances, except those that are draining
+(weight 0). With --long, print all instances with their weights, tags and
+metadata.
+
+In a unified cluster (see "witanctl unify"), the list includes instances from both
+APIs. To see which API each one uses, pass --long on a terminal or with -o json.`,
 		Example: `  witanctl discover web
   witanctl discover web --tag canary --long
   witanctl discover web --watch -o json`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error { return d.run(cmd.Context(), args[0]) },
 	}
-	cmd.Flags().BoolVarP(&d.watch, "watch", "w", false, "keep the list up to date; in a pipe, print it as one line after each change")
+	cmd.Flags().BoolVarP(&d.watch, "watch", "w", false, "keep the list up to date; if the output is piped, print the list on one line after each change")
 	cmd.Flags().BoolVarP(&d.long, "long", "l", false, "print address, weight, tags and metadata")
-	cmd.Flags().StringSliceVar(&d.tags, "tag", nil, "only instances with all these tags; may be repeated")
+	cmd.Flags().StringSliceVar(&d.tags, "tag", nil, "list only instances that have all these tags; may be repeated")
 	return cmd
 }
 

@@ -18,8 +18,8 @@ import (
 func failCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "fail NAME RECEIPT REASON",
-		Short:   "Set a claimed job aside as a dead letter",
-		Long:    "Set a job aside, whatever tries it has left. If its claim has expired, the job stays and the exit code is 76.",
+		Short:   "Mark a claimed job as failed (a dead letter)",
+		Long:    "Mark a claimed job as failed (a dead letter), even if it has tries left. If the claim has expired, the job stays in the queue and witanctl exits with status 76.",
 		Example: `  witanctl queue fail mail "$receipt" 'no such mailbox'`,
 		Args:    nameAnd(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,8 +33,8 @@ func failCommand(app *cli.App) *cobra.Command {
 func failedCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "failed NAME",
-		Short:   "List the jobs that are set aside (dead letters)",
-		Long:    "Print id and value of each job in /queues/NAME/failed, and the reason if its worker gave one.",
+		Short:   "List failed jobs (dead letters)",
+		Long:    "Print the ID and value of each job in /queues/NAME/failed, and the reason for the failure if the worker gave one.",
 		Example: "  witanctl queue failed mail",
 		Args:    nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -66,8 +66,8 @@ func retryCommand(app *cli.App) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "retry NAME {ID... | --all}",
-		Short: "Put back jobs that are set aside (dead letters)",
-		Long:  "Put jobs that are set aside back into their old places, with all their tries, and print their ids.",
+		Short: "Return failed jobs (dead letters) to the queue",
+		Long:  "Return failed jobs to their original positions in the queue, reset their count of tries, and print their IDs.",
 		Example: `  witanctl queue retry mail 42
   witanctl queue retry mail --all`,
 		Args: nameAnd(0, math.MaxInt),
@@ -99,7 +99,7 @@ func retryCommand(app *cli.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "put back all jobs that are set aside")
+	cmd.Flags().BoolVar(&all, "all", false, "return all failed jobs to the queue")
 	return cmd
 }
 

@@ -39,7 +39,7 @@ func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
 	h.command.Bind(cmd)
 	h.ttl.Duration = ttl
 	cmd.Flags().Var(&h.ttl, "ttl", "time after which a dead holder is replaced")
-	cmd.Flags().DurationVar(&h.wait, "wait", 0, "give up after this time with exit code 75; 0 tries once (default: no limit)")
+	cmd.Flags().DurationVar(&h.wait, "wait", 0, "give up after this time and exit with status 75; 0 tries once (default: no limit)")
 }
 
 // acquire calls block for as long as --wait allows, or try if that is 0.

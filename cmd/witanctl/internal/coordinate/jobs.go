@@ -32,7 +32,7 @@ func jobsCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "jobs NAME",
 		Short:   "List the jobs",
-		Long:    "Print id, state, tries and value of each job. Ready and claimed jobs come first, then delayed jobs, then failed jobs.",
+		Long:    "Print the ID, state, number of tries and value of each job. Ready and claimed jobs come first, then delayed jobs, then failed jobs.",
 		Example: "  witanctl queue jobs mail",
 		Args:    nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -89,7 +89,7 @@ func cancelCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "cancel NAME ID...",
 		Short:   "Remove jobs in any state",
-		Long:    "Remove jobs, also delayed and failed ones. The worker of a claimed job loses its claim, and a warning says that the job was running.",
+		Long:    "Remove jobs, including delayed and failed ones. If a job is claimed, its worker loses the claim, and witanctl warns you that the job was running.",
 		Example: "  witanctl queue cancel mail 42",
 		Args:    nameAnd(1, math.MaxInt),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -108,7 +108,7 @@ func purgeCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "purge NAME --all",
 		Short:   "Remove all jobs",
-		Long:    "Remove the jobs in all states at once. The workers lose their claims.",
+		Long:    "Remove all jobs at once, whatever their state. Workers lose their claims on running jobs.",
 		Example: "  witanctl queue purge mail --all",
 		Args:    nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -118,6 +118,6 @@ func purgeCommand(app *cli.App) *cobra.Command {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error { return newQueue(c, args[0]).Purge(ctx) })
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "confirm that every job is removed")
+	cmd.Flags().BoolVar(&all, "all", false, "confirm that you want to remove every job")
 	return cmd
 }

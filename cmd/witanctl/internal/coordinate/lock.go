@@ -20,15 +20,18 @@ func lockCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lock NAME [-- COMMAND [ARG...]]",
 		Short: "Hold a lock while a command runs",
-		Long: `Wait for the lock /locks/NAME, run the command, release the lock, and exit as
-the command did. Without a command, print the fencing token and hold the lock
-until interrupted. A NAME that begins with a slash is the directory itself.
+		Long: `Acquire the lock /locks/NAME, waiting if necessary. Then run the command, release
+the lock, and exit with the command's status. Without a command, print the fencing
+token and hold the lock until interrupted. If NAME begins with a slash, it is used
+as the full path of the lock's directory.
 
-The command gets WITAN_FENCING_TOKEN, which is higher for every later holder.
-If the lock is lost, the command is stopped and the exit code is 76.
+The command receives the fencing token in WITAN_FENCING_TOKEN. This number
+increases with each new holder. If the lock is lost, witanctl stops the command
+and exits with status 76.
 
-With --limit N, up to N hold the lock together, in the order in which they came.
-There are never more holders than the lowest limit among them.`,
+With --limit N, the lock is a semaphore: up to N clients hold it at the same time,
+in order of arrival. If the holders specify different limits, the lowest one
+applies.`,
 		Example: `  witanctl lock migration -- ./migrate.sh
   witanctl lock --wait 0 nightly -- ./report.sh
   witanctl lock --limit 2 restart -- systemctl restart web`,
@@ -40,7 +43,7 @@ There are never more holders than the lowest limit among them.`,
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)
-	cmd.Flags().Var(&limit, "limit", "how many may hold the lock at the same time")
+	cmd.Flags().Var(&limit, "limit", "maximum number of clients that may hold the lock at the same time")
 	return cmd
 }
 
@@ -77,7 +80,8 @@ func electCommand(app *cli.App) *cobra.Command {
 		Use:   "elect NAME [VALUE [-- COMMAND [ARG...]]]",
 		Short: "Become the leader of an election, or show the leader",
 		Long: `With a VALUE, such as an address, wait to become the leader of /elections/NAME,
-and then behave like lock. Without one, print the value of the leader.`,
+and then behave like "witanctl lock". Without a VALUE, print the current leader's
+value.`,
 		Example: `  witanctl elect scheduler 10.0.0.5:8080 -- ./scheduler
   witanctl elect scheduler --watch`,
 		Args: nameAnd(0, 1),

@@ -38,14 +38,17 @@ func v3LockCommand(app *cli.App) *cobra.Command {
 	var passStdin bool
 	cmd := &cobra.Command{
 		Use:   "lock NAME [[--] COMMAND [ARG...]]",
-		Short: "Hold a lock of v3 while a command runs",
-		Long: `Wait for the lock, run the command, release the lock, and exit as the command
-did. Without a command, print the lock's key and hold it until interrupted.
+		Short: "Hold a v3 lock while a command runs",
+		Long: `Acquire the lock, waiting if necessary. Then run the command, release the lock,
+and exit with the command's status. Without a command, print the lock's key and
+hold the lock until interrupted.
 
-The command gets ETCD_LOCK_KEY, ETCD_LOCK_REV, WITAN_LEASE_KEY and
-WITAN_FENCING_TOKEN. If the lock is lost, the command is stopped and the exit
-code is 76. As with etcdctl, it cannot read a pipe or a file on standard input,
-unless --stdin is given.`,
+The command receives the environment variables ETCD_LOCK_KEY, ETCD_LOCK_REV,
+WITAN_LEASE_KEY and WITAN_FENCING_TOKEN. If the lock is lost, witanctl stops the
+command and exits with status 76.
+
+As with etcdctl, standard input from a pipe or a file is not passed to the
+command. Use --stdin to pass it.`,
 		Example: "  witanctl v3 lock migration -- ./migrate.sh --all\n  witanctl v3 lock --stdin schema -- psql < schema.sql",
 		Args: func(_ *cobra.Command, own []string) error {
 			if all := slices.Concat(own, h.command.Argv); len(all) > 0 {
@@ -64,8 +67,8 @@ unless --stdin is given.`,
 		},
 	}
 	h.bind(cmd, v3LockTTL)
-	cmd.Flags().BoolVar(&passStdin, "stdin", false, "pass standard input to the command also if it is no terminal")
-	cmd.Flags().Var(&limit, "limit", "refused: only a lock of v2 can have several holders")
+	cmd.Flags().BoolVar(&passStdin, "stdin", false, "pass standard input to the command even if it is not a terminal")
+	cmd.Flags().Var(&limit, "limit", "not supported: only a v2 lock can have several holders")
 	cmd.Flags().Lookup("limit").Hidden = true
 	return cmd
 }
@@ -149,12 +152,14 @@ func v3ElectCommand(app *cli.App) *cobra.Command {
 	var listen bool
 	cmd := &cobra.Command{
 		Use:   "elect NAME {PROPOSAL [-- COMMAND [ARG...]] | --listen}",
-		Short: "Become the leader of an election of v3, or follow its leaders",
-		Long: `Wait to become the leader, run the command, resign, and exit as the command did.
-Without a command, print the key and the proposal, and lead until interrupted.
+		Short: "Become the leader of a v3 election, or watch who leads it",
+		Long: `Wait to become the leader, run the command, resign, and exit with the command's
+status. Without a command, print the key and the proposal, and remain the leader
+until interrupted.
 
-The command gets standard input, and the variables of "witanctl v3 lock". If the
-leadership is lost, the command is stopped and the exit code is 76.`,
+The command receives standard input and the same environment variables as with
+"witanctl v3 lock". If leadership is lost, witanctl stops the command and exits
+with status 76.`,
 		Example: `  witanctl v3 elect scheduler 10.0.0.5:8080 -- ./scheduler
   witanctl v3 elect --listen scheduler`,
 		Args: func(_ *cobra.Command, own []string) error {

@@ -21,9 +21,10 @@ import (
 func queueCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "queue",
-		Short: "Hand out jobs to workers",
-		Long: `A queue in /queues/NAME hands out jobs, oldest first. A job that is not
-acknowledged is handed out again, so each is done at least once.`,
+		Short: "Distribute jobs to workers through a queue",
+		Long: `A queue in /queues/NAME delivers jobs to workers, oldest first. If a worker does
+not acknowledge a job, the queue delivers it again, so each job is processed at
+least once.`,
 	}
 	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app), failCommand(app), failedCommand(app), retryCommand(app),
 		jobsCommand(app), showJobCommand(app), cancelCommand(app), purgeCommand(app))
@@ -66,9 +67,9 @@ func pushCommand(app *cli.App) *cobra.Command {
 			return push(cmd.Context(), app, q, args[1:], delay.Duration, strconv.Itoa)
 		},
 	}
-	cmd.Flags().BoolVar(&lines, "lines", false, "add each line of standard input or VALUE that is not empty as a job, as it arrives")
-	cmd.Flags().Var(&maxDepth, "max-depth", "exit with 75 rather than let the queue have more jobs than this")
-	cmd.Flags().Var(&delay, "delay", "hand the job out only after this time")
+	cmd.Flags().BoolVar(&lines, "lines", false, "add one job for each non-empty line of standard input or VALUE, as the lines arrive")
+	cmd.Flags().Var(&maxDepth, "max-depth", "exit with status 75 if the queue would grow beyond this many jobs")
+	cmd.Flags().Var(&delay, "delay", "make the job available to workers only after this delay")
 	return cmd
 }
 
@@ -107,16 +108,18 @@ func popCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pop NAME [-- COMMAND [ARG...]]",
 		Short: "Wait for a job and claim it",
-		Long: `With a command, run it with the job on standard input. The job is acknowledged
-if the command succeeds, and goes back to the queue otherwise: at once, or after
---retry-delay.
+		Long: `Wait for a job and claim it. If you give a command, witanctl runs it with the job
+on standard input and the queue's name in WITAN_JOB_QUEUE. If the command
+succeeds, the job is acknowledged. Otherwise, the job returns to the queue, either
+immediately or after --retry-delay.
 
-Without one, print a receipt on the first line and then the job. Pass the
-receipt to 'queue ack' within --ttl. With --count or --also, print a line of
-JSON for each job instead. A command gets the job's queue in WITAN_JOB_QUEUE.
+Without a command, witanctl prints a receipt on the first line, followed by the
+job. Pass the receipt to 'queue ack' before --ttl elapses. With --count or --also,
+the output is one line of JSON per job instead.
 
-With --max-tries N, a job that was handed out N times and never acknowledged is
-set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
+With --max-tries N, a job that has been delivered N times without being
+acknowledged is marked as failed; see 'queue failed'. The command receives the
+number of the current try, from 1 to N, in WITAN_JOB_TRY.`,
 		Example: `  while witanctl queue pop mail -- ./send.sh; do :; done
   witanctl queue pop mail --ttl 5m --wait 0
   witanctl queue pop urgent --also mail -- ./send.sh
@@ -171,11 +174,11 @@ set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 			return err
 		},
 	}
-	cmd.Flags().StringArrayVar(&also, "also", nil, "take from this queue if those before it are empty (may be repeated)")
+	cmd.Flags().StringArrayVar(&also, "also", nil, "claim from this queue if the queues listed before it are empty; may be repeated")
 	cmd.Flags().Var(&count, "count", "claim up to this many jobs, at most 100")
 	h.bind(cmd, recipe.DefaultTTL)
-	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside as a dead letter after this many tries (default: never)")
-	cmd.Flags().Var(&retryDelay, "retry-delay", "after the command has failed, hand the job out again only after this time")
+	cmd.Flags().Var(&maxTries, "max-tries", "mark a job as failed (a dead letter) after this many tries (default: never)")
+	cmd.Flags().Var(&retryDelay, "retry-delay", "if the command fails, wait this long before the job is delivered again")
 	return cmd
 }
 
@@ -242,7 +245,7 @@ func ackCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "ack NAME RECEIPT...",
 		Short:   "Acknowledge jobs",
-		Long:    "Acknowledge up to 100 jobs, which removes them. If a claim has expired, its job stays and the exit code is 76.",
+		Long:    "Acknowledge up to 100 jobs, which removes them from the queue. If a claim has expired, that job stays in the queue and witanctl exits with status 76.",
 		Example: `  witanctl queue ack mail "$receipt"`,
 		Args:    nameAnd(1, recipe.MaxBatch),
 		RunE: func(cmd *cobra.Command, args []string) error {

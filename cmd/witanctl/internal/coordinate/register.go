@@ -70,15 +70,19 @@ func registerCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
 		Short: "Register an instance of a service while it runs",
-		Long: `Keep ADDRESS in v2's /services/NAME while the command runs, or until interrupted.
-With --check it is listed only while the check passes. After an interrupt the
-address is removed first, and then the command is stopped. --stop-delay gives
-balancers the time to notice. Signal only witanctl (KillMode=mixed in systemd),
-or the command gets its signal at once.
+		Long: `Register ADDRESS in the v2 directory /services/NAME while the command runs, or
+until interrupted. With --check, the address is listed only while the health check
+passes.
 
-A weight that "witanctl weight" sets stays until register ends. docs/services.md
-has the format of the key, and the ways to read it. If DNS can have no name or
-address for the instance, register says so on standard error, and goes on.`,
+When interrupted, witanctl first removes the address and then stops the command.
+Use --stop-delay to give load balancers time to notice the removal. Send the
+signal only to witanctl (KillMode=mixed in systemd), because otherwise the command
+receives it without that delay.
+
+A weight that you set with "witanctl weight" applies until register exits. If the
+instance's name or address cannot be represented in DNS, register warns on
+standard error and continues. See docs/services.md for the format of the key and
+how to look up services.`,
 		Example: `  witanctl register web 10.0.0.5:8080 --check http://localhost:8080/health -- ./web
   witanctl register db 10.0.0.6:5432 --check pg_isready
   witanctl register web 10.0.0.7:8080 --weight 3 --tag canary --meta version=1.4`,
@@ -122,8 +126,8 @@ address for the instance, register says so on standard error, and goes on.`,
 	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
 	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
 	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
-	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "time after which a health check has failed")
-	cmd.Flags().IntVar(&in.checkFailures, "check-failures", 1, "failed checks in a row after which the address is removed")
+	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "timeout for each health check")
+	cmd.Flags().IntVar(&in.checkFailures, "check-failures", 1, "remove the address after this many consecutive failed checks")
 	cmd.Flags().DurationVar(&in.stopDelay, "stop-delay", 0, "time between removing the address and stopping the command")
 	return cmd
 }

@@ -19,10 +19,13 @@ func weightCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "weight NAME ADDRESS WEIGHT",
 		Short: "Change the weight of an instance, or drain it",
-		Long: `Set an instance's share of the traffic, from 0 to 255. With 0 it is draining: it
-stays registered, and gets no new requests. A running register keeps the new
-weight. The ID of the instance may stand for ADDRESS. An instance whose key is in
-v3 is not changed: the program that has registered it owns its value.`,
+		Long: `Set an instance's share of the traffic, from 0 to 255. Weight 0 drains the
+instance: it stays registered, but receives no new requests. A running
+"witanctl register" preserves the new weight. You can give the instance's ID
+instead of ADDRESS.
+
+This command does not change instances registered through the v3 API, because
+their values belong to the programs that registered them.`,
 		Example: `  witanctl weight web 10.0.0.5:8080 0    # drain it
   witanctl weight web 10.0.0.5:8080 3`,
 		Args: nameAnd(2, 2),

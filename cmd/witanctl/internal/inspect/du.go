@@ -26,18 +26,20 @@ func duCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "du [PREFIX]",
 		Short: "Show which prefixes have the most keys, bytes and changes",
-		Long: `Show the keys, the bytes of names and values, and the changes in the history for
-each child of PREFIX, largest first. The most changed keys follow, at any depth.
+		Long: `For each child of PREFIX, show the number of keys, the size of their names and
+values, and the number of changes in the history. The largest child comes first. A
+second list shows the most frequently changed keys at any depth.
 
-It shows both APIs unless you choose an API. In v2 PREFIX is a directory, and in
-v3 the first bytes of the keys. Only keys that you may read count, hidden keys too.`,
+The report covers both APIs unless you choose one. In v2, PREFIX is a directory.
+In v3, it selects all keys that start with it. Only keys that you may read are
+counted, including hidden ones.`,
 		Example: "  witanctl du\n  witanctl du --depth 2 --sort changes /app\n  witanctl v3 du --separator :",
 		Args:    cobra.MaximumNArgs(1),
 	}
-	depth := cmd.Flags().Int("depth", 1, "sum at this many `levels` below PREFIX")
-	limit := cmd.Flags().Int("limit", 20, "list this `number` of children, and up to three busy children")
+	depth := cmd.Flags().Int("depth", 1, "show totals at this many `levels` below PREFIX")
+	limit := cmd.Flags().Int("limit", 20, "list this `number` of children, plus up to three that change frequently")
 	by := cmd.Flags().String("sort", "bytes", "the `column` to sort by: bytes, keys or changes")
-	separator := cmd.Flags().String("separator", "/", "the `text` that ends a level")
+	separator := cmd.Flags().String("separator", "/", "the `text` that separates levels in a key")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case usage.Measures[*by] == nil:

@@ -18,19 +18,21 @@ func topCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top",
 		Short: "Show which clients cause the requests and hold the watches",
-		Long: `Sample all members, and show requests, bytes, time and open watches by user,
-address, operation and prefix, for both APIs. The figures are the sample's totals.
-Waiting for an event, a lock or a job counts as a watch, and not as time.
+		Long: `Sample the traffic of both APIs on all members. Show requests, bytes, time and
+open watches, grouped by user, address, operation and prefix. The figures are
+totals for the sampling period. A request that waits for an event, a lock or a job
+counts as a watch, and its waiting time is excluded.
 
-The row with the largest share of any column comes first. Light rows are merged
-under a shorter prefix, and then under *.
+The row with the largest share of any column comes first. Rows with little traffic
+are merged under a shorter prefix, and finally under *.
 
-On a terminal it repeats until you press Ctrl-C. With auth it needs the role root.`,
+On a terminal, sampling repeats until you press Ctrl-C. If authentication is
+enabled, you need the root role.`,
 		Example: "  witanctl top\n  witanctl top --sort watches\n  witanctl top --duration 30s -o json",
 		Args:    cobra.NoArgs,
 	}
-	duration := cmd.Flags().Duration("duration", 5*time.Second, "the length of a sample")
-	limit := cmd.Flags().Int("limit", 20, "merge rows until there are at most this `number`")
+	duration := cmd.Flags().Duration("duration", 5*time.Second, "length of each sampling period")
+	limit := cmd.Flags().Int("limit", 20, "maximum `number` of rows; the rest are merged")
 	by := cmd.Flags().String("sort", "share", "the `column` to sort and merge by: share, requests, bytes, time or watches")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {

@@ -25,17 +25,18 @@ func Commands(app *cli.App) []*cobra.Command {
 	mirror := &cobra.Command{
 		Use:   "mirror --from URLS [PREFIX]",
 		Short: "Copy keys from another cluster, once or continuously",
-		Long: `Make PREFIX (default /) at the destination equal to PREFIX at the source, with
-directories and TTLs. Each side may be witan or etcd.
+		Long: `Make PREFIX (default /) at the destination identical to PREFIX at the source,
+including directories and TTLs. Each side can be witan or etcd.
 
-With --api 3 it copies the keys of v3 that begin with PREFIX (default all), with
-their leases. With --to-api 3 it copies the files of v2 into keys of v3.
+With --api 3, copy the v3 keys that begin with PREFIX (default all), with their
+leases. With --to-api 3, copy v2 keys to v3 keys.
 
 If the source was restored, recovered or wiped, and the destination has newer
-changes, it stops with an error. To notice that across runs it needs a state.
+changes, the mirror stops with an error. To detect this across restarts of the
+mirror, save its position with --state-file or --state-key.
 
-The global flags are for the destination, the --from flags for the source. Only
-the endpoints that you name are used. See docs/migrate.md.`,
+The global flags apply to the destination, and the --from flags to the source.
+Only the endpoints that you list are used. See docs/migrate.md.`,
 		Example: `  witanctl mirror --from http://main:2379 --to http://standby:2379 --follow --state-key /_mirror
   witanctl mirror --from http://main:2379 --to-prefix /copy/app /app
   witanctl mirror --from http://main:2379 --verify
@@ -45,27 +46,29 @@ the endpoints that you name are used. See docs/migrate.md.`,
 
 	migrate := &cobra.Command{
 		Use:   "migrate --from URLS [PREFIX]",
-		Short: "Move from etcd: copy keys and say when clients can switch",
-		Long: `Copy as mirror does, then compare both sides and print the source index or
-revision at which it is safe to switch. With --follow that is done whenever the
-source is quiet.
+		Short: "Migrate from etcd: copy keys and report when clients can switch",
+		Long: `Copy keys as "witanctl mirror" does. Then compare both clusters, and print the
+source index or revision at which it is safe to switch clients. With --follow, the
+comparison is repeated whenever the source stops changing.
 
-It is not safe while the destination lacks keys of the other API, users or
-roles. The verdict names those, and all else that clients will find changed.
-A run without --follow exits with 0 once its own copy is complete, so a script
-that switches should use --follow --until-quiet. If you choose an API, as with
---api, only losses in that API fail the run.
+Switching is not safe while the destination is missing users, roles, or keys from
+the other API. The report lists what is missing, and any other differences that
+clients will notice. If you choose an API, for example with --api, only losses in
+that API make the command fail.
 
-To switch: stop the writers, wait for "Safe to switch", end this command, and
-start the clients on the destination. See docs/migrate.md.`,
+Without --follow, exit status 0 means only that the copy is complete. A script
+that switches clients should therefore use --follow --until-quiet.
+
+To switch, stop all clients that write, wait for "Safe to switch", stop this
+command, and start the clients against the destination. See docs/migrate.md.`,
 		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
   witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate-v3.json
   witanctl migrate --to-api 3 --from http://witan:2379 --to http://witan:2379 /app`,
 	}
 	o := &options{migrate: true}
 	bind(migrate, app, o)
-	migrate.Flags().DurationVar(&o.untilQuiet, "until-quiet", 0, "with --follow: end when the source has not changed for this long and the switch is safe, or would lose data")
-	migrate.Flags().StringSliceVar(&o.accept, "accept", nil, "`kinds` of losses that leave the switch safe: "+strings.Join(lossKinds, ", "))
+	migrate.Flags().DurationVar(&o.untilQuiet, "until-quiet", 0, "with --follow: exit once the source has been unchanged for this long and the comparison shows whether switching is safe or would lose data")
+	migrate.Flags().StringSliceVar(&o.accept, "accept", nil, "`kinds` of data loss to accept when deciding whether switching is safe: "+strings.Join(lossKinds, ", "))
 	return []*cobra.Command{cli.BothAPIs(mirror), cli.BothAPIs(migrate), makeMirrorCommand(app)}
 }
 
@@ -78,19 +81,19 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&from.Endpoints, "from", nil, "client `URLs` of the source")
 	flags.StringVar(&from.Username, "from-username", "", "`user[:password]` at the source")
-	flags.StringVar(&from.PasswordFile, "from-password-file", "", "`file` with that user's password")
+	flags.StringVar(&from.PasswordFile, "from-password-file", "", "`file` with the password for --from-username")
 	flags.StringVar(&from.CAFile, "from-ca-file", "", "`file` with the certificate authorities of the source")
 	flags.StringVar(&from.CertFile, "from-cert-file", "", "`file` with the client certificate for the source")
-	flags.StringVar(&from.KeyFile, "from-key-file", "", "`file` with the private key of that certificate")
+	flags.StringVar(&from.KeyFile, "from-key-file", "", "`file` with the private key for --from-cert-file")
 	flags.StringSliceVar(&toEndpoints, "to", nil, "client `URLs` of the destination (default --endpoints)")
 	flags.StringVar(&toPrefix, "to-prefix", "", "the `key` that PREFIX becomes at the destination (default PREFIX)")
 	flags.Var(&toAPI, "to-api", "the API of the destination, 2 or 3 (default --api)")
 	flags.BoolVar(&o.noLeases, "no-leases", false, "with --api 3: copy keys without their leases")
 	flags.BoolVarP(&o.follow, "follow", "f", false, "keep copying changes until interrupted")
-	flags.BoolVar(&o.verifyOnly, "verify", false, "only list the differences; exit with 1 if there are any")
-	flags.BoolVar(&o.overwrite, "overwrite", false, "allow changing and removing what the destination already has")
-	flags.StringVar(&o.stateFile, "state-file", "", "keep the position in this `file`, and resume from it")
-	flags.StringVar(&o.stateKey, "state-key", "", "keep the position in this `key` of the destination, and resume from it")
+	flags.BoolVar(&o.verifyOnly, "verify", false, "only list the differences; exit with status 1 if there are any")
+	flags.BoolVar(&o.overwrite, "overwrite", false, "allow existing keys at the destination to be changed or removed")
+	flags.StringVar(&o.stateFile, "state-file", "", "save the mirror's position in this `file`, and resume from it")
+	flags.StringVar(&o.stateKey, "state-key", "", "save the mirror's position in this `key` at the destination, and resume from it")
 	_ = cmd.MarkFlagRequired("from") // it is defined
 	cmd.MarkFlagsMutuallyExclusive("state-file", "state-key")
 	cmd.MarkFlagsMutuallyExclusive("follow", "verify")

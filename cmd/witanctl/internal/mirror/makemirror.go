@@ -28,28 +28,29 @@ func makeMirrorCommand(app *cli.App) *cobra.Command {
 	var m makeMirror
 	cmd := &cobra.Command{
 		Use:   "make-mirror DESTINATION",
-		Short: "Copy v3's keys to another cluster continuously, as etcdctl does",
-		Long: `Copy the keys of the cluster at --endpoints to DESTINATION, and then their changes.
-Every 30 seconds it prints the number of writes so far.
+		Short: "Copy v3 keys to another cluster continuously, as etcdctl does",
+		Long: `Copy the keys from the cluster at --endpoints to DESTINATION, and then keep
+copying their changes. The total number of writes is printed every 30 seconds.
 
-As with etcdctl, keys lose their leases, the destination's keys are overwritten
-without a question, and those that only it has stay. 'witanctl v3 mirror' keeps
-both sides equal, with leases, and can resume. See docs/migrate.md.`,
+As with etcdctl, leases are not copied, existing keys are overwritten without
+confirmation, and keys that exist only at the destination are left in place. To
+keep both sides identical, including leases, use 'witanctl v3 mirror', which can
+also resume after an interruption. See docs/migrate.md.`,
 		Example: `  witanctl make-mirror --endpoints main:2379 --prefix /app/ --dest-prefix /copy/ standby:2379`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return m.run(cmd.Context(), app, args) },
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&m.prefix, "prefix", "", "copy only the keys with this `prefix`")
-	flags.StringVar(&m.destPrefix, "dest-prefix", "", "the `prefix` that replaces it at the destination")
+	flags.StringVar(&m.destPrefix, "dest-prefix", "", "the `prefix` that replaces --prefix at the destination")
 	flags.BoolVar(&m.noDestPrefix, "no-dest-prefix", false, "drop the prefix at the destination")
-	flags.Uint64Var(&m.revision, "rev", 0, "skip the first copy, and begin with the changes of this `revision`")
-	flags.Uint32Var(&m.maxTxnOps, "max-txn-ops", kvclient.MaxTxnOps, "the most operations in a transaction at the destination")
+	flags.Uint64Var(&m.revision, "rev", 0, "skip the initial copy, and copy changes starting at this `revision`")
+	flags.Uint32Var(&m.maxTxnOps, "max-txn-ops", kvclient.MaxTxnOps, "maximum number of operations per transaction at the destination")
 	flags.StringVar(&m.to.CAFile, "dest-cacert", "", "`file` with the certificate authorities of the destination")
 	flags.StringVar(&m.to.CertFile, "dest-cert", "", "`file` with the client certificate for the destination")
-	flags.StringVar(&m.to.KeyFile, "dest-key", "", "`file` with the private key of that certificate")
-	flags.BoolVar(&m.insecure, "dest-insecure-transport", true, "use no TLS for a destination without a scheme, unless another flag asks for it")
+	flags.StringVar(&m.to.KeyFile, "dest-key", "", "`file` with the private key for --dest-cert")
+	flags.BoolVar(&m.insecure, "dest-insecure-transport", true, "connect without TLS if the destination has no URL scheme, unless another flag enables TLS")
 	flags.StringVar(&m.to.Username, "dest-user", "", "`user[:password]` at the destination")
-	flags.StringVar(&m.to.Password, "dest-password", "", "that user's `password`; the name may then contain a colon")
+	flags.StringVar(&m.to.Password, "dest-password", "", "`password` for --dest-user; with this flag, the user name may contain a colon")
 	return cli.OnlyV3(cmd)
 }
 

@@ -43,17 +43,19 @@ func envCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "env PREFIX [-- COMMAND [ARG...]]",
 		Short: "Run a command with keys as environment variables",
-		Long: `Run a command with a variable for each key below PREFIX: PREFIX/db/host becomes
-DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
-removed, the command keeps running. Without a command, print the variables for a
-shell.
+		Long: `Run a command with an environment variable for each key below PREFIX. For example,
+PREFIX/db/host becomes DB_HOST. witanctl restarts the command when the variables
+change, and exits with the command's status when it finishes. If PREFIX is
+removed, the command keeps running. Without a command, print the variables in
+shell syntax.
 
---check runs first with the same variables. If it fails, the command and the
-cache keep the old variables.
+Use --check to validate new variables before they are used. If the check fails,
+the command and the cache keep the old variables.
 
-With --cache, env starts with the last variables after any failure but a refused
-user, permission or certificate, and says so. It waits for --total-timeout. The
-file has mode 0600, and serves only the same PREFIX, --name-prefix and cluster.`,
+With --cache, the command can start during an outage. If witanctl cannot read the
+keys within --total-timeout, it warns and uses the cached variables. It does not
+do so after an authentication, permission or certificate error. The cache file has
+mode 0600, and is valid only for the same PREFIX, --name-prefix and cluster.`,
 		Example: `  witanctl env /app -- ./server
   witanctl env /app --cache app.cache --splay 30s -- ./server
   witanctl env /app --check './server --check-config' -- ./server
@@ -79,16 +81,16 @@ file has mode 0600, and serves only the same PREFIX, --name-prefix and cluster.`
 	}
 	e.command.Bind(cmd)
 	f := cmd.Flags()
-	f.StringVar(&e.namePrefix, "name-prefix", "", "text before each name, so that no key can set PATH or LD_PRELOAD")
-	f.BoolVar(&e.pristine, "pristine", false, "pass on none of witanctl's own variables")
+	f.StringVar(&e.namePrefix, "name-prefix", "", "prefix for each variable name, so that no key can set PATH or LD_PRELOAD")
+	f.BoolVar(&e.pristine, "pristine", false, "do not pass witanctl's own environment to the command")
 	f.BoolVar(&e.allowMissing, "allow-missing", false, "restart without variables when PREFIX is removed")
-	f.BoolVar(&e.once, "once", false, "ignore changes")
+	f.BoolVar(&e.once, "once", false, "read the keys once, and ignore later changes")
 	f.StringVar(&signal, "signal", "", "send this signal instead of restarting; the command keeps its old variables")
 	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
-	f.DurationVar(&e.splay, "splay", 0, "wait a random time up to this before a restart or signal, so that copies do not restart together")
-	f.StringVar(&e.cache, "cache", "", "keep the variables in this `file`, to start while the cluster is away")
-	f.StringVar(&e.checkCommand, "check", "", "shell `command` that must accept the new variables")
-	f.DurationVar(&e.checkTimeout, "command-timeout", time.Minute, "time after which the check has failed")
+	f.DurationVar(&e.splay, "splay", 0, "maximum random delay before a restart or signal, so that instances do not all restart together")
+	f.StringVar(&e.cache, "cache", "", "cache the variables in this `file`, so that the command can start while the cluster is unavailable")
+	f.StringVar(&e.checkCommand, "check", "", "shell `command` that validates the new variables, which it receives in its environment")
+	f.DurationVar(&e.checkTimeout, "command-timeout", time.Minute, "timeout for the --check command")
 	cmd.MarkFlagsMutuallyExclusive("once", "signal")
 	return cmd
 }

@@ -47,11 +47,14 @@ func templateCommand(app *cli.App) *cobra.Command {
 	t := &templateRun{app: app, installer: installer{app: app, files: map[string]*installed{}}}
 	cmd := &cobra.Command{
 		Use:   "template {SOURCE [DEST] | --config FILE | --confdir DIR}",
-		Short: "Keep files rendered from keys",
-		Long: `Render a Go template with confd's functions (getv, getvs, gets, ls, json and
-more), and again after each change of its keys. DEST is checked, replaced
-atomically and reloaded only if it differs. Without DEST, print the result once.
-docs/templates.md lists the functions and the fields of the files.`,
+		Short: "Render files from templates, and update them when keys change",
+		Long: `Render a Go template to DEST, and render it again whenever its keys change.
+Templates can use confd's functions, such as getv, getvs, gets, ls and json.
+
+If the result differs from DEST, witanctl runs --check, replaces DEST atomically,
+and runs --reload. Otherwise, it does nothing. Without DEST, it prints the result
+once. See docs/templates.md for all functions and the format of the configuration
+files.`,
 		Example: `  witanctl template app.conf.tmpl --prefix /app
   witanctl template nginx.tmpl /etc/nginx/nginx.conf --keys /services/web \
     --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
@@ -65,17 +68,17 @@ docs/templates.md lists the functions and the fields of the files.`,
 	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with confd.toml, conf.d and templates in it")
 	f.StringVar(&t.given.Prefix, "prefix", "", "directory that all keys are relative to")
 	f.StringSliceVar(&t.given.Keys, "keys", nil, "keys and directories to read and watch (default: all below the prefix)")
-	f.StringVar(&t.given.Mode, "mode", "", "mode of DEST (default: unchanged, or 0644)")
+	f.StringVar(&t.given.Mode, "mode", "", "file permissions of DEST (default: unchanged, or 0644 for a new file)")
 	f.StringVar(&t.given.Owner, "owner", "", "user that owns DEST, by name or number")
 	f.StringVar(&t.given.Group, "group", "", "group of DEST, by name or number")
-	f.StringVar(&t.given.Check, "check", "", "shell command that must accept the new file, which is {{.src}}")
+	f.StringVar(&t.given.Check, "check", "", "shell command that validates the new file; {{.src}} expands to the file's path")
 	f.StringVar(&t.given.Reload, "reload", "", "shell command to run after DEST has changed")
-	f.BoolVar(&t.allowMissing, "allow-missing", false, "render also when none of the keys exists; by default the old file stays")
+	f.BoolVar(&t.allowMissing, "allow-missing", false, "render even if none of the keys exists; by default the old file is kept")
 	f.BoolVar(&t.once, "once", false, "render once and exit")
-	f.BoolVar(&t.dryRun, "dry-run", false, "print the results once; write and run nothing")
+	f.BoolVar(&t.dryRun, "dry-run", false, "print the results once, without writing files or running commands")
 	f.DurationVar(&t.delay, "delay", defaultDelay, "time to collect further changes before rendering")
-	f.DurationVar(&t.interval, "interval", 0, "also render this often without a change, as DNS lookups need")
-	f.DurationVar(&t.installer.timeout, "command-timeout", time.Minute, "time after which a check or a reload has failed")
+	f.DurationVar(&t.interval, "interval", 0, "also render at this interval when no key changes, for example to refresh DNS lookups")
+	f.DurationVar(&t.installer.timeout, "command-timeout", time.Minute, "timeout for the --check and --reload commands")
 	for _, name := range []string{"keys", "mode", "owner", "group", "check", "reload"} {
 		cmd.MarkFlagsMutuallyExclusive("config", "confdir", name)
 	}

@@ -48,7 +48,7 @@ type Stale bool
 
 // Bind adds the flag to a command.
 func (s *Stale) Bind(cmd *cobra.Command) {
-	cmd.Flags().BoolVar((*bool)(s), "stale", false, "let the copy of a member without a quorum replace an existing FILE")
+	cmd.Flags().BoolVar((*bool)(s), "stale", false, "overwrite an existing FILE even if the data comes from a member without a quorum")
 }
 
 // Check returns an error unless the copy of a member without a quorum may be saved as file.

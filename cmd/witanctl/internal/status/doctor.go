@@ -20,15 +20,21 @@ import (
 func doctorCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Say what looks wrong with the cluster, and what to do",
-		Long: `Check quorum, members, versions, clocks, lag, agreement of the replicas, disk
-space and speed, file descriptors, backups, TLS, the expiry of certificates, CAs
-and revocation lists, v3's alarms and quota, the entries below /services that you
-may read and whether DNS can hold them, and access without a user, also where
-only one API has authentication. All endpoints must belong to one cluster, and
-each member must run at its stored peer URLs.
-It checks both APIs, whatever --api says, and needs no user. Nothing is written.
-The exit code is 5 if there is a problem; warnings and notes give 0.`,
+		Short: "Diagnose problems in the cluster and suggest fixes",
+		Long: `Check the cluster, and print advice for each finding. The checks cover:
+
+- quorum, member health, versions, clocks, lag and consistency between replicas
+- disk space, disk speed, file descriptors and backups
+- TLS, and the expiry of certificates, CAs and revocation lists
+- v3 alarms and the storage quota
+- the entries below /services that you may read, and whether DNS can serve them
+- access without credentials, including when only one API has authentication
+- whether all endpoints belong to the same cluster
+- whether each member runs at its stored peer URLs
+
+The command checks both APIs regardless of --api, needs no credentials, and writes
+nothing. It exits with status 5 if it finds a problem, and with status 0 if there
+are only warnings and notes.`,
 		Example: "  witanctl doctor\n  witanctl doctor -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -30,17 +30,25 @@ func statusCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show members, leaders, lag, size and memory",
-		Long: `Show one line per member: name, id, endpoint, state, version, the groups that it
-leads, its v2 index, how many log entries it lags behind, its size on disk and its
-memory. A learner has "(learner)" in place of its groups. A terminal also shows
-the newest cluster version that each supports. Two last lines have the state of
-both APIs, and the cluster's version with the members for which the next waits.
-A member with --backup-continuous has a line with the age of its archive.
-The exit code is 5 unless all members are ready, and all endpoints are of one cluster.
+		Long: `Show one line per member, with its name, ID, endpoint, state, version, the Raft
+groups that it leads, its v2 index, its lag in log entries, and its disk and
+memory usage. A learner shows "(learner)" instead of groups. On a terminal, the
+line also shows the newest cluster version that the member supports.
 
-With --api 3 these follow the groups: the revision, the oldest that can be read,
-keys, leases, the bytes of the keys, of their history and of the quota, alarms,
-and whether the hash is the same as that of the members at the same log entry.`,
+Below the table are the state of both APIs, the cluster version, and any members
+that prevent that version from increasing. For each member with
+--backup-continuous, a line shows the age of its backup archive.
+
+With --api 3, the columns after the groups describe the v3 data:
+
+- the current revision, and the oldest revision that you can read
+- the number of keys and leases
+- the size of the keys, of their history and of the quota
+- active alarms
+- whether the data's hash matches that of other members at the same log entry
+
+The command exits with status 5 if any member is not ready, or if the endpoints
+belong to different clusters.`,
 		Example: "  witanctl status\n  witanctl status --watch\n  witanctl v3 status\n  witanctl status -o json    # also term, index and voters of each group",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -67,8 +75,8 @@ and whether the hash is the same as that of the members at the same log entry.`,
 			return err
 		},
 	}
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again and again, until interrupted")
-	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "pause between two rounds of --watch")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "refresh the status until interrupted")
+	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "time between refreshes with --watch")
 	return cmd
 }
 

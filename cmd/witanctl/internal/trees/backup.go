@@ -34,17 +34,21 @@ func backupCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup [FILE]",
 		Short: "Download and verify a backup of the cluster",
-		Long: `Download a backup of the whole cluster, with the keys of both APIs. The file gets
-its name only when it is complete and its checksum is right; "-" is standard
-output. By default it is named after the cluster, the index and the v3 revision.
-If no endpoint has a quorum, a member gives its own copy, with a warning. That
-copy replaces an existing FILE only with --stale.
+		Long: `Download a backup of the whole cluster, including the keys of both APIs. FILE
+appears only after the download is complete and its checksum is verified. Use "-"
+for standard output. The default file name identifies the cluster, the v2 index
+and the v3 revision.
 
-With recipients, the backup is encrypted with age before it is written, and the
-default name ends in .wbk.age. The private key of any recipient decrypts it.
+If no endpoint has a quorum, witanctl downloads one member's local data and prints
+a warning. Because that data may be out of date, it overwrites an existing FILE
+only if you pass --stale.
 
-Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
---wal-dir, --backup-wal-dir and --with-v3 are accepted with a warning.`,
+With --recipient or --recipients-file, the backup is encrypted with age before it
+is written, and the default name ends in .wbk.age. Any recipient's private key can
+decrypt it.
+
+Unlike "etcdctl backup", this command needs a running member. It accepts etcdctl's
+flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 		Example: "  witanctl backup nightly.wbk\n  witanctl backup --backup-dir /var/backups/witan\n  witanctl backup --recipients-file recipients.txt nightly.wbk.age",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: withBackupClient(app, func(ctx context.Context, c *client.Client, args []string) error {
@@ -72,7 +76,7 @@ Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 	}
 	stale.Bind(cmd)
 	cmd.Flags().StringVar(&dir, "backup-dir", "", "write into this `directory`")
-	cmd.Flags().StringArrayVar(&keys, "recipient", nil, "encrypt to this public `key` of age or SSH; may be repeated")
+	cmd.Flags().StringArrayVar(&keys, "recipient", nil, "encrypt to this age or SSH public `key`; may be repeated")
 	cmd.Flags().StringArrayVar(&keyFiles, "recipients-file", nil, "encrypt to the public keys in this `file`; may be repeated")
 	cmd.Flags().Bool("with-v3", false, "")
 	for _, name := range []string{"data-dir", "wal-dir", "backup-wal-dir"} {

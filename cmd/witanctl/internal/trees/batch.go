@@ -18,9 +18,10 @@ func batchCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "batch [FILE]",
 		Short: "Apply several operations atomically",
-		Long: `Send the operations in FILE, or on standard input, as one atomic batch, and print
-index, action and key of each change. The input is the JSON of POST /v2/batch; see
-docs/beyond-v2.md. With several groups, keep to one top-level directory.`,
+		Long: `Apply the operations in FILE, or on standard input, as one atomic batch, and print
+the index, action and key of each change. The input has the same JSON format as
+the body of POST /v2/batch; see docs/beyond-v2.md. If the cluster spreads its keys
+over several Raft groups, use only one top-level directory per batch.`,
 		Example: `  witanctl batch release.json
   echo '{"ops": [{"op": "check", "key": "/app/owner", "prevValue": "alice"},
                  {"op": "set", "key": "/app/version", "value": "2"}]}' | witanctl batch`,

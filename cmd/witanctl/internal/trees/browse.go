@@ -24,11 +24,12 @@ func treeCommand(app *cli.App) *cobra.Command {
 	var at cli.Point[uint64]
 	cmd := &cobra.Command{
 		Use:   "tree [DIR]",
-		Short: "Draw a directory and everything below it",
-		Long: `Draw a directory and everything below it. For one line per key, use ` + "`ls -rl`" + `.
+		Short: "Show a directory and everything below it as a tree",
+		Long: `Show a directory and everything below it as a tree. For one line per key, use ` + "`ls -rl`" + `.
 
-In v3 each slash counts as the end of a directory, and a name may be there twice:
-as a key and as a directory. Without DIR, "." stands for all keys.`,
+v3 has no directories, so keys are split at each slash. A name can therefore
+appear twice: as a key and as a directory. Without DIR, all keys are shown, with
+"." as the root.`,
 		Example:           "  witanctl tree /app\n  witanctl tree --depth 2 --keys-only\n  witanctl v3 tree /registry --depth 1",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -107,8 +108,8 @@ func findCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "find TEXT [DIR]",
 		Short: "Search keys and values",
-		Long: `Print key, modified index, TTL and value of everything whose path or value
-contains TEXT. As with grep, the exit code is 1 if nothing is found.
+		Long: `Print the key, modified index, TTL and value of every entry whose path or value
+contains TEXT. Like grep, the command exits with status 1 if nothing is found.
 
 In v3, this command reads all keys at and below DIR.`,
 		Example: `  witanctl find 10.0.0.7
@@ -125,7 +126,7 @@ In v3, this command reads all keys at and below DIR.`,
 		}),
 	}
 	cmd.Flags().StringVar(&opts.In, "in", "", "`where` to look: key, value or both (default both)")
-	cmd.Flags().BoolVar(&opts.Glob, "glob", false, "TEXT is a pattern for the whole path, with * and ?")
+	cmd.Flags().BoolVar(&opts.Glob, "glob", false, "treat TEXT as a pattern for the whole path, with the wildcards * and ?")
 	cmd.Flags().BoolVarP(&opts.IgnoreCase, "ignore-case", "i", false, "match case-insensitively")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also search keys that begin with an underscore")
 	return cmd

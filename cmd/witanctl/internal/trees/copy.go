@@ -28,12 +28,13 @@ func cpCommand(app *cli.App) *cobra.Command {
 	cmd := cp.bind(&cobra.Command{
 		Use:   "cp SOURCE TARGET",
 		Short: "Copy a key or a directory",
-		Long: `Copy a key or a directory as it is at one index, with TTLs and hidden keys.
-TARGET is the path of the copy. If it ends with a slash, the copy is made inside it.
-In v3 a copy has the lease of its original.`,
+		Long: `Copy a key or a directory from a consistent snapshot, including TTLs and hidden
+keys. TARGET is the path of the copy. If TARGET ends with a slash, the copy is
+created inside that directory. In v3, each copy is attached to the same lease as
+its original.`,
 		Example: "  witanctl cp -r /app/staging /app/production\n  witanctl cp --force /defaults/timeout /app/",
 	})
-	cmd.Flags().BoolVarP(&cp.recursive, "recursive", "r", false, "allow a directory")
+	cmd.Flags().BoolVarP(&cp.recursive, "recursive", "r", false, "copy a directory and everything below it")
 	return cmd
 }
 
@@ -42,13 +43,17 @@ func mvCommand(app *cli.App) *cobra.Command {
 	cmd := mv.bind(&cobra.Command{
 		Use:   "mv SOURCE TARGET",
 		Short: "Move or rename a key or a directory",
-		Long: `Move a key or a directory in one atomic batch, with TTLs and hidden keys. TARGET
-is the new path. If it ends with a slash, SOURCE is moved inside it.
+		Long: `Move a key or a directory in one atomic batch, including TTLs and hidden keys.
+TARGET is the new path. If TARGET ends with a slash, SOURCE is moved into that
+directory.
 
-A batch moves up to about 500 keys or 1 MiB within one group, and in v3 half of
---max-txn-ops, 64 keys by default. Other moves need --non-atomic, which copies
-everything and then removes each key that is still unchanged. If that is
-interrupted, the same command finishes it.`,
+An atomic move is limited to about 1 MiB. In v2, it can include about 500 keys,
+within one Raft group. In v3, the number of keys is limited to half of the
+server's --max-txn-ops, which gives 64 by default.
+
+For other moves, pass --non-atomic. It copies everything first, and then removes
+each source key that has not changed in the meantime. If the move is interrupted,
+run the same command again to finish it.`,
 		Example: "  witanctl mv /app/db /app/database\n  witanctl mv --non-atomic /app /archive/",
 	})
 	cmd.Flags().BoolVar(&mv.nonAtomic, "non-atomic", false, "use several batches if one is not enough")
@@ -57,8 +62,8 @@ interrupted, the same command finishes it.`,
 
 func (p *copier) bind(cmd *cobra.Command) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction, cmd.RunE = cobra.ExactArgs(2), p.app.CompleteKeys(2), withSpace(p.app, p.run)
-	cmd.Flags().BoolVarP(&p.force, "force", "f", false, "overwrite keys that have another value")
-	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "show the changes and make none")
+	cmd.Flags().BoolVarP(&p.force, "force", "f", false, "overwrite existing keys that have a different value")
+	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "show the changes without applying them")
 	return cmd
 }
 

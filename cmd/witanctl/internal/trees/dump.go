@@ -19,12 +19,12 @@ func dumpCommand(app *cli.App) *cobra.Command {
 	var at cli.Point[uint64]
 	cmd := &cobra.Command{
 		Use:   "dump [DIR]",
-		Short: "Print a tree as JSON or YAML, for load",
-		Long: `Print a tree as it is at one index, with TTLs, empty directories and hidden keys.
-Values that are not UTF-8 are in base64.
+		Short: "Export a tree as JSON or YAML, which load can import",
+		Long: `Print a consistent snapshot of a tree, including TTLs, empty directories and
+hidden keys. Values that are not valid UTF-8 are encoded in base64.
 
-A dump of v3 has each key as it is, in base64 if it is not UTF-8, with its lease
-and the seconds that the lease has left.`,
+A v3 dump lists each key under its exact name, with its lease and the lease's
+remaining seconds. Keys that are not valid UTF-8 are also encoded in base64.`,
 		Example:           "  witanctl dump > all.json\n  witanctl dump --yaml /app > app.yaml\n  witanctl v3 dump > v3.json",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),

@@ -22,10 +22,12 @@ func editCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "edit KEY",
 		Short: "Change a value in your editor",
-		Long: `Open a value in $VISUAL, $EDITOR or vi. It is saved only if nobody has changed the
-key meanwhile; otherwise your text stays in a file. A missing key is created, and
-a key keeps its TTL or lease. A final newline or a byte order mark that the editor
-adds is dropped, unless the value had one.`,
+		Long: `Open a key's value in $VISUAL, $EDITOR or vi. Your edit is saved only if nobody
+has changed the key in the meantime. Otherwise, your text is kept in a local file.
+
+If the key does not exist, it is created. An existing key keeps its TTL or lease.
+If the editor adds a final newline or a byte order mark that the value did not
+have, witanctl removes it.`,
 		Example:           "  witanctl edit /app/config.json\n  EDITOR='code --wait' witanctl edit /app/config.json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),

@@ -21,15 +21,20 @@ func restoreCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE [DIR]",
 		Short: "Write keys from a backup into the running cluster",
-		Long: `Write the keys of a backup, or only those at and below DIR, into the running
-cluster, in the same way as load. They get new indexes, and watchers see them.
-Only the keys of the chosen API are restored, and no users or roles. In v3, a lease
-that has ended is granted again with its id and its full TTL. To make a new cluster
-from a backup, with all of that and its indexes, see "witan restore --help".
+		Long: `Write the keys from a backup into the running cluster, as "witanctl load" does.
+With DIR, restore only the keys at and below DIR. Restored keys receive new
+indexes, and watchers are notified. In v3, a lease that no longer exists is
+granted again with its original ID and full TTL.
 
-FILE may be a snapshot in etcd's format, if the server's program is beside witanctl
-or on PATH. Jobs and messages keep their order, and in another cluster may get new
-ids; see "Copies of queues and topics" in docs/queues.md.`,
+This command restores only the keys of the chosen API, without users or roles. To
+restore a whole backup as a new cluster, including its indexes, see
+"witan restore --help".
+
+FILE can also be a snapshot in etcd's format, if the witan binary is in the same
+directory as witanctl or on PATH.
+
+Queue jobs and topic messages keep their order, but may receive new IDs in a
+different cluster; see "Copies of queues and topics" in docs/queues.md.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
@@ -65,7 +70,7 @@ ids; see "Copies of queues and topics" in docs/queues.md.`,
 		}),
 	}
 	r.bind(cmd)
-	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
+	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove keys below DIR that are not in the backup")
 	cmd.Flags().StringArrayVar(&identityFiles, "identity", nil, "decrypt with the private key in this `file`; may be repeated")
 	return cmd
 }

@@ -29,10 +29,15 @@ func Commands(app *cli.App) []*cobra.Command {
 	auth.AddCommand(&cobra.Command{
 		Use:   "enable",
 		Short: "Turn authentication on",
-		Long: `Turn authentication on. The user root must exist. Requests without a user then
-have the role guest, which by default may still read and write every key.
-If v3 has no authentication, these users guard its keys too; see "witanctl unify".
-With a member down this takes about 7 s, and a warning names the member.`,
+		Long: `Turn authentication on. The user root must already exist. Requests without
+credentials then have the guest role, which by default can still read and write
+every key.
+
+If authentication is off in the v3 API, the v2 users and roles also control access
+to v3 keys; see "witanctl unify".
+
+If a member is down, the command takes about 7 seconds and prints a warning that
+names the member.`,
 		Example: "  witanctl user add root\n  witanctl auth enable\n  witanctl -u root role revoke guest --path '/*' --readwrite",
 		PreRunE: cli.PlainArgs(0, needNothing),
 		RunE:    setAuth(app, true, "Authentication Enabled"),

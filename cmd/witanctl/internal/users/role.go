@@ -31,8 +31,8 @@ func roleCommand(app *cli.App) *cobra.Command {
 		Use: "remove ROLE", Short: "Remove a role", Example: "  witanctl -u root role remove app",
 		PreRunE: one, RunE: app.ChangeRun(inDirectory(app, r.remove)),
 	},
-		r.changeCommand("grant", "Give a permission to a role", r.grant),
-		r.changeCommand("revoke", "Take a permission from a role", r.revoke))
+		r.changeCommand("grant", "Grant a permission to a role", r.grant),
+		r.changeCommand("revoke", "Revoke a permission from a role", r.revoke))
 	return cmd
 }
 

@@ -41,14 +41,18 @@ func unifyCommand(app *cli.App) *cobra.Command {
 	var apply, off bool
 	cmd := &cobra.Command{
 		Use:   "unify",
-		Short: "Let one API's users guard both, and take services from both",
-		Long: `Show whether the cluster is unified, and what depends on that. Only --apply
-changes it. With authentication on, the command needs root; with authentication
-in both APIs, the root of v2.
+		Short: "Share users and services between the v2 and v3 APIs",
+		Long: `Show whether the cluster is unified, and what that setting affects. Nothing
+changes unless you pass --apply.
 
-In a unified cluster with authentication in one API, the users and roles of that
-API guard the keys of the other too, and v3 keys below /services/ are services.
-A new cluster is unified. An upgraded cluster is not, until you apply it.`,
+In a unified cluster, v3 keys below /services/ are published as service instances.
+In addition, if only one API has authentication enabled, its users and roles
+control access to the keys of both APIs. New clusters are unified. A cluster
+upgraded from a release without this setting is not, until you run this command
+with --apply.
+
+If authentication is enabled, you must authenticate as root. If each API has its
+own authentication enabled, use the v2 root user.`,
 		Example: "  witanctl -u root unify\n  witanctl -u root unify --apply\n  witanctl -u root unify --off --apply",
 		Args:    cobra.NoArgs,
 		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, _ []string) error {

@@ -19,8 +19,8 @@ func userCommand(app *cli.App) *cobra.Command {
 	u, one := userCommands{app}, cli.PlainArgs(1, needUser)
 	cmd := &cobra.Command{Use: "user", Short: "Manage users"}
 	cmd.AddCommand(&cobra.Command{
-		Use: "add USER[:PASSWORD]", Short: "Create a user; a missing password is asked for",
-		Long:    "Create a user; a missing password is asked for. The name ends at the first colon.\nIf the user exists, its password is replaced, with a warning.",
+		Use: "add USER[:PASSWORD]", Short: "Create a user, prompting for the password if you omit it",
+		Long:    "Create a user, prompting for the password if you omit it. The user name ends at the first colon.\nIf the user already exists, witanctl replaces the password and prints a warning.",
 		Example: "  witanctl user add alice\n  witanctl user add deploy < password.txt",
 		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
@@ -42,8 +42,8 @@ func userCommand(app *cli.App) *cobra.Command {
 		Use: "remove USER", Short: "Remove a user", Example: "  witanctl -u root user remove alice",
 		PreRunE: one, RunE: app.ChangeRun(inDirectory(app, u.remove)),
 	},
-		u.changeCommand("grant", "Give roles to a user", u.grant),
-		u.changeCommand("revoke", "Take roles from a user", u.revoke))
+		u.changeCommand("grant", "Grant roles to a user", u.grant),
+		u.changeCommand("revoke", "Revoke roles from a user", u.revoke))
 	return cmd
 }
 

@@ -25,10 +25,10 @@ func execWatchCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exec-watch KEY -- COMMAND [ARG...]",
 		Short: "Run a command for each change",
-		Long: `Run a command for each change, with the variables ETCD_WATCH_ACTION,
-ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX. Changes of
-directories are skipped. A command that fails does not end the watch. Commands
-that still run when witanctl is interrupted get SIGTERM.`,
+		Long: `Run a command for each change, with the environment variables ETCD_WATCH_ACTION,
+ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX. Changes to
+directories are skipped. The watch continues even if a command fails. When you
+interrupt witanctl, it sends SIGTERM to any commands that are still running.`,
 		Example: `  witanctl exec-watch /app/config -- systemctl reload app
   witanctl exec-watch -r --parallel 1 /app -- sh -c 'echo "$ETCD_WATCH_KEY=$ETCD_WATCH_VALUE"'`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -37,8 +37,8 @@ func (opts *readFlags) resolve(ctx context.Context, app *cli.App, c *client.Clie
 }
 
 func (opts *readFlags) bind(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort names as text, also the items of a list (10 before 2)")
-	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "linearizable read: see every write that was acknowledged before")
+	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort names as text, even numbered keys (10 comes before 2)")
+	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "use a linearizable read, which sees every previously acknowledged write")
 	opts.at.Bind(cmd.Flags(), "at-index")
 	cmd.Flags().Uint64Var(&opts.MinIndex, "min-index", 0, "wait until the member has seen this `index`")
 }
@@ -48,7 +48,7 @@ func getCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key",
-		Long:  "Print the value of a key. On a terminal, control characters are escaped; a pipe or a file gets them exactly.",
+		Long:  "Print the value of a key. Control characters are escaped on a terminal, but written unchanged to a pipe or a file.",
 		Example: `  witanctl get /app/db/host
   witanctl get -o extended /app/db/host    # with indexes and TTL
   witanctl get --raw /app/logo > logo.png`,
@@ -75,7 +75,7 @@ func getCommand(app *cli.App) *cobra.Command {
 		},
 	}
 	opts.bind(cmd)
-	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "keep the bytes of a binary value, and add no newline")
+	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "print the exact bytes of the value, without adding a newline")
 	return cmd
 }
 
@@ -103,7 +103,7 @@ func lsCommand(app *cli.App) *cobra.Command {
 		},
 	}
 	l.bind(cmd)
-	cmd.Flags().BoolVarP(&l.Recursive, "recursive", "r", false, "also list what is in subdirectories")
+	cmd.Flags().BoolVarP(&l.Recursive, "recursive", "r", false, "also list the contents of subdirectories")
 	cmd.Flags().BoolVarP(&l.slash, "slash", "p", false, "print a slash after directories")
 	cmd.Flags().BoolVarP(&l.Hidden, "hidden", "a", false, "also list keys that begin with an underscore")
 	cmd.Flags().BoolVarP(&l.long, "long", "l", false, "print key, modified index, TTL and value")

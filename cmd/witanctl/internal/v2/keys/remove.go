@@ -18,8 +18,8 @@ func rmCommand(app *cli.App) *cobra.Command {
 		PreRunE: requireKey,
 		RunE:    remove(app, &opts),
 	}
-	cmd.Flags().BoolVar(&opts.Dir, "dir", false, "allow an empty directory")
-	cmd.Flags().BoolVarP(&opts.Recursive, "recursive", "r", false, "allow a directory with everything in it")
+	cmd.Flags().BoolVar(&opts.Dir, "dir", false, "allow removing an empty directory")
+	cmd.Flags().BoolVarP(&opts.Recursive, "recursive", "r", false, "allow removing a directory and everything below it")
 	cmd.Flags().StringVar(&opts.PrevValue, "with-value", "", "remove only if the key has this `value`")
 	cmd.Flags().Uint64Var(&opts.PrevIndex, "with-index", 0, "remove only if the key was last modified at this `index`")
 	return cmd

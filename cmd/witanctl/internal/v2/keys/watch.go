@@ -33,10 +33,12 @@ func watchCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch KEY",
 		Short: "Wait for a change and print it",
-		Long: `Wait for a change and print it. When a member fails, the watch reconnects and
-resumes at the next index, so no change is lost or printed twice. If the history
-no longer has that index, it ends with error 401. With --resync it warns instead,
-prints the current values and continues.`,
+		Long: `Wait for a change and print it. If a member fails, the watch reconnects and
+resumes at the next index, so no change is lost or printed twice.
+
+If that index is no longer in the event history, the watch fails with etcd error
+code 401. With --resync, it instead prints a warning and the current values, and
+continues.`,
 		Example: `  witanctl watch /app/db/host
   witanctl watch --recursive --forever /app
   witanctl watch -f -o json --after-index 41 /app/db/host`,

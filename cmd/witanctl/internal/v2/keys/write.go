@@ -40,10 +40,10 @@ func mkCommand(app *cli.App) *cobra.Command {
 	w := &write{app: app, SetOptions: client.SetOptions{PrevExist: new(false)}}
 	cmd := w.bind(&cobra.Command{
 		Use:     "mk KEY [VALUE]",
-		Short:   "Write a key that must not exist yet",
+		Short:   "Create a key; fail if it already exists",
 		Example: "  witanctl mk /app/owner alice\n  witanctl mk --in-order /jobs < job.json",
 	})
-	cmd.Flags().BoolVar(&w.inOrder, "in-order", false, "create a key with an increasing number as its name in the directory KEY")
+	cmd.Flags().BoolVar(&w.inOrder, "in-order", false, "treat KEY as a directory, and create a key in it whose name is an increasing number")
 	return cmd
 }
 
@@ -51,7 +51,7 @@ func updateCommand(app *cli.App) *cobra.Command {
 	w := &write{app: app, SetOptions: client.SetOptions{PrevExist: new(true)}}
 	return w.bind(&cobra.Command{
 		Use:     "update KEY [VALUE]",
-		Short:   "Write a key that must exist",
+		Short:   "Update a key; fail if it does not exist",
 		Example: "  witanctl update /app/owner bob",
 	})
 }

@@ -36,7 +36,7 @@ func clusterHealthCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "cluster-health",
 		Short:   "Check the health of every member",
-		Long:    "Check the health of every member. The exit code is 5 unless all are healthy.",
+		Long:    "Check the health of every member. The command exits with status 5 if any member is unhealthy.",
 		Example: "  witanctl cluster-health",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()

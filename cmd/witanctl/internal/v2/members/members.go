@@ -134,7 +134,7 @@ func updateCommand(app *cli.App) *cobra.Command {
 func removeCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove ID",
-		Short:   "Remove a member for good",
+		Short:   "Remove a member permanently",
 		Example: "  witanctl member remove 8e9e05c52164694d",
 		PreRunE: cli.PlainArgs(1, "Provide a single member ID"),
 		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {

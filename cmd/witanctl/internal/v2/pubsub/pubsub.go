@@ -45,10 +45,11 @@ func publishCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "publish TOPIC [MESSAGE]",
 		Short: "Send a message to the subscribers of a topic",
-		Long: `Add a message to /topics/TOPIC and print its id. Without MESSAGE, all of standard
-input is the message, byte for byte.
+		Long: `Add a message to /topics/TOPIC and print its ID. If you omit MESSAGE, all of
+standard input is sent as the message, byte for byte.
 
-A failure is retried within --total-timeout, and never adds the message twice.`,
+A failed request is retried until --total-timeout elapses. Retries never add the
+message twice.`,
 		Example: `  witanctl publish deploys 'web 1.4.2'
   witanctl publish --keep 10m orders < order.json`,
 		Args:        topicAnd(1),

@@ -38,17 +38,18 @@ func subscribeCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "subscribe TOPIC [--name NAME] [--post URL | -- COMMAND [ARG...]]",
 		Short: "Receive the messages of a topic",
-		Long: `Print each new message of /topics/TOPIC, post it to a URL, or run a command with
-it on standard input and with WITAN_TOPIC and WITAN_MESSAGE_ID. Messages come
-one at a time and in order. A delivery that fails is repeated, with a back-off,
-for as long as its message is kept.
+		Long: `Receive each new message from /topics/TOPIC and print it, post it to a URL, or
+pass it to a command. A command receives the message on standard input, and the
+environment variables WITAN_TOPIC and WITAN_MESSAGE_ID. Messages are delivered one
+at a time and in order. A failed delivery is retried with increasing delays until
+the message expires.
 
-With --name the position is stored, so each message is delivered at least once,
-also across a crash. A second process of the same name waits as a standby.
-Messages that expire before they are delivered are reported on standard error.
+With --name, the subscriber's position is stored, so each message is delivered at
+least once, even after a crash. A second process with the same name waits as a
+standby. Messages that expire before delivery are reported on standard error.
 
---post signs as Standard Webhooks specifies, with the secret in --secret-file or
-in ` + secretVariable + `.`,
+With --post, requests are signed according to the Standard Webhooks specification,
+using the secret in --secret-file or in ` + secretVariable + `.`,
 		Example: `  witanctl subscribe deploys
   witanctl subscribe orders --name billing -- ./bill.sh
   witanctl subscribe orders --name shop --post https://shop.example.com/hook --secret-file secret`,
@@ -64,15 +65,15 @@ in ` + secretVariable + `.`,
 	s.command.Bind(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&s.options.Name, "name", "", "store the position under this `name`, and resume there")
-	flags.BoolVar(&s.options.FromStart, "from-start", false, "begin with the oldest kept message, unless the name has a position")
-	flags.Var(&s.ttl, "ttl", "time after which a dead subscriber of the name is replaced")
+	flags.BoolVar(&s.options.FromStart, "from-start", false, "start with the oldest retained message, unless --name already has a stored position")
+	flags.Var(&s.ttl, "ttl", "time after which a standby with the same --name replaces a dead subscriber")
 	flags.StringVar(&s.post, "post", "", "send each message to this `URL`")
-	flags.StringVar(&s.secretFile, "secret-file", "", "sign for --post with the secrets in this `file`")
+	flags.StringVar(&s.secretFile, "secret-file", "", "sign --post requests with the secrets in this `file`")
 	flags.UintVar(&s.count, "count", 0, "exit after this `number` of messages")
 	flags.UintVar(&s.tries, "tries", 0, "skip a message after this `number` of failed deliveries (default: never)")
-	flags.DurationVar(&s.timeout, "delivery-timeout", 0, "time after which a delivery has failed (default: 30s for --post, none for a command)")
+	flags.DurationVar(&s.timeout, "delivery-timeout", 0, "timeout for each delivery (default: 30s for --post, none for a command)")
 	flags.DurationVar(&s.delay, "retry-delay", time.Second, "time before the first retry; it doubles, up to a minute")
-	flags.BoolVar(&s.failOnMissed, "fail-on-missed", false, "exit with code 77 instead of going on after missed messages")
+	flags.BoolVar(&s.failOnMissed, "fail-on-missed", false, "exit with status 77 if messages were missed, instead of continuing")
 	return cmd
 }
 

@@ -37,8 +37,8 @@ func getCommand(app *cli.App) *cobra.Command {
 	var g getRequest
 	cmd := &cobra.Command{
 		Use:   "get KEY [RANGE_END]",
-		Short: "Print a key of v3, or a range of keys",
-		Long:  "Print each key and its value on a line of their own. A missing key prints nothing, and is no error.",
+		Short: "Print a v3 key or a range of keys",
+		Long:  "Print each key on one line and its value on the next. If the key does not exist, the command prints nothing and succeeds.",
 		Example: `  witanctl v3 get greeting --print-value-only
   witanctl v3 get --prefix /app/ --keys-only
   witanctl v3 get --prefix '' --count-only`,
@@ -51,8 +51,8 @@ func getCommand(app *cli.App) *cobra.Command {
 func (g *getRequest) bind(flags *pflag.FlagSet) {
 	g.rangeFlags.Bind(flags)
 	g.consistency.Bind(flags)
-	flags.StringVar(&g.order, "order", "", "ASCEND or DESCEND")
-	flags.StringVar(&g.sortBy, "sort-by", "", "KEY, VALUE, VERSION, CREATE or MODIFY")
+	flags.StringVar(&g.order, "order", "", "sort order: ASCEND or DESCEND")
+	flags.StringVar(&g.sortBy, "sort-by", "", "field to sort by: KEY, VALUE, VERSION, CREATE or MODIFY")
 	flags.Int64Var(&g.limit, "limit", 0, "print at most this `number` of keys")
 	g.at.Bind(flags, "rev")
 	flags.Int64Var(&g.minCreate, "min-create-rev", 0, "only keys created at or after this `revision`")
@@ -61,8 +61,8 @@ func (g *getRequest) bind(flags *pflag.FlagSet) {
 	flags.Int64Var(&g.maxMod, "max-mod-rev", 0, "only keys last changed at or before this `revision`")
 	flags.BoolVar(&g.keysOnly, "keys-only", false, "leave the values empty")
 	flags.BoolVar(&g.countOnly, "count-only", false, "print only the number of keys")
-	flags.BoolVar(&g.valueOnly, "print-value-only", false, "print no keys")
-	flags.BoolVar(&g.stream, "stream", false, "receive the range in pieces")
+	flags.BoolVar(&g.valueOnly, "print-value-only", false, "print only the values")
+	flags.BoolVar(&g.stream, "stream", false, "receive the range as a stream of smaller responses")
 }
 
 func (g *getRequest) options(args []string) (key string, _ []clientv3.OpOption, _ error) {

@@ -51,7 +51,7 @@ func compactionCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "compaction REVISION",
 		Aliases: []string{"compact"},
-		Short:   "Drop the history of v3's keys before a revision",
+		Short:   "Discard the history of v3 keys before a revision",
 		Example: "  witanctl compaction 1200",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {

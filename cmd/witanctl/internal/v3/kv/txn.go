@@ -20,14 +20,16 @@ func txnCommand(app *cli.App) *cobra.Command {
 	var interactive bool
 	cmd := &cobra.Command{
 		Use:   "txn",
-		Short: "Compare keys of v3, and make requests in one transaction",
-		Long: `Read three lists from standard input, each ended by an empty line: comparisons,
-the requests to make if all of them hold, and the requests to make otherwise.
-Print SUCCESS or FAILURE, and the results. The exit code is 0 for both.
+		Short: "Run a conditional transaction on v3 keys",
+		Long: `Read three lists from standard input, each followed by an empty line: the
+comparisons, the requests to run if all comparisons are true, and the requests to
+run otherwise. Print SUCCESS or FAILURE, followed by the results. The exit status
+is 0 in both cases.
 
-A comparison is value, version, create, mod or lease of a quoted key, then =, !=,
-< or >, then a quoted operand. A request is get, put or del with its flags.
-Double quotes take Go's escapes, such as \n and \xff.`,
+A comparison looks like value("key") = "text". You can compare a key's value,
+version, create, mod or lease, using =, !=, < or >. Both the key and the operand
+must be quoted. A request is a get, put or del command with its flags. Inside
+double quotes, you can use Go escape sequences such as \n and \xff.`,
 		Example: `  printf '%s\n' 'create("owner") = "0"' '' 'put owner alice' '' 'get owner' '' | witanctl txn
   witanctl txn -i`,
 		PreRunE: cli.V3Args(0, 0),

@@ -42,14 +42,16 @@ func watchCommand(app *cli.App) *cobra.Command {
 	var interactive bool
 	cmd := &cobra.Command{
 		Use:   "watch KEY [RANGE_END] [-- COMMAND [ARG...]]",
-		Short: "Print the changes of v3's keys, or run a command for each",
-		Long: `Print each change until interrupted. The key and the end may also come from
-ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. If the member ends the watch, for
-example because --rev is compacted, the exit code is 5.
+		Short: "Print changes to v3 keys, or run a command for each change",
+		Long: `Print each change until interrupted. You can also set the key and the end of the
+range through ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. If the member cancels
+the watch, for example because --rev has been compacted, witanctl exits with
+status 5.
 
-A command runs for one change after the other, with ETCD_WATCH_REVISION and the
-quoted ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE. If it fails,
-the watch ends.`,
+If you give a command, it runs for one change at a time. It receives the
+environment variables ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY
+and ETCD_WATCH_VALUE. The values of the last three are enclosed in quotes. If the
+command fails, the watch stops.`,
 		Example: `  witanctl v3 watch --prefix /app/
   witanctl v3 watch /app/config -- systemctl reload app`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -85,9 +87,9 @@ the watch ends.`,
 
 func (r *watchRequest) bind(flags *pflag.FlagSet) {
 	r.rangeFlags.Bind(flags)
-	flags.Var(&r.from, "rev", "begin at this `revision`, or after a time (default: the next)")
-	flags.BoolVar(&r.prevKV, "prev-kv", false, "also print each key as it was before")
-	flags.BoolVar(&r.progress, "progress-notify", false, "print the revision now and then while nothing changes")
+	flags.Var(&r.from, "rev", "start at this `revision`, or after this time (default: the next revision)")
+	flags.BoolVar(&r.prevKV, "prev-kv", false, "also print the previous key and value")
+	flags.BoolVar(&r.progress, "progress-notify", false, "print the current revision periodically while nothing changes")
 }
 
 // setArgs takes the range and the command from the parsed arguments.

@@ -26,8 +26,8 @@ func putCommand(app *cli.App) *cobra.Command {
 	var p putRequest
 	cmd := &cobra.Command{
 		Use:         "put KEY [VALUE]",
-		Short:       "Set a key of v3",
-		Long:        "Set a key of v3. Without VALUE, the value is all of standard input, which must not be empty.",
+		Short:       "Set a v3 key",
+		Long:        "Set a v3 key. If you omit VALUE, the value is read from standard input, which must not be empty.",
 		Example:     "  witanctl put greeting hello\n  witanctl put logo < logo.png\n  witanctl put --lease 694d77aa9e38260f worker/1 alive",
 		Annotations: map[string]string{cli.TakesValue: ""},
 		RunE:        func(cmd *cobra.Command, args []string) error { return p.run(cmd, app, firstTwo(app, args)) },
@@ -37,8 +37,8 @@ func putCommand(app *cli.App) *cobra.Command {
 }
 
 func (p *putRequest) bind(flags *pflag.FlagSet) {
-	flags.StringVar(&p.lease, "lease", "0", "remove the key when the lease with this hexadecimal `id` ends")
-	flags.BoolVar(&p.prevKV, "prev-kv", false, "also print the key as it was")
+	flags.StringVar(&p.lease, "lease", "0", "attach the key to the lease with this hexadecimal `id`; the key is removed when the lease expires or is revoked")
+	flags.BoolVar(&p.prevKV, "prev-kv", false, "also print the previous key and value")
 	flags.BoolVar(&p.ignoreValue, "ignore-value", false, "keep the value of the key, which must exist")
 	flags.BoolVar(&p.ignoreLease, "ignore-lease", false, "keep the lease of the key, which must exist")
 }
@@ -89,8 +89,8 @@ func delCommand(app *cli.App) *cobra.Command {
 	var d delRequest
 	cmd := &cobra.Command{
 		Use:     "del KEY [RANGE_END]",
-		Short:   "Remove a key of v3, or a range of keys",
-		Long:    "Remove a key of v3, or all keys from KEY up to but without RANGE_END, and print their number.",
+		Short:   "Remove a v3 key or a range of keys",
+		Long:    "Remove a v3 key, or all keys from KEY up to but not including RANGE_END, and print the number of keys removed.",
 		Example: "  witanctl del greeting\n  witanctl del --prefix /app/",
 		RunE:    func(cmd *cobra.Command, args []string) error { return d.run(cmd, app, args) },
 	}
@@ -101,7 +101,7 @@ func delCommand(app *cli.App) *cobra.Command {
 func (d *delRequest) bind(flags *pflag.FlagSet) {
 	d.rangeFlags.Bind(flags)
 	flags.BoolVar(&d.prevKV, "prev-kv", false, "also print the removed keys and values")
-	flags.BoolVar(&d.isRange, "range", false, "RANGE_END is meant; without this, a terminal gets a warning and two seconds for Ctrl-C")
+	flags.BoolVar(&d.isRange, "range", false, "confirm that you want to remove a range; otherwise, on a terminal, RANGE_END causes a warning and a two-second pause for Ctrl-C")
 }
 
 func (d *delRequest) op(args []string) (clientv3.Op, error) {

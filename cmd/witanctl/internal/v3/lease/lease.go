@@ -26,18 +26,18 @@ func Commands(app *cli.App) []*cobra.Command {
 		Use: "timetolive ID", Short: "Show how long a lease has left", Example: "  witanctl lease timetolive --keys 694d77aa9e38260f",
 		PreRunE: one, RunE: withID(l.timeToLive),
 	}
-	timeToLive.Flags().BoolVar(&l.keys, "keys", false, "also list its keys")
+	timeToLive.Flags().BoolVar(&l.keys, "keys", false, "also list the keys attached to the lease")
 	keepAlive := &cobra.Command{
 		Use: "keep-alive ID", Short: "Renew a lease until interrupted", Example: "  witanctl lease keep-alive 694d77aa9e38260f",
 		PreRunE: one, RunE: withID(l.keepAlive),
 	}
-	keepAlive.Flags().BoolVar(&l.once, "once", false, "renew it once")
-	cmd := &cobra.Command{Use: "lease", Short: "Manage the leases on which keys of v3 expire"}
+	keepAlive.Flags().BoolVar(&l.once, "once", false, "renew the lease once and exit")
+	cmd := &cobra.Command{Use: "lease", Short: "Manage leases, which make v3 keys expire"}
 	cmd.AddCommand(timeToLive, keepAlive, &cobra.Command{
 		Use: "grant SECONDS", Short: "Create a lease and print its id", Example: "  witanctl lease grant 60",
 		PreRunE: one, RunE: l.grant,
 	}, &cobra.Command{
-		Use: "revoke ID", Short: "End a lease and remove its keys", Example: "  witanctl lease revoke 694d77aa9e38260f",
+		Use: "revoke ID", Short: "Revoke a lease and remove its keys", Example: "  witanctl lease revoke 694d77aa9e38260f",
 		PreRunE: one, RunE: withID(l.revoke),
 	}, &cobra.Command{
 		Use: "list", Short: "List the leases", Example: "  witanctl lease list",

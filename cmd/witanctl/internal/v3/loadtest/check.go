@@ -37,7 +37,7 @@ func parseWorkload(name string) (workload, error) {
 
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
-	cmd := &cobra.Command{Use: "check", Short: "Test the speed and the memory of a cluster with v3's keys"}
+	cmd := &cobra.Command{Use: "check", Short: "Test a cluster's performance and memory usage with v3 keys"}
 	cmd.AddCommand(perfCommand(app), datascaleCommand(app))
 	return []*cobra.Command{cmd}
 }

@@ -21,8 +21,9 @@ func datascaleCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "datascale",
 		Short: "Measure the memory that a member needs for a number of keys",
-		Long: `Write 10,000, 100,000, 1,000,000 or 3,000,000 keys of 1 KiB with their values,
-print by how much the memory of the first endpoint has grown, and remove them.`,
+		Long: `Write 10,000, 100,000, 1,000,000 or 3,000,000 keys, depending on --load. Each key
+and its value total 1 KiB. Then print how much the memory usage of the first
+endpoint has grown, and remove the keys.`,
 		Example: "  witanctl check datascale --load m",
 	}
 	t.bind(cmd, t.datascale)

@@ -25,9 +25,10 @@ func perfCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "perf",
 		Short: "Check that the cluster keeps up with a rate of writes",
-		Long: `Write 150, 1,000, 8,000 or 15,000 keys a second, and remove them again. It passes
-with 90 % of that rate, no write above 0.5 s, and a standard deviation of at most
-0.1 s. "witanctl v3 bench" measures the most that a cluster can do.`,
+		Long: `Write 150, 1,000, 8,000 or 15,000 keys per second, depending on --load, and remove
+them afterwards. The check passes if the cluster reaches 90% of that rate, no
+write takes longer than 0.5 s, and the standard deviation of the latency is at
+most 0.1 s. To measure maximum throughput, use "witanctl v3 bench".`,
 		Example: "  witanctl check perf --load m",
 	}
 	cmd.Flags().DurationVar(&duration, "duration", time.Minute, "how long to write")

@@ -14,8 +14,8 @@ func defragCommand(app *cli.App) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:     "defrag",
-		Short:   "Give free space of each endpoint back to its file system",
-		Long:    "Give free space of each endpoint back to its file system, one after the other. The members of witan also do that by themselves.",
+		Short:   "Reclaim unused disk space on each endpoint",
+		Long:    "Return unused disk space to the file system, one endpoint at a time. witan members also do this automatically.",
 		Example: "  witanctl defrag --cluster",
 		PreRunE: cli.V3Args(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -21,17 +21,18 @@ func endpointCommand(app *cli.App) *cobra.Command {
 	var revision int64
 	hashKV := eachEndpoint(app, &cobra.Command{
 		Use:     "hashkv",
-		Short:   "Print a hash of each endpoint's history of v3",
-		Long:    "Print the endpoint, the hash and its revision. Members with the same revision and compaction have the same hash.",
+		Short:   "Print a hash of each endpoint's v3 history",
+		Long:    "Print each endpoint, its hash and the revision that was hashed. Members have the same hash if they are at the same revision and were compacted at the same revision.",
 		Example: "  witanctl endpoint hashkv --cluster --rev 1200",
 	}, func(ctx context.Context, t *targets) (output.Result, error) { return hashes(ctx, t, revision) })
 	hashKV.Flags().Int64Var(&revision, "rev", 0, "hash up to this `revision` (default: the latest)")
 	cmd := &cobra.Command{Use: "endpoint", Short: "Check endpoints through the v3 API"}
 	cmd.AddCommand(hashKV, eachEndpoint(app, &cobra.Command{
 		Use:   "status",
-		Short: "Print each endpoint's version, size and state of raft",
-		Long: `Print the endpoint, ID, version, size, whether it leads v3's keys and whether it
-is a learner, raft's term, index and applied index, and errors. -w json has more.`,
+		Short: "Print each endpoint's version, size and Raft state",
+		Long: `For each endpoint, print its address, ID, version and size, whether it is the
+leader for the v3 keys, whether it is a learner, its Raft term, index and applied
+index, and any errors. Use -w json for more fields.`,
 		Example: "  witanctl endpoint status --cluster -w table",
 	}, statuses), eachEndpoint(app, &cobra.Command{
 		Use:     "health",

@@ -82,7 +82,7 @@ func moveLeaderCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "move-leader ID",
 		Short:   "Make another member the leader",
-		Long:    "Give all groups of the leader to another member. The present leader must be among --endpoints.",
+		Long:    "Transfer leadership of all Raft groups that the leader leads to another member. --endpoints must include the current leader.",
 		Example: "  witanctl move-leader 8e9e05c52164694d",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -140,12 +140,12 @@ func downgradeCommand(app *cli.App) *cobra.Command {
 		}
 	}
 	cmd := &cobra.Command{
-		Use: "downgrade", Short: "Prepare a cluster of etcd for an older release",
-		Long: "Prepare a cluster of etcd for an older release. The members of witan refuse this: they have versions of their own.",
+		Use: "downgrade", Short: "Prepare an etcd cluster for a downgrade",
+		Long: "Prepare an etcd cluster for a downgrade. witan members reject these commands, because witan has its own cluster versions. To downgrade witan, see docs/upgrade.md.",
 	}
 	cmd.AddCommand(
-		step("validate", " VERSION", "Check that the cluster can go to a version", pb.DowngradeRequest_VALIDATE),
+		step("validate", " VERSION", "Check that the cluster can be downgraded to a version", pb.DowngradeRequest_VALIDATE),
 		step("enable", " VERSION", "Begin the downgrade", pb.DowngradeRequest_ENABLE),
-		step("cancel", "", "Give up the downgrade", pb.DowngradeRequest_CANCEL))
+		step("cancel", "", "Cancel the downgrade", pb.DowngradeRequest_CANCEL))
 	return cmd
 }

@@ -32,7 +32,7 @@ func memberCommand(app *cli.App) *cobra.Command {
 		Use: "add NAME --peer-urls URLS", Short: "Add a member and print the settings to start it with",
 		Example: "  witanctl member add infra4 --peer-urls https://10.0.0.4:2380 --learner", PreRunE: one, RunE: m.add,
 	}
-	add.Flags().BoolVar(&m.learner, "learner", false, "it gets the data but no vote, until it is promoted")
+	add.Flags().BoolVar(&m.learner, "learner", false, "add the member as a learner, which replicates the data but does not vote until it is promoted")
 	update := &cobra.Command{
 		Use: "update ID --peer-urls URLS", Short: "Change the peer URLs of a member",
 		Example: "  witanctl member update 8e9e05c52164694d --peer-urls https://10.0.1.4:2380", PreRunE: one, RunE: m.update,
@@ -42,12 +42,12 @@ func memberCommand(app *cli.App) *cobra.Command {
 	}
 	cmd := &cobra.Command{Use: "member", Short: "List, add, promote, update and remove members"}
 	cmd.AddCommand(list, add, update, &cobra.Command{
-		Use: "remove ID", Short: "Remove a member for good", Example: "  witanctl v3 member remove 8e9e05c52164694d",
+		Use: "remove ID", Short: "Remove a member permanently", Example: "  witanctl v3 member remove 8e9e05c52164694d",
 		PreRunE: one, RunE: m.change("removed from", func(ctx context.Context, c pb.ClusterClient, id uint64) (memberResponse, error) {
 			return c.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: id})
 		}),
 	}, &cobra.Command{
-		Use: "promote ID", Short: "Give a vote to a learner that has caught up", Example: "  witanctl member promote 8e9e05c52164694d",
+		Use: "promote ID", Short: "Make a learner a voting member, once it has caught up", Example: "  witanctl member promote 8e9e05c52164694d",
 		PreRunE: one, RunE: m.change("promoted in", func(ctx context.Context, c pb.ClusterClient, id uint64) (memberResponse, error) {
 			return c.MemberPromote(ctx, &pb.MemberPromoteRequest{ID: id})
 		}),

@@ -56,9 +56,11 @@ func snapshotStatusCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status FILE",
 		Short: "Verify a snapshot or a backup, and describe it",
-		Long: `Verify a snapshot or a backup, and print its hash, the revision, the number of
-v3's keys and the size. "witan verify" says more. A file in etcd's format gets the
-numbers of etcdutl 3.7, and needs the server's program beside witanctl or on PATH.`,
+		Long: `Verify a snapshot or a backup, and print its hash, revision, number of v3 keys and
+size. For a more detailed report, use "witan verify".
+
+For a file in etcd's format, the figures match those of etcdutl 3.7. Reading that
+format requires the witan binary, in the same directory as witanctl or on PATH.`,
 		Example: "  witanctl snapshot status -w table snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -140,23 +142,25 @@ func (s *summary) result() output.Result {
 func restoreCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Make a member's data directory of a snapshot or a backup",
-		Long: `Make the data directory of a member of a new cluster of a backup of witan or a
-snapshot of etcd. Run it for each member, with the same file and --initial-cluster.
-It runs "witan snapshot restore", so the server's program must be beside witanctl
-or on PATH.`,
+		Short: "Create a member's data directory from a snapshot or a backup",
+		Long: `Restore a witan backup or an etcd snapshot into the data directory for one member
+of a new cluster. Run this command for each member, with the same file and the
+same --initial-cluster.
+
+The command runs "witan snapshot restore", so the witan binary must be in the same
+directory as witanctl or on PATH.`,
 		Example: "  witanctl snapshot restore snapshot.db --data-dir /var/lib/witan/data",
 		PreRunE: cli.V3Args(1, 1),
 	}
 	flags := pflag.NewFlagSet("restore", pflag.ContinueOnError)
-	flags.String("data-dir", "", "the directory to create (default NAME.etcd)")
+	flags.String("data-dir", "", "data directory to create (default NAME.etcd)")
 	flags.String("name", "default", "the member's name")
-	flags.String("initial-cluster", "default=http://localhost:2380", "all members of the new cluster")
+	flags.String("initial-cluster", "default=http://localhost:2380", "names and peer URLs of all members of the new cluster")
 	flags.String("initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs")
-	flags.String("initial-cluster-token", "etcd-cluster", "tells the new cluster from others")
-	flags.Uint64("bump-revision", 0, "the exact distance of new revisions from the file's; needs --mark-compacted")
-	flags.Bool("mark-compacted", false, "older revisions count as compacted, as after every restore")
-	flags.Bool("skip-hash-check", false, "take a snapshot of etcd whose SHA-256 is missing or wrong")
+	flags.String("initial-cluster-token", "etcd-cluster", "name that distinguishes the new cluster from others")
+	flags.Uint64("bump-revision", 0, "add exactly this number to the snapshot's revision; requires --mark-compacted")
+	flags.Bool("mark-compacted", false, "mark older revisions as compacted, which witan does in every restore")
+	flags.Bool("skip-hash-check", false, "accept an etcd snapshot whose SHA-256 checksum is missing or wrong")
 	flags.String("wal-dir", "", "has no effect")
 	flags.Uint64("initial-memory-map-size", 0, "has no effect")
 	cmd.Flags().AddFlagSet(flags)

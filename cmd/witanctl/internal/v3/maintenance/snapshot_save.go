@@ -35,12 +35,14 @@ func saveCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Download a snapshot of the cluster",
-		Long: `Download a snapshot, with the keys, leases and users of both APIs. The file gets
-its name only when it is complete and its checksum is right. This also works
-with etcd, and "witan restore" takes the snapshots of both.
+		Long: `Download a snapshot that contains the keys, leases and users of both APIs. FILE
+appears only after the download is complete and its checksum is verified. The
+command also works against etcd, and "witan restore" accepts snapshots from either
+server.
 
-A member without a quorum gives its own copy, with a warning. That copy replaces
-an existing FILE only with --stale.`,
+If the member has no quorum, witanctl downloads its local data and prints a
+warning. Because that data may be out of date, it overwrites an existing FILE only
+if you pass --stale.`,
 		Example: "  witanctl snapshot save snapshot.db",
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {

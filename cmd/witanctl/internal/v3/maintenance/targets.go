@@ -20,7 +20,7 @@ type targets struct {
 }
 
 func bindCluster(cmd *cobra.Command, all *bool) {
-	cmd.Flags().BoolVar(all, "cluster", false, "ask the client URLs of all members instead of --endpoints")
+	cmd.Flags().BoolVar(all, "cluster", false, "use the client URLs of all members instead of --endpoints")
 }
 
 // findTargets returns --endpoints, or with all the client URLs of the members.

@@ -22,22 +22,22 @@ const root = "root"
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
 	none := cli.V3Args(0, 0)
-	auth := &cobra.Command{Use: "auth", Short: "Turn authentication of v3 on and off"}
+	auth := &cobra.Command{Use: "auth", Short: "Turn v3 authentication on and off"}
 	auth.AddCommand(&cobra.Command{
-		Use: "enable", Short: "Turn authentication of v3 on",
-		Long: `Turn authentication of v3 on. The user root must exist, and gets the role root if
-it lacks that. While only one API has authentication, its users guard the keys of
-the other too; see "witanctl unify".`,
+		Use: "enable", Short: "Turn v3 authentication on",
+		Long: `Turn authentication on for the v3 API. The user root must already exist, and is
+granted the root role if necessary. While only one API has authentication enabled,
+its users and roles control access to the keys of both APIs; see "witanctl unify".`,
 		Example: "  witanctl v3 user add root\n  witanctl v3 auth enable",
 		PreRunE: none, RunE: toggle(app, true, "Authentication Enabled", enable),
 	}, &cobra.Command{
-		Use: "disable", Short: "Turn authentication of v3 off", Example: "  witanctl -u root v3 auth disable",
+		Use: "disable", Short: "Turn v3 authentication off", Example: "  witanctl -u root v3 auth disable",
 		PreRunE: none, RunE: toggle(app, false, "Authentication Disabled", func(ctx context.Context, c *clientv3.Client) error {
 			_, err := c.AuthDisable(ctx)
 			return err
 		}),
 	}, &cobra.Command{
-		Use: "status", Short: "Show whether authentication of v3 is on", Example: "  witanctl v3 auth status",
+		Use: "status", Short: "Show whether v3 authentication is on", Example: "  witanctl v3 auth status",
 		PreRunE: none, RunE: func(cmd *cobra.Command, args []string) error {
 			enabled := true
 			err := read(app, func(ctx context.Context, c pb.AuthClient, _ []string) (output.Result, error) {

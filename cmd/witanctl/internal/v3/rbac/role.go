@@ -24,27 +24,27 @@ type permissions struct {
 func roleCommand(app *cli.App) *cobra.Command {
 	p, one := &permissions{app: app}, cli.V3Args(1, 1)
 	grant := &cobra.Command{
-		Use: "grant-permission ROLE read|write|readwrite KEY [RANGE_END]", Short: "Let a role of v3 use a key or a range",
+		Use: "grant-permission ROLE read|write|readwrite KEY [RANGE_END]", Short: "Grant a v3 role access to a key or a range",
 		Example: "  witanctl -u root role grant-permission app readwrite --prefix /app/", PreRunE: cli.V3Args(3, 4), RunE: p.grant,
 	}
 	revoke := &cobra.Command{
-		Use: "revoke-permission ROLE KEY [RANGE_END]", Short: "Take a key or a range, as it was granted, from a role of v3",
+		Use: "revoke-permission ROLE KEY [RANGE_END]", Short: "Revoke a v3 role's access to a key or a range, specified as it was granted",
 		Example: "  witanctl -u root role revoke-permission app --prefix /app/", PreRunE: cli.V3Args(2, 3), RunE: p.revoke,
 	}
 	p.rangeFlags.Bind(grant.Flags())
 	p.rangeFlags.Bind(revoke.Flags())
-	cmd := &cobra.Command{Use: "role", Short: "Manage the roles of v3"}
+	cmd := &cobra.Command{Use: "role", Short: "Manage v3 roles"}
 	cmd.AddCommand(grant, revoke, &cobra.Command{
-		Use: "add ROLE", Short: "Create a role of v3", Example: "  witanctl -u root v3 role add app",
+		Use: "add ROLE", Short: "Create a v3 role", Example: "  witanctl -u root v3 role add app",
 		PreRunE: one, RunE: change(app, addRole),
 	}, &cobra.Command{
-		Use: "delete ROLE", Short: "Remove a role of v3", Example: "  witanctl -u root role delete app",
+		Use: "delete ROLE", Short: "Remove a v3 role", Example: "  witanctl -u root role delete app",
 		PreRunE: one, RunE: change(app, deleteRole),
 	}, &cobra.Command{
-		Use: "get ROLE", Short: "Show what a role of v3 permits", Example: "  witanctl -u root v3 role get app",
+		Use: "get ROLE", Short: "Show the permissions of a v3 role", Example: "  witanctl -u root v3 role get app",
 		PreRunE: one, RunE: read(app, getRole),
 	}, &cobra.Command{
-		Use: "list", Short: "List the roles of v3", Example: "  witanctl -u root v3 role list",
+		Use: "list", Short: "List the v3 roles", Example: "  witanctl -u root v3 role list",
 		PreRunE: cli.V3Args(0, 0), RunE: read(app, listRoles),
 	})
 	return cmd

@@ -23,36 +23,36 @@ type users struct {
 func userCommand(app *cli.App) *cobra.Command {
 	u, one, two := &users{app: app}, cli.V3Args(1, 1), cli.V3Args(2, 2)
 	add := &cobra.Command{
-		Use: "add USER[:PASSWORD]", Short: "Create a user of v3; a missing password is asked for",
+		Use: "add USER[:PASSWORD]", Short: "Create a v3 user, prompting for the password if you omit it",
 		Example: "  witanctl v3 user add alice\n  witanctl v3 user add deploy --interactive=false < password.txt",
 		PreRunE: one, RunE: u.add,
 	}
-	add.Flags().StringVar(&u.password, "new-user-password", "", "the new user's `password`; the name may then contain a colon")
-	add.Flags().BoolVar(&u.noPassword, "no-password", false, "the user has none, and is known by the common name of a certificate")
+	add.Flags().StringVar(&u.password, "new-user-password", "", "the new user's `password`; with this flag, the user name may contain a colon")
+	add.Flags().BoolVar(&u.noPassword, "no-password", false, "create a user without a password, who is identified by the common name of a client certificate")
 	passwd := &cobra.Command{
-		Use: "passwd USER", Short: "Change the password of a user of v3", Example: "  witanctl -u root v3 user passwd alice",
+		Use: "passwd USER", Short: "Change the password of a v3 user", Example: "  witanctl -u root v3 user passwd alice",
 		PreRunE: one, RunE: u.passwd,
 	}
 	for _, cmd := range []*cobra.Command{add, passwd} {
-		cmd.Flags().BoolVar(&u.interactive, "interactive", true, "ask for the password twice; if false, it is the first line of standard input")
+		cmd.Flags().BoolVar(&u.interactive, "interactive", true, "prompt for the password twice; if false, read it from the first line of standard input")
 	}
 	get := &cobra.Command{
-		Use: "get USER", Short: "Show the roles of a user of v3", Example: "  witanctl -u root v3 user get --detail alice",
+		Use: "get USER", Short: "Show the roles of a v3 user", Example: "  witanctl -u root v3 user get --detail alice",
 		PreRunE: one, RunE: read(app, u.get),
 	}
 	get.Flags().BoolVar(&u.detail, "detail", false, "show what each role permits")
-	cmd := &cobra.Command{Use: "user", Short: "Manage the users of v3"}
+	cmd := &cobra.Command{Use: "user", Short: "Manage v3 users"}
 	cmd.AddCommand(add, passwd, get, &cobra.Command{
-		Use: "list", Short: "List the users of v3", Example: "  witanctl -u root v3 user list",
+		Use: "list", Short: "List the v3 users", Example: "  witanctl -u root v3 user list",
 		PreRunE: cli.V3Args(0, 0), RunE: read(app, listUsers),
 	}, &cobra.Command{
-		Use: "delete USER", Short: "Remove a user of v3", Example: "  witanctl -u root user delete alice",
+		Use: "delete USER", Short: "Remove a v3 user", Example: "  witanctl -u root user delete alice",
 		PreRunE: one, RunE: change(app, deleteUser),
 	}, &cobra.Command{
-		Use: "grant-role USER ROLE", Short: "Give a role to a user of v3", Example: "  witanctl -u root user grant-role alice app",
+		Use: "grant-role USER ROLE", Short: "Grant a role to a v3 user", Example: "  witanctl -u root user grant-role alice app",
 		PreRunE: two, RunE: change(app, grantRole),
 	}, &cobra.Command{
-		Use: "revoke-role USER ROLE", Short: "Take a role from a user of v3", Example: "  witanctl -u root user revoke-role alice app",
+		Use: "revoke-role USER ROLE", Short: "Revoke a role from a v3 user", Example: "  witanctl -u root user revoke-role alice app",
 		PreRunE: two, RunE: change(app, revokeRole),
 	})
 	return cmd
