@@ -2,8 +2,10 @@ package grpcserver
 
 import (
 	"crypto/tls"
+	"encoding/binary"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -28,6 +30,24 @@ func cutFrame(p []byte) (frame, rest []byte) {
 
 func isSettingsAck(frame []byte) bool {
 	return http2.FrameType(frame[3]) == http2.FrameSettings && http2.Flags(frame[4]).Has(http2.FlagSettingsAck)
+}
+
+// withoutPrioritySetting removes SETTINGS_NO_RFC7540_PRIORITIES, which net/http sends since Go 1.27, from a SETTINGS frame.
+// Its value must not change after the first such frame (RFC 9218 §2.1), which grpc-go has sent without it.
+// nghttp2, and so curl and Node, would close the connection.
+func withoutPrioritySetting(frame []byte) []byte {
+	const (
+		settingBytes        = 6
+		noRFC7540Priorities = 0x9
+	)
+	out := slices.Clone(frame[:frameHeaderBytes])
+	for setting := range slices.Chunk(frame[frameHeaderBytes:], settingBytes) {
+		if binary.BigEndian.Uint16(setting) != noRFC7540Priorities {
+			out = append(out, setting...)
+		}
+	}
+	binary.BigEndian.PutUint16(out[1:], uint16(len(out)-frameHeaderBytes)) // the length's highest byte is zero
+	return out
 }
 
 // countAcks returns how many frames in p acknowledge settings. Before a request, grpc-go writes whole frames.
@@ -57,8 +77,9 @@ type movedConn struct {
 	turns   clientconn.Turns
 	tls     *tls.ConnectionState
 
-	acks    int    // acknowledgements that grpc-go has sent, and that are yet to be dropped
-	partial []byte // until then, the part of a frame that has been written
+	acks         int    // acknowledgements that grpc-go has sent, and that are yet to be dropped
+	settingsSent bool   // the relay has written its SETTINGS frame
+	partial      []byte // while frames are rewritten, the part of a frame that has been written
 }
 
 // NetConn returns the connection that was accepted.
@@ -83,22 +104,31 @@ func (c *movedConn) SetWriteDeadline(t time.Time) error {
 
 func (c *movedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
 
+// rewriting reports whether a frame that must be changed or dropped is still to come.
+func (c *movedConn) rewriting() bool { return c.acks > 0 || !c.settingsSent }
+
 func (c *movedConn) Write(p []byte) (int, error) {
 	defer c.turns.Written.Add(int64(len(p)))
-	if c.acks == 0 {
+	if !c.rewriting() {
 		return c.Conn.Write(p)
 	}
 	var out []byte
 	c.partial = append(c.partial, p...)
-	for frame, rest := cutFrame(c.partial); len(frame) > 0 && c.acks > 0; frame, rest = cutFrame(rest) {
-		if c.partial = rest; isSettingsAck(frame) {
+	for frame, rest := cutFrame(c.partial); len(frame) > 0 && c.rewriting(); frame, rest = cutFrame(rest) {
+		c.partial = rest
+		switch {
+		case isSettingsAck(frame) && c.acks > 0:
 			c.acks--
-		} else {
+		case http2.FrameType(frame[3]) == http2.FrameSettings && !isSettingsAck(frame):
+			out = append(out, withoutPrioritySetting(frame)...)
+			c.settingsSent = true
+		default:
 			out = append(out, frame...)
 		}
 	}
-	if c.acks == 0 {
-		out, c.partial = append(out, c.partial...), nil
+	if !c.rewriting() {
+		out = append(out, c.partial...)
+		c.partial = nil
 	}
 	if _, err := c.Conn.Write(out); err != nil {
 		_ = c.Close() // an unknown part was written, so nothing may follow
