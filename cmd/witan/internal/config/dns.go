@@ -19,14 +19,14 @@ import (
 type DNS struct {
 	_ section `title:"DNS" env:"WITAN"`
 
-	Listen       string `flag:"listen-dns" help:"HOST:PORT to answer DNS queries for services on, by UDP and TCP (default none)"`
-	Domain       string `flag:"dns-domain" default:"witan" help:"the domain of NAME.service.DOMAIN"`
-	User         string `flag:"dns-user" default:"guest" validate:"required" help:"while auth is enabled, DNS shows what this user may read"`
-	PasswordFile string `flag:"dns-password-file" help:"password of --dns-user, which only a gateway needs"`
+	Listen       string `flag:"listen-dns" help:"HOST:PORT on which to answer DNS queries for services, over UDP and TCP (default none)"`
+	Domain       string `flag:"dns-domain" default:"witan" help:"DNS domain of the services, as in NAME.service.DOMAIN"`
+	User         string `flag:"dns-user" default:"guest" validate:"required" help:"with authentication enabled, DNS returns only the services that this user may read"`
+	PasswordFile string `flag:"dns-password-file" help:"file with the password of --dns-user; only a gateway needs it"`
 
-	MaxStale     time.Duration `flag:"dns-max-stale" help:"answer SERVFAIL after this long without a quorum, such as 5s, 0 for never"`
-	MaxRecords   int           `flag:"dns-max-records" validate:"min=0,max=1000" help:"most records in an answer, drawn by weight, 0 for all"`
-	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"most A or AAAA records in an answer, 0 for --dns-max-records; with 1, glibc's clients follow the weights"`
+	MaxStale     time.Duration `flag:"dns-max-stale" help:"answer SERVFAIL after this long without a quorum, such as 5s; with 0, DNS keeps answering"`
+	MaxRecords   int           `flag:"dns-max-records" validate:"min=0,max=1000" help:"maximum number of records in an answer, chosen at random by weight; 0 means no limit"`
+	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"maximum number of A or AAAA records in an answer; 0 means the same as --dns-max-records. Use 1 to make glibc clients follow the weights"`
 }
 
 // dnsGuest is the --dns-user that stands for a caller without credentials.

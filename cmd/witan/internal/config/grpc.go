@@ -16,12 +16,12 @@ const maxRequestBytes = cluster.MaxRequestBytes
 type GRPC struct {
 	_ section `title:"Requests of the v3 API" env:"WITAN ETCD"`
 
-	RequestBytes uint          `flag:"max-request-bytes" default:"1572864" help:"longest request, in bytes, up to 33554432"`
-	Streams      uint          `flag:"max-concurrent-streams" default:"4294967295" help:"open calls of one gRPC connection"`
-	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"shortest time between two pings of a client, 0 for any"`
-	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"silence after which a client is pinged, 0 for never"`
-	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"time for a client to answer a ping, 0 for no pings"`
-	SlowCall     time.Duration `flag:"warning-unary-request-duration" alias:"experimental-warning-unary-request-duration" default:"300ms" help:"log a request that takes longer, 0 for none"`
+	RequestBytes uint          `flag:"max-request-bytes" default:"1572864" help:"maximum size of a request in bytes, up to 33554432"`
+	Streams      uint          `flag:"max-concurrent-streams" default:"4294967295" help:"maximum number of concurrent calls on one gRPC connection"`
+	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"minimum time that a client must wait between pings; 0 means no limit"`
+	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"ping a client that has been idle for this long; 0 disables pings"`
+	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"how long to wait for a client to answer a ping; 0 disables pings"`
+	SlowCall     time.Duration `flag:"warning-unary-request-duration" alias:"experimental-warning-unary-request-duration" default:"300ms" help:"log requests that take longer than this; 0 disables the warning"`
 	JSON         bool          `flag:"enable-grpc-gateway" default:"true" help:"serve the v3 API as JSON too"`
 }
 

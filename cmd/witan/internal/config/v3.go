@@ -13,12 +13,12 @@ import (
 type V3 struct {
 	_ section `title:"Keys of the v3 API" env:"WITAN ETCD"`
 
-	CompactionMode      string `flag:"auto-compaction-mode" default:"periodic" validate:"omitempty,oneof=periodic revision" help:"periodic or revision: what --auto-compaction-retention counts"`
-	CompactionRetention string `flag:"auto-compaction-retention" alias:"experimental-auto-compaction-retention" help:"history to keep: hours, a time such as 30m, or revisions; 0 for all (default an hour and 100000 revisions)"`
-	QuotaBytes          int    `flag:"quota-backend-bytes" help:"size of keys and values above which puts are refused, 0 for what the disk holds"`
-	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"most operations in a transaction"`
+	CompactionMode      string `flag:"auto-compaction-mode" default:"periodic" validate:"omitempty,oneof=periodic revision" help:"how --auto-compaction-retention is measured: periodic (in time) or revision (in revisions)"`
+	CompactionRetention string `flag:"auto-compaction-retention" alias:"experimental-auto-compaction-retention" help:"how much history to keep: a number of hours, a duration such as 30m, or a number of revisions; 0 keeps all history (default an hour and 100000 revisions)"`
+	QuotaBytes          int    `flag:"quota-backend-bytes" help:"reject puts when the keys and values exceed this size; with 0, only the disk limits them"`
+	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"maximum number of operations in a transaction"`
 
-	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" help:"time after which an idle watch that asks for it is told the revision; at least 100ms is used"`
+	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" help:"how often an idle watch receives the current revision, if it has requested progress notifications; the minimum is 100ms"`
 
 	Retention cluster.Retention // the first two flags; set by Config.Validate
 }
