@@ -23,16 +23,18 @@ COPY --from=build --chown=65532:65532 /volume /var/lib/witan
 COPY --from=build --chown=65532:65532 /volume /etc/witan
 # Where command lines for etcd's image put the data. That image runs as root, and so can create them.
 COPY --from=build --chown=65532:65532 /volume /etcd-data
+COPY --from=build --chown=65532:65532 /volume /etcd
 COPY --from=build --chown=65532:65532 /volume /data.etcd
+COPY --from=build --chown=65532:65532 /volume /default.etcd
 COPY --from=build --chown=65532:65532 /volume /var/lib/etcd
 COPY --from=build /NOTICES.txt /usr/share/doc/witan/
 COPY --from=build /out/ /usr/local/bin/
 COPY deployments/links/ /usr/local/bin/
 
-# ETCD_* variables, so that flags and both kinds of variables can replace them.
-ENV ETCD_DATA_DIR=/var/lib/witan/data \
-    ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
-    ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
+# These are defaults: every flag, variable and configuration file overrides them.
+ENV ETCD_DEFAULT_DATA_DIR=/var/lib/witan/data \
+    ETCD_DEFAULT_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
+    ETCD_DEFAULT_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
 
 USER 65532:65532
 # As a volume, /tmp is writable in a read-only container too.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/discovery"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // discover finds the initial cluster by --discovery or --discovery-srv and stores it in
@@ -20,7 +21,7 @@ func (s *service) discover(ctx context.Context) error {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
 	if hasData {
-		s.log.Warn().Msgf("--discovery and --discovery-srv are ignored: %s holds a member that knows its cluster", s.cfg.DataDir)
+		settinglog.Of(s.log).Warn().Msgf("--discovery and --discovery-srv are ignored: %s holds a member that knows its cluster", s.cfg.DataDir)
 		return nil
 	}
 	self := cluster.Peer{Name: s.cfg.Name, URLs: s.cfg.AdvertisePeer}

@@ -12,19 +12,20 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // runGateway forwards client requests to the members of a cluster (docs/internals/v2-contract.md §5.8). It returns nil
 // when ctx ends.
 func (s *service) runGateway(ctx context.Context) error {
 	if s.cfg.Proxy == "off" {
-		s.log.Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", s.cfg.DataDir)
+		settinglog.Of(s.log).Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", s.cfg.DataDir)
 	}
 	// config.Parse cannot warn of these: the data directory or discovery can also make this a
 	// gateway.
 	for name, given := range map[string]bool{"audit-log": s.cfg.AuditLog != "", "enable-pprof": s.cfg.EnablePprof} {
 		if given {
-			s.log.Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
+			settinglog.Of(s.log).Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
 		}
 	}
 	memory := memlimit.Find(s.cfg.MemoryBytes)

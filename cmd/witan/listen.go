@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"net"
@@ -45,6 +46,7 @@ func (s *service) announcePorts(clients []port, advertised []string) {
 	for _, u := range served {
 		s.log.Info().Msgf("ready to serve client requests on %s", u)
 	}
+	s.log.Info().Str("status", "SERVING").Msg("the client ports are open") // Testcontainers for Node waits for this field
 	if u := browserURL(served, advertised); u != "" && s.cfg.Console {
 		s.log.Info().Msgf("the console is at %s/ui/", u)
 	}
@@ -121,6 +123,15 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 		listeners = append(listeners, port{l, p})
 	}
 	return listeners, nil
+}
+
+// explainListenError adds the cure to the error of any listener whose address belongs to another machine.
+func explainListenError(err error) error {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "listen" && errors.Is(op, syscall.EADDRNOTAVAIL) {
+		return fmt.Errorf("%w; this machine does not have that address. Listen on one of its own addresses, or on 0.0.0.0 for all of them. "+
+			"Behind NAT or in a container, the outer address belongs only in --advertise-client-urls and --initial-advertise-peer-urls", err)
+	}
+	return err
 }
 
 func listenOn(ctx context.Context, p cluster.Port) (net.Listener, error) {

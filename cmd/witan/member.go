@@ -111,11 +111,15 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err := s.discover(ctx); err != nil {
 		return m, err
 	}
+	hadData, _ := cluster.HasData(s.cfg.DataDir) // Open reports the error
 	if m.node, err = cluster.Open(ctx, m.nodeSettings(memory)); err != nil {
 		if m.removed = errors.Is(err, cluster.ErrExpelled) && !errors.Is(err, cluster.ErrReplaced); m.removed {
 			m.notifyReady() // systemd takes any exit before that for a failure, and restarts the member
 		}
 		return m, fmt.Errorf("opening the member: %w", err)
+	}
+	if !hadData {
+		s.cfg.MarkDataDir()
 	}
 	if err := m.checkTokens(); err != nil {
 		return m, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // run runs a subcommand, or serves until ctx ends or an error occurs, and returns the exit status.
@@ -20,7 +21,7 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return p.Run(ctx, c, args[1:])
 		}
 	}
-	c, warnings, err := config.Parse(args, env)
+	c, warnings, err := config.ParseStart(args, env, mistakenForProgram(args))
 	if err != nil {
 		command.Warn(stderr, warnings...)
 		return command.Report(stderr, p.Explain(err, args))
@@ -41,11 +42,11 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 	}
 	log := command.NewLogger(stderr, c.LogLevel)
 	for _, warning := range warnings {
-		log.Warn().Msg(warning)
+		settinglog.Of(log).Warn().Msg(warning)
 	}
 	s := service{cfg: &c, log: log}
 	if err := s.serve(ctx); err != nil {
-		log.Error().Err(err).Msg("witan stops")
+		settinglog.Of(log).Error().Err(explainListenError(err)).Msg("witan stops")
 		return command.ExitFailed
 	}
 	log.Info().Msg("witan has stopped")

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 const (
@@ -113,7 +114,7 @@ func (cr *credentials) close() {
 // is set.
 func (s *service) warnOfUnprotectedPeerPort() {
 	if urls := s.cfg.UnprotectedPeerURLs(); len(urls) > 0 && !s.cfg.TLS.PeerInsecure {
-		s.log.Warn().Strs("urls", urls).
+		settinglog.Of(s.log).Warn().Strs("urls", urls).
 			Msg("THE PEER PORT IS NOT PROTECTED: WHOEVER REACHES IT CAN JOIN THE CLUSTER AND READ AND CHANGE ALL DATA; use https with --peer-trusted-ca-file, or set --peer-insecure")
 	}
 }

@@ -173,6 +173,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/tlserror", "", "it only explains"},
 	{"internal/simtest", "memnet freeport testseam", "it knows nothing of witan"},
 	{"internal/memnet", "", "it knows only connections"},
+	{"internal/settinglog", "", "it only adjusts a logger"},
 	{"internal/poll", "", "it only waits"},
 	{"internal/launch", "poll", "it knows only processes"},
 	{"internal/unixsocket", "", "it knows only sockets and their URLs"},
@@ -194,7 +195,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/beat internal/changelist internal/moment internal/timeindex internal/formats internal/etcdversion internal/origin internal/unixsocket"
+const anyLayer = "internal/beat internal/changelist internal/moment internal/timeindex internal/formats internal/etcdversion internal/origin internal/settinglog internal/unixsocket"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

@@ -45,7 +45,10 @@ func (c *Command) parse(call *Call, flags *flag.FlagSet, args []string) error {
 		return Usagef("an operand is missing")
 	case n > c.MaxOperands:
 		extra, hint := call.Operands[c.MaxOperands], ""
-		if i := slices.Index(args, extra); followsFlag(args, i-1) || i > 0 && strings.Contains(args[i-1], "=") {
+		i := slices.Index(args, extra)
+		if followsFlag(args, i) && args[i-1] != "--" && args[i-1] != "-" { // any other flag would have taken the word
+			hint = "; " + config.BooleanAdvice(strings.TrimLeft(args[i-1], "-"))
+		} else if followsFlag(args, i-1) || i > 0 && strings.Contains(args[i-1], "=") {
 			hint = ", and a value with a space needs quotes"
 		}
 		return Usagef("%q is not a flag; %s takes no further operand%s", config.MaskPassword(extra), c.Name, hint)

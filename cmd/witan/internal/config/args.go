@@ -35,14 +35,14 @@ func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 	return p.set.Args(), warnings, nil
 }
 
-// prepare scans args by the rules of package flag, before that package parses them. It registers
+// prepare scans args by the rules of package flag, and rewrites each flag as --name=value. It registers
 // the ignored flags that occur. It also applies cleanValue, because systemd units pass variables on
 // as flags: --name="${ETCD_NAME}".
 func (p *parser) prepare(args []string) (prepared, warnings []string, err error) {
-	prepared = slices.Clone(args)
-	seen := map[string]bool{}
-	for i := 0; i < len(prepared); i++ {
-		arg := prepared[i]
+	seen := map[string]string{} // the last value of each setting
+	i := 0
+	for ; i < len(args); i++ {
+		arg := args[i]
 		if len(arg) < 2 || arg[0] != '-' || arg == "--" {
 			break // no more flags
 		}
@@ -50,29 +50,94 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 		if name == "" || name[0] == '-' || name == "h" {
 			break // package flag handles these
 		}
+		last := i+1 == len(args)
+		bare := !hasValue && (last || strings.HasPrefix(args[i+1], "-"))
 		spec, known := p.lookup(name)
 		if !known {
-			bare := !hasValue && (i+1 == len(prepared) || strings.HasPrefix(prepared[i+1], "-"))
 			if spec, known = p.acceptIgnored(name, bare); !known {
 				return nil, warnings, UnknownFlag(name, p.names("--"))
 			}
 		}
-		if seen[name] && slices.Contains(seemRepeatable, name) {
-			warnings = append(warnings, "--"+name+" is repeated, and only the last counts")
+		boolean := TakesNoValue(p.set.Lookup(name))
+		if spec.warning != "" { // the type of an ignored flag is unknown, so each occurrence decides for itself
+			if bare && !boolean && !last {
+				p.swallowed = append(p.swallowed, i+1)
+			}
+			boolean = bare
 		}
-		seen[name] = true
-		var more []string
 		switch {
 		case hasValue:
-			value, more = cleanValue("--"+name, spec, value)
-			prepared[i] = "--" + name + "=" + value
-		case !TakesNoValue(p.set.Lookup(name)) && i+1 < len(prepared):
+		case boolean:
+			value = "true"
+		case last:
+			return append(prepared, arg), warnings, nil // package flag reports the missing value
+		default:
 			i++
-			prepared[i], more = cleanValue("--"+name, spec, prepared[i])
+			value = args[i]
+			if next := p.flagIn(value); next != nil {
+				warnings = append(warnings, fmt.Sprintf("--%s has no effect, because it is taken as the value of --%s; give --%[2]s a value of its own", next.Name, name))
+			}
 		}
+		value, more := cleanValue("--"+name, spec, value)
 		warnings = append(warnings, more...)
+		if earlier, repeated := seen[spec.setting()]; repeated {
+			warning := "--" + name + " is repeated, and only the last counts"
+			if slices.Contains(seemRepeatable, name) {
+				warnings = append(warnings, warning)
+			} else if earlier != value && !addsUp(p.set.Lookup(name)) {
+				p.notices = append(p.notices, warning)
+			}
+		}
+		seen[spec.setting()] = value
+		prepared = append(prepared, "--"+name+"="+value)
 	}
-	return prepared, warnings, nil
+	return append(prepared, args[i:]...), warnings, nil
+}
+
+// addsUp reports whether a flag keeps the values of all its occurrences.
+func addsUp(f *flag.Flag) bool {
+	switch f.Value.(type) {
+	case Adding, *PublicKeys:
+		return true
+	}
+	return false
+}
+
+// flagIn returns the flag that a word such as --name or --name=value sets, or nil.
+func (p *parser) flagIn(word string) *flag.Flag {
+	if !strings.HasPrefix(word, "-") {
+		return nil
+	}
+	name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
+	return p.set.Lookup(name)
+}
+
+// operandError returns the error for args[i], which is neither a flag nor a flag's value.
+func (p *parser) operandError(args []string, i int) error {
+	word := MaskPassword(args[i])
+	if i > 0 && !strings.Contains(args[i-1], "=") {
+		if f := p.flagIn(args[i-1]); f != nil && TakesNoValue(f) {
+			return &booleanOperandError{word: OperandError(word), flag: f.Name}
+		}
+	}
+	return OperandError(word)
+}
+
+// booleanOperandError is an OperandError for a word that follows a boolean flag, as in "--debug true".
+type booleanOperandError struct {
+	word OperandError
+	flag string
+}
+
+func (e *booleanOperandError) Unwrap() error { return e.word }
+
+func (e *booleanOperandError) Error() string {
+	return fmt.Sprintf("%q is not a flag; %s", string(e.word), BooleanAdvice(e.flag))
+}
+
+// BooleanAdvice says how to give a value to the named boolean flag.
+func BooleanAdvice(name string) string {
+	return fmt.Sprintf("--%s takes no separate value, so write --%[1]s=true or --%[1]s=false", name)
 }
 
 // names returns the names of all flags that are not ignored, each with the prefix.

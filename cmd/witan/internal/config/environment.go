@@ -15,6 +15,9 @@ import (
 // ETCD_* and WITAN_* variables, and of values that cleanValue has changed.
 func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 	values := ownVariables(env)
+	for _, variable := range []string{defaultDataDirVariable, defaultListenVariable, defaultAdvertiseVariable} {
+		delete(values, variable) // they are applied after the file
+	}
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
 		if name, isEtcd := strings.CutPrefix(variable, "ETCD_"); isEtcd && values[variable] != "" && !p.hasVariable(variable) {
 			p.acceptIgnored(strings.ReplaceAll(strings.ToLower(name), "_", "-"), false)
@@ -25,10 +28,14 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 		for _, variable := range spec.variables() {
 			raw, ok := values[variable]
 			delete(values, variable)
-			if !ok || p.sources[spec.setting()] != "" {
+			if !ok {
 				continue
 			}
 			value, more := cleanValue("environment variable "+variable, spec, raw)
+			if p.sources[spec.setting()] != "" {
+				p.noticeOverridden(spec.setting(), variable, value)
+				continue
+			}
 			warnings = append(warnings, more...)
 			if value == "" {
 				p.empty[spec.setting()] = "environment variable " + variable
@@ -41,10 +48,31 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 	}
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
 		if values[variable] != "" {
-			warnings = append(warnings, "environment variable "+variable+" is not known and has no effect"+didYouMean(p.nearestVariable(variable)))
+			warnings = append(warnings, p.unknownVariable(variable))
 		}
 	}
 	return warnings, errors.Join(errs...)
+}
+
+// noticeOverridden names a variable whose value loses against a flag or another variable.
+func (p *parser) noticeOverridden(name, variable, value string) {
+	if value == "" || !p.differs(name, value) {
+		return
+	}
+	winner := p.sources[name]
+	if winner == fromFlag {
+		winner = "the flag --" + name
+	}
+	p.noticef("environment variable %s has no effect, because %s overrides it", variable, winner)
+}
+
+// unknownVariable returns the warning for a variable that sets no flag.
+func (p *parser) unknownVariable(variable string) string {
+	warning := "environment variable " + variable + " is not known and has no effect"
+	if strings.HasSuffix(strings.TrimSuffix(variable, "_FILE"), "_ROOT_PASSWORD") {
+		return warning + ": authentication is off, and every client can read and write, unless you have enabled it in another way (docs/containers.md#move-from-bitnamis-image)"
+	}
+	return warning + didYouMean(p.nearestVariable(variable))
 }
 
 // hasVariable reports whether a flag can be set by the variable.

@@ -26,11 +26,25 @@ type configFile struct {
 	errs     []error
 }
 
+// fileCache holds the files that have been read, because a pipe such as /dev/stdin can be read only once.
+type fileCache map[string][]byte
+
+func (files fileCache) read(path string) ([]byte, error) {
+	if text, ok := files[path]; ok {
+		return text, nil
+	}
+	text, err := os.ReadFile(path)
+	if err == nil {
+		files[path] = text
+	}
+	return text, err
+}
+
 // applyFile sets the flags that are not yet set from the file. It reports all errors with their
 // line numbers, and warns of settings that a variable overrides.
 func (p *parser) applyFile(path string) (warnings []string, err error) {
 	f := &configFile{parser: p, path: path}
-	text, err := os.ReadFile(path)
+	text, err := p.files.read(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.origin(), err)
 	}
@@ -134,22 +148,17 @@ func (f *configFile) apply(e fileEntry) {
 	}
 }
 
-// warnIfOverridden warns if a variable overrides the file with a different value. In etcd the file
+// warnIfOverridden warns if a flag or variable overrides the file with a different value. In etcd the file
 // wins, so the variable may be left over from an older setup.
 func (f *configFile) warnIfOverridden(name, text, at string) {
 	by := f.parser.sources[name]
-	if by == "" || by == fromFlag {
-		return
-	}
-	var other Config
-	p := newParser(&other)
-	if _, ok := p.lookupOrAccept(name); !ok || p.set.Set(name, text) != nil {
-		return
-	}
-	won, lost := f.parser.set.Lookup(name).Value.String(), p.set.Lookup(name).Value.String()
-	if won != lost {
+	switch {
+	case by == "" || !f.parser.differs(name, text):
+	case by == fromFlag:
+		f.parser.noticef("%s: %s has no effect, because the flag --%[2]s overrides it", at, name)
+	default:
 		f.warnings = append(f.warnings, fmt.Sprintf("environment variable %s: %q wins over %q of %s; unset it if the file should decide",
-			by, MaskPassword(won), MaskPassword(lost), at))
+			by, MaskPassword(f.parser.set.Lookup(name).Value.String()), MaskPassword(text), at))
 	}
 }
 

@@ -141,8 +141,13 @@ func (v *ignoredValue) IsBoolFlag() bool { return v.bare }
 func (p *parser) ignoredWarnings() []string {
 	var warnings []string
 	for _, spec := range p.known {
-		if spec.warning != "" && !isEtcdDefault(spec.name, p.set.Lookup(spec.name).Value.String()) {
+		value := p.set.Lookup(spec.name).Value.String()
+		switch {
+		case spec.warning == "":
+		case !isEtcdDefault(spec.name, value):
 			warnings = append(warnings, spec.warning)
+		case (value == "false" || value == "0") && etcdDefaults()[strings.TrimPrefix(spec.name, "experimental-")] != "":
+			p.notices = append(p.notices, spec.warning) // it turns off what etcd has on, as --pre-vote=false does
 		}
 	}
 	return warnings

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"reflect"
+	"strings"
 )
 
 // addressFlag is a HOST:PORT flag from before etcd 2.0, with the URL setting that replaced it.
@@ -22,15 +23,14 @@ func (c *Config) addressFlags() []addressFlag {
 	}
 }
 
-// applyLegacy translates legacy flags into current settings. As in etcd 2.3, a member with an
-// advertised address but no listen address listens on the same port of all interfaces.
+// applyLegacy translates legacy flags into current settings.
 func (c *Config) applyLegacy() {
 	if c.Legacy.Addr != "" && c.Legacy.BindAddr == "" && !c.IsSet("listen-client-urls") {
-		c.Legacy.BindAddr = allAddresses(c.Legacy.Addr)
+		c.Legacy.BindAddr = c.impliedListenAddress("addr", c.Legacy.Addr)
 		c.sources["bind-addr"] = c.sources["addr"]
 	}
 	if c.Legacy.PeerAddr != "" && c.Legacy.PeerBindAddr == "" && !c.IsSet("listen-peer-urls") {
-		c.Legacy.PeerBindAddr = allAddresses(c.Legacy.PeerAddr)
+		c.Legacy.PeerBindAddr = c.impliedListenAddress("peer-addr", c.Legacy.PeerAddr)
 		c.sources["peer-bind-addr"] = c.sources["peer-addr"]
 	}
 	for _, f := range c.addressFlags() {
@@ -43,13 +43,35 @@ func (c *Config) applyLegacy() {
 	c.TLS.Peer().applyLegacy()
 }
 
-// allAddresses turns HOST:PORT into :PORT.
-func allAddresses(address string) string {
+// impliedListenAddress returns where a member listens that has only the named advertised address. As in etcd 2.3, that is
+// the same port on all interfaces. But a variable may be meant for a client, so only a flag widens a loopback address.
+func (c *Config) impliedListenAddress(name, address string) string {
+	if c.sources[name] != fromFlag && isLoopback("http://"+address) {
+		return address
+	}
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address // Validate reports the error
 	}
 	return ":" + port
+}
+
+// noticeLegacy names each legacy address that has taken effect, because etcd 3 would ignore or reject it.
+func (p *parser) noticeLegacy(c *Config) {
+	for _, f := range c.addressFlags() {
+		source, used := strings.CutSuffix(c.sources[f.setting], ", "+f.name)
+		if !used {
+			continue
+		}
+		if source == fromFlag {
+			source = "a flag such as --addr"
+		}
+		value := MaskPassword(f.urls.String())
+		if strings.HasPrefix(f.address, ":") {
+			value += " (all interfaces)"
+		}
+		p.noticef("%s is a setting of etcd 2, and sets --%s to %s; if that is not intended, remove it or set --%[2]s", source, f.setting, value)
+	}
 }
 
 // legacyErrors reports legacy addresses that are set together with their replacement, and flags

@@ -26,28 +26,33 @@ func (e OperandError) Error() string {
 }
 
 // Parse reads the settings. The order of precedence is: flag, WITAN_* variable, ETCD_* variable,
-// configuration file, default. (etcd ignores all other sources when there is a file, which
-// surprises its users.) Parse checks only the syntax; see Validate.
+// configuration file, the deployment's default, the built-in default. (etcd ignores all other sources
+// when there is a file, which surprises its users.) Parse checks only the syntax; see Validate.
 //
 // The warnings name settings that have no effect or a surprising one. They are also returned with
 // an error, because they may explain it.
 func Parse(args, env []string) (c Config, warnings []string, err error) {
 	c = defaults()
-	p := newParser(&c)
+	warnings, err = newParser(&c).parse(&c, args, env)
+	return c, warnings, err
+}
+
+// parse implements Parse. c is the Config to which p writes.
+func (p *parser) parse(c *Config, args, env []string) (warnings []string, err error) {
 	rest, warnings, err := p.applyArgs(args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		c.Help = true
-		return c, nil, nil
+		return nil, nil
 	case err != nil:
-		return c, warnings, err
+		return warnings, err
 	case len(rest) > 0:
-		return c, warnings, OperandError(MaskPassword(rest[0]))
+		return warnings, p.operandError(args, len(args)-len(rest))
 	case c.Help:
-		return c, nil, nil
+		return nil, nil
 	case c.Version:
 		_, _ = p.applyEnvironment(env) // only for --etcd-version; a mistake must not hide the version
-		return c, nil, c.parseEtcdVersion()
+		return nil, c.parseEtcdVersion()
 	}
 	p.acceptCorruptCheck()
 	more, err := p.applyEnvironment(env)
@@ -57,18 +62,25 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		warnings, err = append(warnings, more...), errors.Join(err, fileErr)
 	}
 	if err := clusterkey.CheckPath(c.ClusterKey); err != nil {
-		return c, nil, err // a warning may quote the value
+		return nil, err // a warning may quote the value
 	}
 	c.CorruptCheck = p.corruptCheck()
 	warnings = append(p.ignoredWarnings(), warnings...)
 	if err != nil {
-		return c, warnings, err
+		return warnings, err
 	}
 	c.sources = p.sources
-	warnings = append(warnings, p.tolerate(&c)...)
+	variables := ownVariables(env)
+	p.applyDefaultURLs(c, variables)
+	warnings = append(warnings, p.tolerate(c)...)
+	if !c.EnableV2 {
+		p.noticef("--enable-v2=false (%s) has no effect: the v2 API is always on; enable authentication to protect it (docs/auth.md)", c.source("enable-v2"))
+	}
 	c.derive()
-	warnings = slices.Concat(warnings, p.emptyWarnings(&c), c.tolerateBootstrap(), c.tolerateTLS())
-	return c, append(warnings, c.warnings()...), nil
+	c.applyDefaultDataDir(deployedDefault(variables, defaultDataDirVariable))
+	p.noticeLegacy(c)
+	warnings = slices.Concat(warnings, p.emptyWarnings(c), c.tolerateBootstrap(), c.tolerateTLS())
+	return append(warnings, c.warnings()...), nil
 }
 
 // derive fills in the settings that follow from others.
@@ -78,9 +90,6 @@ func (c *Config) derive() {
 	c.ListenClient = append(c.ListenClient, c.Legacy.ListenClientHTTP...)
 	for _, urls := range []*List{&c.ListenPeer, &c.ListenClient, &c.ListenMetrics, &c.AdvertisePeer, &c.AdvertiseClient, &c.InitialCluster} {
 		*urls = unique(*urls)
-	}
-	if c.DataDir == "" {
-		c.DataDir = defaultDataDir(c.Name)
 	}
 	if c.InitialCluster == nil && c.Discovery == "" && c.DiscoverySRV == "" {
 		// etcd does this for a name other than "default"; there is no reason to
@@ -97,7 +106,7 @@ func (c *Config) derive() {
 
 func defaultDataDir(name string) string { return name + ".etcd" }
 
-// IsSet reports whether the command line, a variable or the file has set the named flag.
+// IsSet reports whether the command line, a variable, the file or the deployment has set the named flag.
 func (c *Config) IsSet(name string) bool { return c.sources[name] != "" }
 
 // isFromFile reports whether the configuration file has set the named flag.
@@ -112,11 +121,32 @@ type parser struct {
 	known   []flagSpec        // the flags of Config, then the ignored flags that were set
 	sources map[string]string // where each flag was set: fromFlag, a variable's name, or FILE:LINE
 	empty   map[string]string // the variable or key that names a flag without a value
+	files   fileCache
+
+	// notices are warnings for a server only. A command such as restore overrides a member's settings on purpose.
+	notices []string
+
+	// swallowed has the indexes of the arguments that releases up to 0.7.0 take for the value of the ignored flag before them.
+	swallowed []int
+}
+
+func (p *parser) noticef(format string, args ...any) {
+	p.notices = append(p.notices, fmt.Sprintf(format, args...))
+}
+
+// differs reports whether text would give a flag another value than it has.
+func (p *parser) differs(name, text string) bool {
+	other := newParser(new(Config))
+	if _, ok := other.lookupOrAccept(name); !ok || other.set.Set(name, text) != nil {
+		return true
+	}
+	return other.set.Lookup(name).Value.String() != p.set.Lookup(name).Value.String()
 }
 
 // newParser returns a parser that writes to c.
 func newParser(c *Config) *parser {
 	p := &parser{set: flag.NewFlagSet("witan", flag.ContinueOnError), known: c.specs(), sources: map[string]string{}, empty: map[string]string{}}
+	p.files = fileCache{}
 	p.set.SetOutput(io.Discard) // the caller of Parse prints the error
 	for _, spec := range p.known {
 		spec.define(p.set)

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -180,8 +181,11 @@ func hasHTTPS(urls []string) bool { return slices.ContainsFunc(urls, IsHTTPS) }
 // isLoopback reports whether only this machine can reach a URL.
 func isLoopback(raw string) bool {
 	u, err := url.Parse(raw)
-	return err == nil && (unixsocket.Is(u) || u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+	return err == nil && (unixsocket.Is(u) || loopbackName.MatchString(u.Hostname()) || net.ParseIP(u.Hostname()).IsLoopback())
 }
+
+// loopbackName matches the names that RFC 6761 and the hosts files of Linux distributions give to the loopback addresses.
+var loopbackName = regexp.MustCompile(`(?i)^(.+\.localhost|localhost[46]?(\.localdomain[46]?)?|ip6-localhost|ip6-loopback)\.?$`)
 
 // PeerURLs returns the URLs of all peers, and an error for each URL that cannot be connected to.
 func PeerURLs(peers []cluster.Peer) (urls []string, errs []error) { return peerURLs(peers, toConnect) }
