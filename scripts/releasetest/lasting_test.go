@@ -16,9 +16,7 @@ func recordLasting(t *testing.T, r release, bin string) {
 	t.Helper()
 	m := newMember(t, filepath.Join(bin, "witan"), 1, "--event-history", "1", "--snapshot-count", "5")
 	start(t, m)
-	poll.Until(t, "the cluster stores its versions", func() bool {
-		return strings.Contains(succeed(t, m, "GET", "/v2/stats/groups", ""), `"clusterVersion":`+strconv.Itoa(r.clusterVersion()))
-	})
+	awaitClusterVersion(t, r, m)
 	fillTree(t, r, m)
 	succeed(t, m, "DELETE", "/v2/keys/app?recursive=true", "")
 	for i := range 20 {
@@ -27,6 +25,14 @@ func recordLasting(t *testing.T, r release, bin string) {
 	save(t, r.file("lasting.txt"), earlierValues(t, m))
 	must(t, m.Stop())
 	pack(t, m.DataDir, r.file("lasting.tar.zst"))
+}
+
+// awaitClusterVersion waits until a member writes the newest formats of its release.
+func awaitClusterVersion(t *testing.T, r release, m *procs.Member) {
+	t.Helper()
+	poll.Until(t, "the cluster has the version of "+r.name, func() bool {
+		return strings.Contains(succeed(t, m, "GET", "/v2/stats/groups", ""), `"clusterVersion":`+strconv.Itoa(r.clusterVersion()))
+	})
 }
 
 // earlierValues returns the answers to reads at each index that fillTree has written.

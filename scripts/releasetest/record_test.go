@@ -76,6 +76,9 @@ func TestRecord(t *testing.T) {
 		recordLasting(t, r, bin)
 		recordClientFiles(t, r, bin)
 	}
+	if r.has("forget") {
+		recordForget(t, r, witan)
+	}
 }
 
 func save(t *testing.T, file, content string) {
