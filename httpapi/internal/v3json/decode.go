@@ -3,6 +3,7 @@ package v3json
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -70,8 +71,7 @@ func unmarshal(text []byte, m proto.Message) error {
 		return nil
 	}
 	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(text, m); err != nil {
-		// protojson uses either kind of space at random, and quotes a bad value whole.
-		return v3http.Invalid("%.300s", strings.ReplaceAll(err.Error(), "\u00a0", " "))
+		return explainDecodeError(err)
 	}
 	var tree any
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -80,6 +80,19 @@ func unmarshal(text []byte, m proto.Message) error {
 		return v3http.Invalid("%.300s", err)
 	}
 	return checkMessage(tree, m.ProtoReflect().Descriptor())
+}
+
+// badBytes matches the error for a key or value that is not base64. protojson has no error types.
+var badBytes = regexp.MustCompile(`^proto: \(line \d+:\d+\): invalid value for bytes field `)
+
+// explainDecodeError turns an error of protojson into the response, which begins with the same text as etcd's.
+func explainDecodeError(err error) error {
+	// protojson uses either kind of space at random, and quotes a bad value whole.
+	text := strings.ReplaceAll(err.Error(), "\u00a0", " ")
+	if badBytes.MatchString(text) {
+		return v3http.Invalid("%.300s; encode this field as a base64 string, or use /v3/keys/KEY for plain text", text)
+	}
+	return v3http.Invalid("%.300s", text)
 }
 
 // checkMessage looks for unknown names of enum values in decoded JSON.
