@@ -126,10 +126,11 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 	if config.Endpoints, err = c.endpoints(ctx); err != nil {
 		return config, err
 	}
-	if app.V3() {
-		for i, endpoint := range config.Endpoints {
-			config.Endpoints[i] = withScheme(endpoint, config.TLS)
+	for i, endpoint := range config.Endpoints {
+		if app.V3() {
+			endpoint = withScheme(endpoint, config.TLS)
 		}
+		config.Endpoints[i] = unbracketIPv4(endpoint)
 	}
 	config.Timeout, config.Transport = c.Timeout, c.transport(app, config.TLS)
 	config.Endpoints, err = c.sync(ctx, app, config)

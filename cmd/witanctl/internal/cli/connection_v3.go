@@ -95,6 +95,11 @@ func (c Connection) V3Dialer(ctx context.Context, app *App) (_ *V3Dialer, err er
 		defer cancel()
 		d.Endpoints, err = c.endpoints(ctx)
 	}
+	for i, endpoint := range d.Endpoints {
+		if strings.Contains(endpoint, "://") { // gRPC accepts brackets in HOST:PORT, which commands print as given
+			d.Endpoints[i] = unbracketIPv4(endpoint)
+		}
+	}
 	return d, err
 }
 
@@ -233,7 +238,9 @@ func IsNotConnected(err error) bool { return errors.As(err, new(notConnectedErro
 
 // URL adds the scheme that an endpoint without one has in v3: https if any flag asks for TLS.
 // As in etcd's client, such a flag also turns unix into unixs.
-func (d *V3Dialer) URL(endpoint string) string { return withScheme(endpoint, d.config.TLS) }
+func (d *V3Dialer) URL(endpoint string) string {
+	return withScheme(unbracketIPv4(endpoint), d.config.TLS)
+}
 
 func withScheme(endpoint string, config *tls.Config) string {
 	switch {
