@@ -214,18 +214,32 @@ func (s *Store) loadVersions() error {
 	if log == nil {
 		log = lasting.New(h.Frontier, s.opt.lastingLimit())
 	}
-	// 0.6.0 stored no causes. Nearly all gaps at single keys come from TTLs, but that of a directory may hide any key.
-	log.Infer(equalVersions, func(path string, parent bool) bool {
-		now, _, err := v.record(Key{path: path}, h.Frontier)
-		wasDir := slices.ContainsFunc(log.Changes(path), func(c lasting.Change) bool { return c.Old != "" && c.Old[0]&recordDir != 0 })
-		return s.skipped(Key{path: path}) != "" || err == nil && !parent && !now.dir && !wasDir
+	log.InferCauses(lasting.Tree{
+		Lookup:  v.present,
+		Skipped: func(path string) bool { return s.skipped(Key{path: path}) != "" },
+		IsDir:   func(version string) bool { return version[0]&recordDir != 0 },
 	})
+	log.Infer(equalVersions)
 	s.keeper.log = log
 	log.EndCommand(h.Frontier, v.timeOfEvent(h.Newest))
 	if o != nil {
 		log.Tick(0, o.Age)
 	}
 	return nil
+}
+
+// present describes a path for lasting.Tree. An unreadable key is reported as a permanent directory, the kind
+// whose gap is most likely a loss.
+func (v *view) present(path string) lasting.Present {
+	permanentDir := lasting.Present{Exists: true, Dir: true}
+	if path == "" {
+		return permanentDir
+	}
+	r, found, err := v.record(Key{path: path}, v.head.Frontier)
+	if err != nil {
+		return permanentDir
+	}
+	return lasting.Present{Exists: found, Dir: r.dir, HasTTL: r.hasTTL}
 }
 
 // flushSoon schedules a flush though no key has changed. No command may be applied concurrently.

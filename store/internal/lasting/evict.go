@@ -152,7 +152,7 @@ func (n *node) rank(small bool, victims *[]victim) (newest uint64) {
 // churns reports whether the key itself belongs to the tier churn.
 func (n *node) churns() bool {
 	if len(n.changes) == 0 { // without its name, an unkept path would count as lost
-		return n.lost[changelist.Unkept] == n.lost[changelist.Lost]
+		return n.presumedExpiring || n.lost[changelist.Unkept] == n.lost[changelist.Lost]
 	}
 	first, last := &n.changes[0], n.last()
 	shortLived := first.OldIndex == 0 && last.Removes && last.Above == 0 && last.Time-first.Time < settleTime.Milliseconds()
@@ -195,11 +195,11 @@ func (l *Log) TakeEvicted() (count uint64) {
 }
 
 // fold drops an empty node, whose parent takes over its marks. The caller removes it from the parent's children.
-// Readers can no longer be told its name, so what was unkept is now lost.
+// Readers can no longer be told its name, so what was unkept is now lost, unless it had a TTL.
 func (l *Log) fold(n, above *node) {
 	l.lose(above, n.lost.any(), changelist.Expiring)
 	l.lose(above, n.lost[changelist.Lost], changelist.Lost)
-	if unkept := n.lost[changelist.Unkept]; unkept > above.lost[changelist.Unkept] {
+	if unkept := n.lost[changelist.Unkept]; unkept > above.lost[changelist.Unkept] && !n.presumedExpiring {
 		l.lose(above, unkept, changelist.Lost)
 	}
 	l.size -= nodeBytes + len(n.path)

@@ -4,23 +4,18 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/witan-kv/witan/internal/changelist"
 )
 
-// Infer fills in, after Load, what a journal without details lacks. equal compares the values of two versions, and
-// excused reports whether the gap at a path is no loss, given whether the log has paths below it.
+// Infer fills in, after Load, what a journal without details lacks. equal compares the values of two versions.
+// InferCauses must have run before.
 //
 // A batch then ends at its last change that is kept.
-func (l *Log) Infer(equal func(a, b string) bool, excused func(path string, parent bool) bool) {
+func (l *Log) Infer(equal func(a, b string) bool) {
 	if l.details {
 		return
 	}
 	var all []*Change
 	l.nodes[""].walk(func(n *node) {
-		if n.path != "" && n.lost.any() > l.floor && excused(n.path, len(n.children) > 0) {
-			n.lost[changelist.Lost] = min(n.lost.any(), l.nodes[parent(n.path)].lost[changelist.Lost])
-		}
 		for i := range n.changes {
 			c := &n.changes[i]
 			if next := At(n.changes, c.Index); next != nil && c.Old != "" {

@@ -76,10 +76,12 @@ type node struct {
 	extended bool     // nor is the new end of the last change; see Extend
 	shared   bool     // a reader may hold changes, so they must be copied before they are modified
 
+	presumedExpiring bool // its Unkept mark probably comes from a TTL; see InferCauses
+
 	pace       pace
 	day, today uint16 // the day of the last change, and the changes on that day
 
-	// Only Shrink uses these.
+	// Only Shrink and InferCauses use these.
 	tier         tier
 	size, values int32 // bytes of the subtree, and of its old versions
 	doomed       int32 // how many changes go; with one more, the node goes too
@@ -162,6 +164,7 @@ func (l *Log) add(n *node, c *Change) {
 		l.evict(n, maxChanges/4)
 	}
 	l.recordExtension(n)
+	n.presumedExpiring = false
 	n.changes = append(n.changes, *c)
 	l.size += c.bytes()
 	l.record(n.path, c)

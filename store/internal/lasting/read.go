@@ -51,6 +51,8 @@ type Query struct {
 	NameBytes int // the length of all unknown paths together, above which directories stand for their keys
 	// Found gets each change whose Old was current at Index, and reports whether that is a directory.
 	Found func(path string, c *Change) (dir bool)
+
+	nodes map[string]*node // of the log that is read
 }
 
 // Read finds the replaced versions of path, of its ancestors, and of depth levels below it. It returns the paths
@@ -63,6 +65,7 @@ func (l *Log) Read(path string, depth int, q Query) []changelist.Gap {
 		}
 	}
 	if n := l.nodes[path]; n != nil {
+		q.nodes = l.nodes
 		return q.read(n, depth)
 	}
 	if cause, missing := l.nearest(path).lost.after(q.Index); missing {
@@ -121,6 +124,14 @@ func (q *Query) shorten(gaps []changelist.Gap, dir string) []changelist.Gap {
 			size += len(g.Path) + causeBytes
 		}
 		return size <= q.NameBytes || len(gaps) == 1 && gaps[0].Path == dir
+	}
+	if fits() {
+		return gaps
+	}
+	for i, g := range gaps {
+		if g.Cause == changelist.Unkept && q.nodes[g.Path].presumedExpiring {
+			gaps[i].Cause = changelist.Expiring
+		}
 	}
 	for _, cause := range [...]changelist.Cause{changelist.Expiring, changelist.Lost} {
 		if fits() || !slices.ContainsFunc(gaps, func(g changelist.Gap) bool { return g.Cause <= cause }) {
