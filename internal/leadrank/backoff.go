@@ -36,7 +36,8 @@ type failures struct {
 
 // Fail records that a peer has lost a leadership without handing it over, or has not taken one. It returns the
 // wait that begins now, or 0. A first failure costs nothing, because any machine fails once. Failures within
-// burst count as one, since the groups of a member fail together.
+// burst count as one, since the groups of a member fail together. A member also records its own failure when a
+// broken link makes it give its groups away.
 func (t *Table) Fail(member uint64, burst time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

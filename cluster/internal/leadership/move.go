@@ -113,11 +113,14 @@ func (m *Mover) HandOver() {
 	_ = transferAll(ctx, m.Replicas(), target) // after a failure the others hold an election
 }
 
-// Resting reports whether this member would rather be given no group, after HandOver or Move. The rest after
-// Move ends early when the member leads the main group again.
+// Resting reports whether this member would rather be given no group: after HandOver, after Move, or after repeated
+// escapes from a broken link. The last two do not apply once it leads the main group again, which the others follow.
 func (m *Mover) Resting() bool {
 	m.offered.Store(new(time.Now())) // first, so that HandOver sees it unless this call sees the stop
 	if m.stopping.Load() {
+		return true
+	}
+	if m.Members.RankOf(m.Members.Identity.MemberID).Failing && !m.Main().IsLeader() {
 		return true
 	}
 	moved := m.movedAway.Load()

@@ -19,7 +19,11 @@ import (
 //   - No group is moved for a priority or for the load to a voter that misses a member which this leader reaches
 //     (wellConnected). That would undo the second rule, again and again.
 //
-// The main group moves last in all of them, because clients see its leader.
+// A flapping link looks healthy between its failures, so the third rule does not cover it. Instead, a member counts
+// each escape as its own failure, and declines groups during the back-off (Mover.Resting). Its peers cannot count
+// for it, because to them an escape looks like any other transfer.
+//
+// The main group moves last under all three rules, because clients see its leader.
 
 // Times in election timeouts.
 const (
@@ -87,6 +91,9 @@ func (b *Balancer) escape(ctx context.Context) bool {
 	moved := b.give(ctx, target, led...)
 	b.Log.Warn().Any("group", groups[i].Label()).Str("to", b.Members.Directory.NameOf(target)).Bool("moved", moved).
 		Msg("leadership given away because this member cannot reach the leader of another group")
+	if moved {
+		b.Members.CountFailure(b.Main().Self, "link")
+	}
 	return true
 }
 
