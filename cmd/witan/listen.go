@@ -44,9 +44,8 @@ func (s *service) announcePorts(clients []port, advertised []string) {
 		served = append(served, p.URLs(p.Addr())...)
 	}
 	for _, u := range served {
-		s.log.Info().Msgf("ready to serve client requests on %s", u)
+		s.log.Info().Str("status", "SERVING").Msgf("ready to serve client requests on %s", u) // Testcontainers for Node waits for the status
 	}
-	s.log.Info().Str("status", "SERVING").Msg("the client ports are open") // Testcontainers for Node waits for this field
 	if u := browserURL(served, advertised); u != "" && s.cfg.Console {
 		s.log.Info().Msgf("the console is at %s/ui/", u)
 	}

@@ -58,6 +58,9 @@ func (c *Config) impliedListenAddress(name, address string) string {
 
 // noticeLegacy names each legacy address that has taken effect, because etcd 3 would ignore or reject it.
 func (p *parser) noticeLegacy(c *Config) {
+	if len(c.legacyErrors()) > 0 {
+		return // Validate rejects them
+	}
 	for _, f := range c.addressFlags() {
 		source, used := strings.CutSuffix(c.sources[f.setting], ", "+f.name)
 		if !used {
