@@ -1,5 +1,5 @@
-// Package changelist describes the list of a directory's changes, and the gaps in its past. The store makes both,
-// and the layers above pass them on.
+// Package changelist describes the list of a directory's changes, and the gaps in its past. In v2 the store makes
+// both, and the layers above pass them on. In v3 the list is built from events; see Revisions.
 package changelist
 
 import (
@@ -70,6 +70,20 @@ func (e Edit) Matters() bool {
 		return *e.Old != *e.New || e.Old.Unknown
 	}
 	return lasts(e.Old) || lasts(e.New)
+}
+
+// OnlyDir reports whether the key had no value before or after e.
+func (e Edit) OnlyDir() bool { return (e.Old == nil || e.Old.Dir) && (e.New == nil || e.New.Dir) }
+
+// Size returns the bytes of the key and its values.
+func (e Edit) Size() int {
+	size := len(e.Key)
+	for _, s := range [...]*State{e.Old, e.New} {
+		if s != nil {
+			size += len(s.Value)
+		}
+	}
+	return size
 }
 
 // Action returns "add", "change" or "remove".

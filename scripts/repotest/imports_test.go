@@ -29,11 +29,11 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "v3instance usage sampling cmd/witanctl/... openapi/client/... hedge apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "undo v3instance usage sampling cmd/witanctl/... openapi/client/... hedge apierror coord keyrange loneauth doctor internal/service servicelist store/backup agefile durable strictjson shell spelling buildinfo pemfile tlserror clusterkey", "it uses only the public API and the backup format"},
 
 	{"httpapi", "sampling httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch apierror", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "reauth audit access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
+	{"httpapi/internal/v2api", "undo undoapi reauth audit access queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch apierror wakeup", "it serves keys, and knows no administration"},
 	{"httpapi/internal/uses", "coord v2api access queryvalue rawvalue reply route clientconn budget httpserver observe " +
 		"cluster store watch apierror wakeup", "it only runs the rules of coord for a request"},
@@ -44,7 +44,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/grpcserver", "largerev memqueue relay reply route clientconn admission budget httpserver observe apierror v3kv", "members and gateways share it"},
 	{"httpapi/internal/v3api", "loglimit sampling largerev keyrange wakeup pipe reauth admission backupslot access reply route audit password apierror cluster store store/backup budget v3kv v3auth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "largerev v3api v3http apierror reply route clientconn budget httpserver observe v3kv", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "largerev keyrange v2api v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
+	{"httpapi/internal/v3rest", "undo undoapi wakeup largerev keyrange v2api v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe v3kv", "it is a view of the services"},
+	{"httpapi/internal/undoapi", "undo access queryvalue reply audit budget httpserver apierror", "v2 and v3 share it"},
 	{"httpapi/internal/v3http", "reply route clientconn budget httpserver apierror", "it knows no service"},
 	{"httpapi/internal/admin", "v3kv v3auth unified loneauth keyrange internal/service backupslot access console probe reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi apierror", "it knows no keys"},
@@ -157,6 +158,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/wakeup", "", "it is only a channel"},
 	{"internal/reauth", "", "it is only a key of contexts"},
 	{"internal/envelope", "", "it is only a type"},
+	{"internal/undo", "", "members and witanctl share it, and give it the keys"},
 	{"internal/shell", "", "it knows only words"},
 	{"internal/loneauth", "", "it knows only words"},
 	{"internal/testseam", "", "it is only variables"},

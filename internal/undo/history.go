@@ -1,0 +1,205 @@
+package undo
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/changelist"
+)
+
+const (
+	// keyBytes is about the memory that planning needs for a key, apart from its name and values.
+	keyBytes = 500
+	// maxOutsideKeys bounds Outside.Keys.
+	maxOutsideKeys = 20
+)
+
+// Change is the net effect of the selected changes at and below the root.
+type Change struct {
+	Request
+	Outside Outside
+	Busy    []string // see Coverage
+
+	// Unverified says that the change may have further keys, which the caller may not read.
+	Unverified bool
+
+	source     Source
+	edits      []*edit         // in the order of comparePaths
+	rows       map[uint64]Span // the events of each change that was found, by its index
+	first      uint64          // the index of the earliest event
+	incomplete bool            // the history has lost some keys
+}
+
+// Outside describes what the same changes did beyond the root.
+type Outside struct {
+	Whole Selection // reverts all of those changes when it is given without a root; nil if nothing is outside
+	Count int       // of the edits that the caller may read
+	Keys  []string  // some of their keys
+}
+
+// edit is the net effect on one key.
+type edit struct {
+	changelist.Edit
+	first uint64 // the first event of the earliest change of this key
+	// contested says that another client wrote the key between two of the selected changes, or keeps rewriting it.
+	contested bool
+}
+
+// Find reads the selected changes. Apart from the errors of the source, it fails with ErrNoChange, ErrUnreadable,
+// a *GoneError or an *InsideBatchError.
+func Find(ctx context.Context, source Source, r Request) (*Change, error) {
+	c := &Change{Request: r, source: source, rows: map[uint64]Span{}}
+	byKey := map[string]*edit{}
+	coverage, err := source.History(ctx, Query{Root: r.Root, Selection: r.Selection}, func(row changelist.Row) error {
+		return c.addRow(byKey, row)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkCoverage(coverage); err != nil {
+		return nil, err
+	}
+	for _, e := range byKey {
+		if e.Matters() {
+			c.edits = append(c.edits, e)
+		}
+	}
+	slices.SortFunc(c.edits, func(a, b *edit) int { return comparePaths(a.Key, b.Key) })
+	if r.Root == r.Layout.All() {
+		return c, nil
+	}
+	return c, c.findOutside(ctx)
+}
+
+func (c *Change) mayRead(e changelist.Edit) bool { return c.MayRead == nil || c.MayRead(e) }
+
+func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
+	c.rows[row.Index] = Span{row.First, row.Index}
+	c.incomplete = c.incomplete || row.Incomplete
+	if c.first == 0 || row.First < c.first {
+		c.first = row.First
+	}
+	for _, e := range row.Edits {
+		if !c.mayRead(e) {
+			if e.OnlyDir() { // such as /teams, which came or went with the caller's /teams/a
+				continue
+			}
+			return ErrUnreadable
+		}
+		if c.Reserve != nil {
+			if err := c.Reserve(keyBytes + e.Size()); err != nil {
+				return err
+			}
+		}
+		switch known := byKey[e.Key]; {
+		case known == nil:
+			byKey[e.Key] = &edit{Edit: e, first: row.First}
+		case row.First < known.first:
+			known.contested = known.contested || differ(e.New, known.Old)
+			known.Old = e.Old
+			known.first = row.First
+		default:
+			known.contested = known.contested || differ(known.New, e.Old)
+			known.New = e.New
+		}
+	}
+	return nil
+}
+
+// differ reports whether a listed change must have happened between two states of a key.
+func differ(before, after *changelist.State) bool {
+	if before != nil && before.Unknown || after != nil && after.Unknown {
+		return false
+	}
+	return changelist.Edit{Old: before, New: after}.Matters()
+}
+
+func (c *Change) checkCoverage(coverage Coverage) error {
+	if coverage.Inside != nil {
+		return coverage.Inside
+	}
+	for _, span := range c.Selection {
+		if span.First > coverage.Since {
+			break
+		}
+		if _, found := c.rows[span.First]; !found {
+			return &GoneError{Index: span.First, Coverage: coverage}
+		}
+		c.incomplete = c.incomplete || span.First < span.Last
+	}
+	if len(c.rows) == 0 {
+		return ErrNoChange
+	}
+	c.Unverified = coverage.Filtered
+	for _, key := range coverage.Busy {
+		if c.mayRead(changelist.Edit{Key: key, Old: &changelist.State{}}) {
+			c.Busy = append(c.Busy, key)
+		}
+	}
+	return nil
+}
+
+// findOutside reads the same changes again without a root. Changes in a range that have no key below the root
+// belong to other clients, and do not count.
+func (c *Change) findOutside(ctx context.Context) error {
+	if !c.mayReachOutside() {
+		return nil
+	}
+	found := false
+	coverage, err := c.source.History(ctx, Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: true}, func(row changelist.Row) error {
+		if _, selected := c.rows[row.Index]; !selected {
+			return nil
+		}
+		for _, e := range row.Edits {
+			impliedParent := e.OnlyDir() && e.Action() != "change" && Within(c.Root, e.Key)
+			if impliedParent || Within(e.Key, c.Root) && c.mayRead(e) {
+				continue
+			}
+			found = true
+			if c.mayRead(e) {
+				c.Outside.add(e.Key)
+			}
+		}
+		return nil
+	})
+	if c.source.IsDenied(err) {
+		c.Unverified = true
+		return nil
+	}
+	c.Unverified = coverage.Filtered
+	if found {
+		c.Outside.Whole = Select(slices.Collect(maps.Values(c.rows)))
+	}
+	return err
+}
+
+// mayReachOutside is false for a single write in v2, unless it may have deleted a directory above the root.
+func (c *Change) mayReachOutside() bool {
+	if c.Layout == V3 || len(c.rows) > 1 {
+		return true
+	}
+	if _, single := c.rows[c.first]; !single {
+		return true
+	}
+	if strings.Count(c.Root, "/") > 1 {
+		return len(c.edits) == 0 || c.edits[0].New == nil
+	}
+	return false
+}
+
+func (o *Outside) add(key string) {
+	o.Count++
+	if len(o.Keys) < maxOutsideKeys {
+		o.Keys = append(o.Keys, key)
+	}
+}
+
+// Contest makes later plans treat a key as a conflict, whatever its value. It is for a key that is rewritten with
+// the same value so often that no conditional write succeeds.
+func (c *Change) Contest(key string) {
+	if i, found := slices.BinarySearchFunc(c.edits, key, func(e *edit, key string) int { return comparePaths(e.Key, key) }); found {
+		c.edits[i].contested = true
+	}
+}
