@@ -187,6 +187,8 @@ var v3PathRows = []struct {
 	{classV3Root, "/v3/auth/user/list", "POST /v3beta/auth/user/list"},
 	{classV3Root, "/v3/auth/user/list", "POST /v3alpha/auth/user/list"},
 	{classV3Keys, "/v3/usage", "GET /v3/usage?prefix=app/"},
+	{classV3Keys, "/v3/changes", "GET /v3/changes?key=app/"},
+	{classV3Keys, "/v3/undo", "POST /v3/undo?key=app/&index=999999"},
 	{classV3Self, "/v3/auth/whoami", "GET /v3/auth/whoami"},
 	{classPublic, "/v3/*", "POST /v3/unknown"},
 }

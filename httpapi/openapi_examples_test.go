@@ -63,6 +63,9 @@ var exampleNotes = map[string]struct {
 	"v3MoveLeader":    {rejection: "bad leader transferee"},
 	"v3LeaseRevoke":   {rejection: "lease not found"},
 	"v3KVLeaseRevoke": {rejection: "lease not found"},
+	"undo":            {rejection: "no change with index"},
+	"undoWhole":       {rejection: "no change with index"},
+	"undoV3":          {rejection: "no change with index"},
 	"v3Proclaim":      {rejection: "not leader"},
 }
 

@@ -43,6 +43,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/history/*": {"/v2/history/{key}"},
 		"/v2/changes/*": {"/v2/changes/{key}"},
 		"/v2/forget/*":  {"/v2/forget/{key}"},
+		"/v2/undo/*":    {"/v2/undo/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 

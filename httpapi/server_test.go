@@ -333,6 +333,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/services/*": "TestServices",
 		"/v2/settings/*": "TestSettings",
 		"/v2/changes/*":  "TestChangesAndForget",
+		"/v2/undo":       "TestUndo",
+		"/v2/undo/*":     "TestUndo",
 		"/v2/forget/*":   "TestChangesAndForget",
 
 		"/v2/services/{name}/{id}": "TestServiceWrites",

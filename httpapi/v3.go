@@ -130,7 +130,7 @@ func auditClass(rt *route.Route, need route.Access) route.Access {
 	switch {
 	case rt.Call != "":
 		return route.OfCall(rt.Call).Write
-	case rt.Pattern == route.V3Keys, rt.Pattern == route.V3Usage:
+	case rt.Pattern == route.V3Keys, rt.Pattern == route.V3Usage, rt.Pattern == route.V3Changes, rt.Pattern == route.V3Undo:
 		return route.ByKey
 	case rt.Pattern == route.V3Whoami: // it checks passwords
 		return route.AnyCaller

@@ -1768,23 +1768,28 @@ paths:
         Follow the `Link` header until a response has none, even if a page is short or empty. A request with an unknown or repeated
         parameter fails with error code 209.
       parameters: &changesParameters
-        - name: after
+        - &changesAfter
+          name: after
           in: query
           description: Continue with the changes that are older than this index.
           schema: { type: integer, format: int64, minimum: 1 }
-        - name: index
+        - &changesIndex
+          name: index
           in: query
           description: Return only the change that includes this index. A batch can span several indexes.
           schema: { type: integer, format: int64, minimum: 1 }
-        - name: limit
+        - &changesLimit
+          name: limit
           in: query
           description: The maximum number of changes in a page.
           schema: { type: integer, minimum: 1, maximum: 10000, default: 100 }
-        - name: values
+        - &changesValues
+          name: values
           in: query
           description: Show the old and the new values.
           schema: { type: boolean }
-        - name: all
+        - &changesAll
+          name: all
           in: query
           description: List every change to frequently written keys. By default, if a key has changed more than 50 times in a day, only its five newest changes are listed.
           schema: { type: boolean }
@@ -1815,6 +1820,166 @@ paths:
       summary: Get only the headers of the GET response
       parameters: *changesParameters
       responses: *headResponses
+
+  /v2/undo/{key}:
+    parameters:
+      - $ref: '#/components/parameters/key'
+    post:
+      tags: [keys]
+      operationId: undo
+      summary: Revert a change at and below a key
+      x-curl: |
+        $ curl -X POST 'http://127.0.0.1:2379/v2/undo/app/color?index=5&dryRun=true&skipChanged=true'
+        {"dryRun":true,…}
+      description: |
+        Reverts a change that `/v2/changes` lists, and keeps later changes. The member reads and writes with your permissions and your name. Not in etcd.
+
+        If a key has changed again since, the request fails with 409 Conflict, names the key and changes nothing.
+        An undo that fits into one batch is atomic. A larger one takes several batches, and if it stops part of the way, the error says so.
+        Repeating the request is safe, and makes only the remaining changes.
+
+        Check `complete` in the response: it is false if some part of the change was not reverted.
+      parameters: &undoParameters
+        - &undoIndex
+          name: index
+          in: query
+          required: true
+          description: The change, such as `812`. It can also be a range such as `812..815`, or a list of up to 1,000 items such as `812,815..817`. A range includes the changes of all clients.
+          schema: { type: string }
+          example: '812'
+        - &undoDryRun
+          name: dryRun
+          in: query
+          description: Return the plan, and change nothing. This needs only the permission to read.
+          schema: { type: boolean }
+        - &undoSkipChanged
+          name: skipChanged
+          in: query
+          description: Leave the keys that have changed since, and revert the others.
+          schema: { type: boolean }
+        - name: withoutTTL
+          in: query
+          description: Also restore the keys of a deleted or expired directory that had a TTL. The directory becomes permanent.
+          schema: { type: boolean }
+        - &undoLimit
+          name: limit
+          in: query
+          description: The maximum length of each list in the response. It does not limit the undo.
+          schema: { type: integer, minimum: 1 }
+        - &undoKeysOnly
+          name: keysOnly
+          in: query
+          description: Omit the values from the response.
+          schema: { type: boolean }
+        - $ref: '#/components/parameters/valueEncoding'
+      responses: &undoResponses
+        '200':
+          description: What was changed, or in a dry run what would be changed.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+          content: &undoContent
+            application/json:
+              schema: { $ref: '#/components/schemas/UndoResult' }
+              example:
+                dryRun: false
+                complete: true
+                batches: 1
+                undoIndex: '820'
+                counts: { add: 0, change: 1, remove: 0, skipped: 0, expiring: 0, unknown: 0, outside: 0 }
+                changes: [{ key: /shop/db/host, action: change, old: { value: db2 }, new: { value: db1 } }]
+                skipped: []
+                expiring: []
+                unknown: []
+                outside: []
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '404': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/Error' }
+        '410': { $ref: '#/components/responses/Error' }
+        '413': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
+
+  /v2/undo:
+    post:
+      tags: [keys]
+      operationId: undoWhole
+      summary: Revert a whole change
+      description: |
+        Like `/v2/undo/{key}`, but reverts all keys of the change, wherever they are. You need permissions only for those keys. Not in etcd.
+
+        Both routes fail with 404 if there is no such change, with 410 if it is older than the history,
+        and with 413 if its plan would need more than an eighth of `--memory-limit`.
+      parameters: *undoParameters
+      responses: *undoResponses
+
+  /v3/changes:
+    get:
+      tags: [keys]
+      operationId: getV3Changes
+      summary: List the changes of v3's keys, newest first
+      description: |
+        Like `/v2/changes/{key}`, for the revisions since the last compaction. Each index is a revision, and changes have no user. Not in etcd.
+
+        A page covers up to 10,000 revisions, so it may be short or empty. Pass `next` as `after` until there is none.
+        A key counts as busy if it has more than 50 changes in those revisions. The list is always linearizable.
+      parameters: &v3ChangesParameters
+        - &v3Root
+          name: key
+          in: query
+          description: '`/app` means that key and the keys below `/app/`, and `/app/` means only the latter. Omit it for all keys.'
+          schema: { type: string, minLength: 1 }
+        - *changesAfter
+        - *changesIndex
+        - *changesLimit
+        - *changesValues
+        - *changesAll
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/quorum'
+      responses:
+        '200':
+          description: One page.
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ChangePage' }
+              example: { changes: [{ index: 57, firstIndex: 57, keys: [{ key: /shop/db/password, action: remove, old: {} }] }], since: 0 }
+        default: { $ref: '#/components/responses/V3Error' }
+    head:
+      tags: [keys]
+      operationId: headV3Changes
+      summary: Get only the headers of the GET response
+      parameters: *v3ChangesParameters
+      responses:
+        default: { description: The status and headers of the GET request. }
+
+  /v3/undo:
+    post:
+      tags: [keys]
+      operationId: undoV3
+      summary: Revert a change of v3's keys
+      description: |
+        Like `/v2/undo/{key}`, with the same HTTP statuses. Each index is a revision, and a batch is a transaction of up to `--max-txn-ops` keys. Not in etcd.
+      parameters:
+        - *v3Root
+        - *undoIndex
+        - *undoDryRun
+        - *undoSkipChanged
+        - *undoLimit
+        - *undoKeysOnly
+        - $ref: '#/components/parameters/valueEncoding'
+      responses:
+        '200':
+          description: What was changed, or in a dry run what would be changed.
+          content: *undoContent
+        '404': { $ref: '#/components/responses/V3Error' }
+        '409': { $ref: '#/components/responses/V3Error' }
+        '410': { $ref: '#/components/responses/V3Error' }
+        '413': { $ref: '#/components/responses/V3Error' }
+        default: { $ref: '#/components/responses/V3Error' }
 
   /v2/forget/{key}:
     parameters:
@@ -4528,9 +4693,47 @@ components:
       required: [key, action]
       properties:
         key: { type: string }
+        keyBase64: { type: string, description: "The exact name in base64, if it is not UTF-8." }
         action: { type: string, enum: [add, change, remove] }
         old: { $ref: '#/components/schemas/KeyState' }
         new: { $ref: '#/components/schemas/KeyState' }
+    UndoResult:
+      type: object
+      required: [dryRun, complete, batches, counts, changes, skipped, expiring, unknown, outside]
+      properties:
+        dryRun: { type: boolean }
+        complete: { type: boolean, description: "False if some keys are skipped, expiring, unknown or outside the given key." }
+        batches: { type: integer, description: "The number of atomic writes. If it is above 1, clients may have seen a partial undo." }
+        undoIndex: { type: string, description: The `index` that reverts this undo. It is absent if nothing was written. }
+        wholeIndex: { type: string, description: Present if the change also has keys outside the given key. Pass it as `index` without a key to revert all of them. }
+        warnings:
+          type: array
+          description: Explanations for a person. Their wording may change.
+          items: { type: string }
+        counts:
+          type: object
+          description: The number of keys for each action and for each of the other lists, regardless of `limit`.
+          additionalProperties: { type: integer }
+        changes:
+          type: array
+          description: The writes of the undo, in order. It is empty if everything was reverted already.
+          items: { $ref: '#/components/schemas/ChangedKey' }
+        skipped:
+          type: array
+          description: Keys that have changed since.
+          items: { type: string }
+        expiring:
+          type: array
+          description: Keys that are left alone because they had a TTL, a lease or a directory with a TTL.
+          items: { type: string }
+        unknown:
+          type: array
+          description: Keys at or below which earlier values were forgotten or evicted.
+          items: { type: string }
+        outside:
+          type: array
+          description: Up to 20 keys of the same change that are outside the given key, and that you may read.
+          items: { type: string }
     KeyState:
       type: object
       description: The state of a key before or after a change. It is omitted if the key did not exist at that point.

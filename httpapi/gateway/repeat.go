@@ -13,7 +13,7 @@ import (
 // This file says which requests of HTTP/1 go to another member after the first may have acted on them.
 
 // idempotent has the method of each route's write that has the same effect and response when it is sent twice.
-// No DELETE does: the second gets 404.
+// No DELETE does: the second gets 404. A second undo lists only the changes that were left to make.
 var idempotent = map[string]string{
 	route.Locks + "/{name}/{id}":                      http.MethodPut,
 	route.Elections + "/{name}/{id}":                  http.MethodPut,
@@ -21,6 +21,9 @@ var idempotent = map[string]string{
 	route.Queues + "/{name}/batch/renew":              http.MethodPost,
 	route.Topics + "/{name}/subscribers/{subscriber}": http.MethodPut, // a position only moves forward
 	route.Forget + "/*":                               http.MethodPost,
+	route.Undo:                                        http.MethodPost,
+	route.Undo + "/*":                                 http.MethodPost,
+	route.V3Undo:                                      http.MethodPost,
 	route.Instance:                                    http.MethodPut,
 	"/v3/lease/keepalive":                             http.MethodPost,
 }

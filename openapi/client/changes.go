@@ -67,16 +67,23 @@ func (c *Client) Changes(ctx context.Context, key string, opts *ChangesOptions) 
 	}
 	var page ChangePage
 	if err := c.callWithKey(ctx, http.MethodGet, "/v2/changes", key, query, &page); err != nil {
-		return nil, err
+		return nil, explainMissing(err, "/v2/changes needs witan 0.7.0 or later")
 	}
 	for _, change := range page.Changes {
-		for _, k := range change.Keys {
-			if err := errors.Join(k.Old.decode(), k.New.decode()); err != nil {
-				return nil, fmt.Errorf("a value of %s: %w", k.Key, err)
-			}
+		if err := decodeChangedKeys(change.Keys); err != nil {
+			return nil, err
 		}
 	}
 	return &page, nil
+}
+
+func decodeChangedKeys(keys []ChangedKey) error {
+	for _, k := range keys {
+		if err := errors.Join(k.Old.decode(), k.New.decode()); err != nil {
+			return fmt.Errorf("a value of %s: %w", k.Key, err)
+		}
+	}
+	return nil
 }
 
 func (s *KeyState) decode() error {
@@ -105,15 +112,19 @@ func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (k
 	o := orZero(opts)
 	query := url.Values{"recursive": {strconv.FormatBool(o.Recursive)}, "force": {strconv.FormatBool(o.Force)}}
 	err := c.callWithKey(ctx, http.MethodPost, "/v2/forget", key, query, &result)
-	return result.Known, err
+	return result.Known, explainMissing(err, "/v2/forget needs witan 0.7.0 or later")
 }
 
-// callWithKey calls one of the two routes of this file, which older members lack too.
+// callWithKey calls a route whose path ends with a key.
 func (c *Client) callWithKey(ctx context.Context, method, route, key string, query url.Values, out any) error {
 	target := url.URL{Path: route + CleanKey(key), RawQuery: query.Encode()}
-	err := c.Call(ctx, method, target.String(), nil, out)
+	return c.Call(ctx, method, target.String(), nil, out)
+}
+
+// explainMissing words the error for a route that older members lack too.
+func explainMissing(err error, requirement string) error {
 	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusNotFound && e.Code == 0 {
-		e.Message = route + " needs witan 0.7.0 or later, and the endpoint that responded is older or another server"
+		e.Message = requirement + ", and the endpoint that responded is older or another server"
 	}
 	return err
 }

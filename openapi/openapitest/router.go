@@ -73,7 +73,7 @@ func cleanPath(p string) string {
 	if key, ok := strings.CutPrefix(p, flatKeys+"/"); ok && key != "" {
 		return flatKeys + "/key" // it may be any bytes
 	}
-	for _, prefix := range []string{"/v2/changes/", "/v2/forget/"} {
+	for _, prefix := range []string{"/v2/changes/", "/v2/forget/", "/v2/undo/"} {
 		if strings.HasPrefix(p, prefix) {
 			return prefix + "key" // it may be the root
 		}

@@ -57,6 +57,15 @@ func (s *Strict) Number(name string, high uint64) (n uint64) {
 	return n
 }
 
+// Text returns any bytes.
+func (s *Strict) Text(name string) (value string) {
+	s.read(name, "a value that is not empty", func(text string) bool {
+		value = text
+		return text != ""
+	})
+	return value
+}
+
 // Choice returns one of the allowed words.
 func (s *Strict) Choice(name string, allowed ...string) (word string) {
 	s.read(name, strings.Join(allowed, " or "), func(text string) bool {

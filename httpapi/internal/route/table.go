@@ -8,6 +8,7 @@ const (
 	History = "/v2/history"
 	Changes = "/v2/changes"
 	Forget  = "/v2/forget"
+	Undo    = "/v2/undo"
 	Members = "/v2/members"
 
 	Settings = "/v2/settings"
@@ -47,6 +48,8 @@ var Table = numbered(slices.Concat([]*Route{
 	{Pattern: "/v2/batch", Methods: "POST", Read: ByKey, Write: ByKey, Label: "/v2/batch"},
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
 	{Pattern: Changes + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Changes},
+	{Pattern: Undo, Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo},
+	{Pattern: Undo + "/*", Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo},
 	{Pattern: Forget + "/*", Methods: "POST", Read: Root, Write: Root, Label: Forget},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},

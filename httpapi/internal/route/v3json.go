@@ -7,6 +7,8 @@ const (
 	V3Keys    = "/v3/keys" // Path maps every key of the v3 key space to it
 	V3Whoami  = "/v3/auth/whoami"
 	V3Usage   = "/v3/usage"
+	V3Changes = "/v3/changes"
+	V3Undo    = "/v3/undo"
 	V3Unknown = "/v3/*"
 )
 
@@ -22,6 +24,8 @@ func v3Routes() []*Route {
 		{Pattern: V3Keys, Methods: "HEAD,GET,PUT,DELETE", Read: Public, Write: Public, Label: V3Keys, Waits: InHandler, V3: true},
 		{Pattern: V3Whoami, Methods: "GET", Read: Public, Write: Public, Label: V3Whoami, V3: true},
 		{Pattern: V3Usage, Methods: "GET", Read: Public, Write: Public, Label: V3Usage, V3: true},
+		{Pattern: V3Changes, Methods: "GET", Read: Public, Write: Public, Label: V3Changes, V3: true},
+		{Pattern: V3Undo, Methods: "POST", Read: Public, Write: Public, Label: V3Undo, V3: true},
 		{Pattern: V3Unknown, Methods: "GET,POST", Read: Public, Write: Public, V3: true},
 
 		call("kv/range", kv+"Range"),

@@ -117,7 +117,7 @@ func keyOf(r *http.Request) (key string) {
 	switch rt := route.Of(r); rt.Label {
 	case route.Keys:
 		key, _ = route.KeyPath(r.URL.Path)
-	case route.History, route.Changes, route.Forget, route.Settings:
+	case route.History, route.Changes, route.Undo, route.Forget, route.Settings:
 		key = route.Rest(r)
 	case "/v2/events", "/v2/search", route.Usage:
 		key, _ = httpserver.Parameter(r.URL.RawQuery, "prefix")

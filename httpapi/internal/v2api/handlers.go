@@ -39,5 +39,7 @@ func (s *Server) Handlers() route.Handlers {
 		route.Settings + "/*": s.handleSettings,
 		route.Changes + "/*":  s.handleChanges,
 		route.Forget + "/*":   s.handleForget,
+		route.Undo:            s.handleUndo,
+		route.Undo + "/*":     s.handleUndo,
 	}
 }

@@ -1,5 +1,5 @@
 // Package v2api serves the routes of etcd's v2 API that read and write keys: /v2/keys, and the
-// additions /v2/batch, /v2/changes, /v2/events, /v2/forget, /v2/history, /v2/search and /v2/settings.
+// additions /v2/batch, /v2/changes, /v2/events, /v2/forget, /v2/history, /v2/search, /v2/settings and /v2/undo.
 //
 // A handler parses its request once into a typed command, read or watch, calls the [Backend], and
 // encodes the result. The wire format is etcd's; comments give the reason wherever it differs.
@@ -66,7 +66,7 @@ type Config struct {
 
 // Server has the handlers of the key routes. It is safe for concurrent use.
 type Server struct {
-	backend     Backend
+	backend     *authBackend
 	config      Config
 	encodeSlots chan struct{} // semaphore: listings that are being encoded
 	fresh       Freshness

@@ -5,10 +5,27 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // This file has the reads for encodings that do without the responses of the services.
+
+// WithRights identifies the caller of a route that is no method of etcd's, and calls serve if the caller may use keys
+// at all. serve may call Walk and Watcher, and must check each key against the rights. The error is a gRPC status.
+func (s *Services) WithRights(ctx context.Context, path string, serve func(access.V3Rights) error) error {
+	_, rights, err := s.config.Guard.IdentifyV3(ctx)
+	if err == nil {
+		err = rights.NoKeys
+	}
+	if err == nil {
+		err = serve(rights)
+	}
+	if err != nil {
+		return s.statusOf(ctx, path, err)
+	}
+	return nil
+}
 
 // Walk is [v3kv.Keys.Walk] for an encoding that builds pages of its own. Call it in a handler of
 // [Services.Stream], with the request that the stream's RecvMsg has seen: that checks the permission.

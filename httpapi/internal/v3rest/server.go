@@ -13,7 +13,8 @@
 //	wait.go               long polls and server-sent events
 //	freshness.go          maxStale
 //	encode.go             keys as JSON and as headers
-//	whoami.go             /v3/auth/whoami, the other route that etcd lacks
+//	whoami.go             /v3/auth/whoami
+//	changes.go, undo*.go  /v3/changes and /v3/undo, which read past revisions through history.go
 package v3rest
 
 import (
@@ -76,7 +77,12 @@ func (s *Server) RegisterService(_ *grpc.ServiceDesc, service any) {
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
-	return route.Handlers{route.V3Keys: handler(s.serve), route.V3Whoami: handler(s.whoami)}
+	return route.Handlers{
+		route.V3Keys:    handler(s.serve),
+		route.V3Whoami:  handler(s.whoami),
+		route.V3Changes: handler(s.changes),
+		route.V3Undo:    handler(s.undo),
+	}
 }
 
 // handler returns a handler that responds with the error of serve, if there is one.

@@ -1,0 +1,84 @@
+package undoapi
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/undo"
+)
+
+// maxNamed is how many keys an error names.
+const maxNamed = 20
+
+// refusal is a kind of RefusedError, with its codes in both APIs.
+type refusal struct {
+	status int
+	v2     apierror.V2Code
+	v3     codes.Code
+}
+
+var (
+	invalid  = refusal{http.StatusBadRequest, apierror.V2InvalidField, codes.InvalidArgument}
+	notFound = refusal{http.StatusNotFound, apierror.V2KeyNotFound, codes.NotFound}
+	conflict = refusal{http.StatusConflict, apierror.V2CompareFailed, codes.Aborted}
+	gone     = refusal{http.StatusGone, apierror.V2EventIndexCleared, codes.OutOfRange}
+	tooLarge = refusal{http.StatusRequestEntityTooLarge, apierror.V2InvalidField, codes.ResourceExhausted}
+)
+
+// RefusedError says why a change cannot be undone.
+type RefusedError struct {
+	kind refusal
+	text string
+}
+
+func refuse(kind refusal, format string, args ...any) error {
+	return &RefusedError{kind, fmt.Sprintf(format, args...)}
+}
+
+func (e *RefusedError) Error() string { return e.text }
+
+// V2 returns e as an error of the v2 API.
+func (e *RefusedError) V2() *reply.V2Error {
+	return &reply.V2Error{Status: e.kind.status, Code: e.kind.v2, Cause: e.text}
+}
+
+// V3 returns e as an error of the v3 API.
+func (e *RefusedError) V3() *reply.V3Error {
+	return &reply.V3Error{Status: e.kind.status, Code: int(e.kind.v3), Text: e.text}
+}
+
+// explain turns an error of undo.Find into one that names a cure.
+func (r *Run) explain(err error) error {
+	if e, ok := errors.AsType[*undo.GoneError](err); ok {
+		return refuse(gone, "no change is known at index %d, and the history is complete only after index %d; restore older values from a backup", e.Index, e.Since)
+	}
+	if e, ok := errors.AsType[*undo.InsideBatchError](err); ok {
+		return refuse(invalid, "%v", e)
+	}
+	if !errors.Is(err, undo.ErrNoChange) {
+		return err
+	}
+	where := ""
+	if r.Root != r.Layout.All() {
+		where = " at or below " + r.Root
+	}
+	return refuse(notFound, "there is no change with index %s%s; %s lists the changes that can be undone", r.Selection, where, r.changesRoute())
+}
+
+func (r *Run) refuseConflicts() error {
+	keys := r.plan.Conflicts
+	names := strings.Join(keys[:min(len(keys), maxNamed)], ", ")
+	if len(keys) > maxNamed {
+		names += fmt.Sprintf(" and %d more", len(keys)-maxNamed)
+	}
+	if len(r.batches) > 0 {
+		return refuse(conflict, "another client has changed %s; add skipChanged=true to revert the other keys", names)
+	}
+	return refuse(conflict, "nothing was changed, because of later changes of %s; add skipChanged=true to revert the other keys", names)
+}
