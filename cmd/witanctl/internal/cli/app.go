@@ -24,6 +24,8 @@ type App struct {
 	TotalTimeout time.Duration // 0 for none
 	Hex          bool
 
+	running *cobra.Command
+
 	etcdctlV3         bool   // the command is one of etcdctl v3
 	usageHint         string // follows a mistake in the command line
 	variableHint      string // says that a variable asks for the other API
@@ -52,6 +54,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 			return err
 		}
 		parsed = true
+		a.running = cmd
 		a.Hint(a.variableHint)
 		err := applyEnvironment(root.PersistentFlags())
 		a.warnOfUnusedCertificate(root.PersistentFlags())

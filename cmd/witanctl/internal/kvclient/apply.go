@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // ErrTooLarge says that changes do not fit into one batch.
@@ -35,6 +36,8 @@ type Change struct {
 	// Implied marks a new directory that the next changes create on their way. It is not written
 	// itself, since a role such as /app/* does not allow that for /app.
 	Implied bool `json:"-"`
+	// Requires is a directory of v2 that must still exist when a node is added, or ""; see undo.Step.
+	Requires string `json:"-"`
 }
 
 // Key returns the key of the node.
@@ -52,8 +55,8 @@ func (c Change) Destroys() bool { return c.Old != nil && (c.New == nil || c.New.
 type writer interface {
 	// limits returns the size of a batch that a server with default settings takes.
 	limits() batchLimits
-	// send makes all changes or none.
-	send(ctx context.Context, changes []Change) error
+	// send makes all changes or none, and returns the indexes of their events. Those are 0 if nothing had to be written.
+	send(ctx context.Context, changes []Change) (undo.Span, error)
 	// check returns an error if the server would reject a change for its size or for the user's roles.
 	check(ctx context.Context, changes iter.Seq[Change]) error
 }
@@ -73,13 +76,16 @@ type ApplyOptions struct {
 	BeforeSplit func() error
 	// Progress is called after each batch.
 	Progress func(done int)
+	// Wrote is told the indexes of the events of each batch.
+	Wrote func(undo.Span)
 }
 
 // Apply makes the changes in order, in as few batches as it can, and returns how many are known to be made.
 // If they need several batches, it first checks that the server's limits and the user's roles allow all of them.
 // If it reaches the end but has skipped some, the error is a *SkippedError.
 func Apply(ctx context.Context, s Client, changes iter.Seq[Change], o ApplyOptions) (done int, err error) {
-	checked, sender := false, skipper{client: s, maySkip: o.MaySkip, changed: map[string]bool{}}
+	checked := false
+	sender := skipper{client: s, wrote: o.Wrote, maySkip: o.MaySkip, changed: map[string]bool{}}
 	err = inBatches(changes, s.limits(), func(batch []Change, last bool) error {
 		if !checked && !last {
 			err := s.check(ctx, changes)
@@ -111,7 +117,8 @@ func ApplyAtomically(ctx context.Context, s Client, changes iter.Seq[Change]) er
 			return ErrTooLarge
 		}
 	}
-	return s.send(ctx, batch)
+	_, err := s.send(ctx, batch)
+	return err
 }
 
 // batcher cuts changes into batches, and learns from the rejected ones.
@@ -156,14 +163,18 @@ func inBatches(changes iter.Seq[Change], limits batchLimits, send func(batch []C
 }
 
 // next returns the first changes that probably fit into a batch, and at least one.
-func (b *batcher) next(changes []Change) []Change {
-	changes = changes[:min(len(changes), b.limit)]
+func (b *batcher) next(pending []Change) []Change {
+	changes := pending[:min(len(pending), b.limit)]
 	if b.grouped {
 		if i := slices.IndexFunc(changes, func(c Change) bool { return topLevel(c) != topLevel(changes[0]) }); i > 0 {
 			changes = changes[:i]
 		}
 	}
-	return changes[:b.fit(changes, b.maxOps)]
+	n := b.fit(changes, b.maxOps)
+	if 1 < n && n < len(pending) && pending[n-1].Key() == pending[n].Key() { // see undo.Step
+		n--
+	}
+	return changes[:n]
 }
 
 func topLevel(c Change) string {

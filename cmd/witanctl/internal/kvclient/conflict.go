@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // maxResends is how many conflicts a batch may meet before it is split, since each sends the whole batch again.
@@ -32,6 +33,7 @@ func (e *SkippedError) Unwrap() error { return e.error }
 type skipper struct {
 	client  Client
 	maySkip func(Change) bool
+	wrote   func(undo.Span)
 	changed map[string]bool
 	skipped SkippedError
 }
@@ -40,8 +42,11 @@ type skipper struct {
 func (s *skipper) send(ctx context.Context, batch []Change) (made int, _ error) {
 	for range maxResends {
 		rest := slices.DeleteFunc(slices.Clone(batch), s.skips)
-		err := s.client.send(ctx, rest)
+		events, err := s.client.send(ctx, rest)
 		if err == nil {
+			if s.wrote != nil && events.Last != 0 {
+				s.wrote(events)
+			}
 			for _, c := range batch {
 				if s.skips(c) {
 					s.skipped.Keys = append(s.skipped.Keys, c.Key())

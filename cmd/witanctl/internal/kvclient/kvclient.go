@@ -48,6 +48,7 @@ type Client interface {
 	Scratch(ctx context.Context, dir string, ttl time.Duration) (Scratch, error)
 
 	writer
+	undoReader
 }
 
 // WalkOptions are the options of Client.Walk.
@@ -56,6 +57,7 @@ type WalkOptions struct {
 	Reached bool   // a response has shown At, so a member that lags waits for it
 	Hidden  bool   // also v2's keys that begin with an underscore
 	OrKey   bool   // v2: if root is no directory, the user need not be allowed to read below it
+	Whole   bool   // v3: fail if the user may read only the key root, or only the keys below it
 	TTLs    bool   // also how long leases have left, which takes a request for each
 
 	Unknown *[]string // see client.GetOptions

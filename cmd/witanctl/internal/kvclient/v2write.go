@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -57,7 +58,11 @@ func (c Change) ops() []client.Op {
 		return nil
 	}
 	if c.Old == nil {
-		return []client.Op{{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}}
+		create := client.Op{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}
+		if c.Requires != "" {
+			return []client.Op{{Op: client.OpCheck, Key: c.Requires, PrevExist: new(true)}, create}
+		}
+		return []client.Op{create}
 	}
 	check := client.Op{Op: client.OpCheck, Key: key, PrevIndex: c.Old.Index}
 	switch {
@@ -71,38 +76,43 @@ func (c Change) ops() []client.Op {
 	return []client.Op{{Op: client.OpCompareAndSwap, Key: key, Value: c.New.Value, TTL: c.New.TTL, PrevIndex: c.Old.Index}}
 }
 
-func (s v2) send(ctx context.Context, changes []Change) error {
+func (s v2) send(ctx context.Context, changes []Change) (undo.Span, error) {
 	var ops []client.Op
 	for _, change := range changes {
 		if ops = append(ops, change.ops()...); len(ops) > maxBatchOps || len(changes) > 1 && change.isDeep() {
-			return ErrTooLarge
+			return undo.Span{}, ErrTooLarge
 		}
 	}
 	switch {
 	case len(ops) == 0:
-		return nil
+		return undo.Span{}, nil
 	case len(changes) == 1 && (len(ops) == 1 || changes[0].isDeep()):
-		return explain(sendAlone(ctx, s.client, changes[0]), changes[0].Key())
+		r, err := sendAlone(ctx, s.client, changes[0])
+		if err != nil {
+			return undo.Span{}, explain(err, changes[0].Key())
+		}
+		return undo.Span{First: r.Index, Last: r.Index}, nil
 	}
-	_, err := s.client.Batch(ctx, ops...)
-	return explainBatch(err, ops)
+	r, err := s.client.Batch(ctx, ops...)
+	if err != nil || len(r.Events) == 0 {
+		return undo.Span{}, explainBatch(err, ops)
+	}
+	return undo.Span{First: r.Events[0].Node.ModifiedIndex, Last: r.Index}, nil
 }
 
 // sendAlone makes one change without a batch, into which the largest values and the deepest keys
 // do not fit. Outside a batch a directory cannot be compared by its index.
-func sendAlone(ctx context.Context, c *client.Client, change Change) error {
+func sendAlone(ctx context.Context, c *client.Client, change Change) (*client.Response, error) {
 	var prevIndex uint64
 	if change.Old != nil && !change.Old.Dir {
 		prevIndex = change.Old.Index
 	}
 	if change.New == nil {
-		_, err := c.Delete(ctx, change.Key(), &client.DeleteOptions{Dir: change.Old.Dir, PrevIndex: prevIndex})
-		return err
+		return c.Delete(ctx, change.Key(), &client.DeleteOptions{Dir: change.Old.Dir, PrevIndex: prevIndex})
 	}
-	_, err := c.Set(ctx, change.Key(), change.New.Value, &client.SetOptions{
+	return c.Set(ctx, change.Key(), change.New.Value, &client.SetOptions{
 		TTL: time.Duration(change.New.TTL) * time.Second, Dir: change.New.Dir, PrevExist: new(change.Old != nil), PrevIndex: prevIndex,
 	})
-	return err
 }
 
 // explainBatch tells the errors that a smaller batch avoids from those of one operation. The API

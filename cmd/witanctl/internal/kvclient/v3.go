@@ -66,11 +66,7 @@ func (s *v3) ClusterID(ctx context.Context) (string, error) {
 }
 
 func (s *v3) Get(ctx context.Context, key string) (*treefile.Node, error) {
-	r, err := s.get(ctx, key)
-	if err != nil || len(r.Kvs) == 0 {
-		return nil, err
-	}
-	return new(v3Node(r.Kvs[0])), nil
+	return s.lookup(ctx, key, 0)
 }
 
 func v3Node(kv *mvccpb.KeyValue) treefile.Node {
@@ -93,12 +89,13 @@ func rangesOf(root string) []keyrange.Range {
 type listing struct {
 	revision int64 // 0 until the first response, unless one was asked for
 	ttls     bool
+	whole    bool
 	visit    func(treefile.Node) error
 	visited  int
 }
 
 func (s *v3) Walk(ctx context.Context, root string, o WalkOptions, visit func(treefile.Node) error) (uint64, error) {
-	l := listing{revision: revisionOf(o.At), ttls: o.TTLs, visit: visit}
+	l := listing{revision: revisionOf(o.At), ttls: o.TTLs, whole: o.Whole, visit: visit}
 	err := s.list(ctx, root, &l)
 	return uint64(l.revision), err
 }
@@ -115,7 +112,7 @@ func (s *v3) list(ctx context.Context, root string, l *listing) error {
 		switch err := s.listRange(ctx, part, l); {
 		case err == nil:
 			s.denied.Delete(part)
-		case IsDenied(err) && l.visited == visited && (i < len(ranges)-1 || visited > 0):
+		case IsDenied(err) && !l.whole && l.visited == visited && (i < len(ranges)-1 || visited > 0):
 			denied = &part
 		default:
 			return err

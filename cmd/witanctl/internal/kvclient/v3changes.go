@@ -4,32 +4,43 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
+	"math"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/keyrange"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// v3Changes collects a list of changes from watches, which only go forwards.
-type v3Changes struct {
-	client.ChangesOptions
-	root    string
-	rows    map[uint64]*client.Change
-	counts  map[string]int // changes by key
-	busy    map[string]bool
-	pruneAt int // the number of rows at which those of busy keys are dropped next
+// Changes replays the revisions since the last compaction.
+func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) (*client.ChangePage, error) {
+	list := changelist.Revisions{Root: root, Query: changelist.Query{Limit: o.Limit, All: o.All}, Values: o.Values}
+	span := undo.Span{First: o.Index, Last: cmp.Or(o.Index, math.MaxInt64)}
+	start, err := s.replayRoot(ctx, root, span, func(revision uint64, e changelist.Edit) error {
+		list.Add(revision, e)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	found := list.Page()
+	page := &client.ChangePage{Next: found.Next, Busy: found.Busy, Since: start.Index, SinceTime: start.Time}
+	for _, row := range found.Rows {
+		c := &client.Change{Index: row.Index, FirstIndex: row.First}
+		for _, e := range row.Edits {
+			c.Keys = append(c.Keys, client.ChangedKey{Key: e.Key, Action: e.Action(), Old: (*client.KeyState)(e.Old), New: (*client.KeyState)(e.New)})
+		}
+		c.Time, _ = s.times().TimeOf(ctx, c.Keys[0].Key, revisionOf(c.Index)) // the row is right without a time too
+		page.Changes = append(page.Changes, c)
+	}
+	return page, nil
 }
 
-// Changes replays the revisions since the last compaction. Those have no times at hand, so a key is busy by the
-// number of its changes in all of them.
-func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) (*client.ChangePage, error) {
-	parts, until, err := s.readableRanges(ctx, root)
+// replayRoot visits the edits that matter at and below root, in those revisions of a span that are not compacted.
+func (s *v3) replayRoot(ctx context.Context, root string, span undo.Span, visit func(uint64, changelist.Edit) error) (*client.HistoryStart, error) {
+	parts, present, err := s.readableRanges(ctx, root)
 	if err != nil {
 		return nil, err
 	}
@@ -38,25 +49,13 @@ func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) 
 	if err != nil {
 		return nil, err
 	}
-	from := max(start.Index+1, o.Index) // the compacted revision itself lacks its previous values
-	if o.Index != 0 {
-		until = min(until, o.Index)
-	}
-	list := v3Changes{ChangesOptions: o, root: root, rows: map[uint64]*client.Change{}, counts: map[string]int{}, busy: map[string]bool{}}
+	from := max(start.Index+1, span.First) // the compacted revision itself lacks its previous values
 	for _, part := range parts {
-		if err := s.replay(ctx, part, revisionOf(from), revisionOf(until), list.add); err != nil {
+		if err := s.replay(ctx, part, revisionOf(from), revisionOf(min(present, span.Last)), visit); err != nil {
 			return nil, fmt.Errorf("cannot read the earlier revisions: %w", err)
 		}
 	}
-	page := &client.ChangePage{Changes: list.prune(), Since: start.Index, SinceTime: start.Time}
-	if page.Busy = slices.Collect(maps.Keys(list.busy)); o.Limit > 0 && len(page.Changes) > o.Limit {
-		page.Changes, page.Next = page.Changes[:o.Limit], page.Changes[o.Limit-1].Index
-	}
-	for _, c := range page.Changes {
-		slices.SortFunc(c.Keys, func(a, b client.ChangedKey) int { return strings.Compare(a.Key, b.Key) })
-		c.Time, _ = s.times().TimeOf(ctx, c.Keys[0].Key, revisionOf(c.Index)) // the row is right without a time too
-	}
-	return page, nil
+	return start, nil
 }
 
 // readableRanges returns at least one range of root, and the present revision. See list for those that are denied.
@@ -76,8 +75,8 @@ func (s *v3) readableRanges(ctx context.Context, root string) (parts []keyrange.
 	return parts, revision, nil
 }
 
-// replay visits the events of a range in the revisions [from, until], with their previous values.
-func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64, visit func(*clientv3.Event)) error {
+// replay is replayRoot for one range, and the revisions [from, until].
+func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64, visit func(uint64, changelist.Edit) error) error {
 	if from > until {
 		return nil
 	}
@@ -86,9 +85,13 @@ func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64,
 			return err
 		}
 		ended := r.IsProgressNotify() && r.Header.Revision >= until
-		for _, e := range r.Events {
-			if ended = e.Kv.ModRevision >= until; e.Kv.ModRevision <= until {
-				visit(e)
+		for _, event := range r.Events {
+			revision := event.Kv.ModRevision
+			ended = revision >= until
+			if e := changelist.EditOf(event); revision <= until && e.Matters() {
+				if err := visit(uint64(revision), e); err != nil {
+					return err
+				}
 			}
 		}
 		if ended {
@@ -96,59 +99,4 @@ func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64,
 		}
 	}
 	return nil
-}
-
-func (l *v3Changes) add(event *clientv3.Event) {
-	state := func(kv *mvccpb.KeyValue) *changelist.State {
-		if kv == nil { // compacted meanwhile
-			return &changelist.State{Unknown: true}
-		}
-		return &changelist.State{Value: string(kv.Value), Expires: kv.Lease != 0}
-	}
-	e, revision := changelist.Edit{Key: string(event.Kv.Key)}, uint64(event.Kv.ModRevision)
-	if !event.IsCreate() {
-		e.Old = state(event.PrevKv)
-	}
-	if event.Type == mvccpb.PUT {
-		e.New = state(event.Kv)
-	}
-	if !e.Matters() {
-		return
-	}
-	if l.rows[revision] == nil {
-		if len(l.rows) >= l.pruneAt {
-			l.pruneAt = 2*len(l.prune()) + changesPerPage
-		}
-		l.rows[revision] = &client.Change{Index: revision, FirstIndex: revision}
-	}
-	row := l.rows[revision]
-	row.Keys = append(row.Keys, client.ChangedKey{Key: e.Key, Action: e.Action(), Old: l.shown(e.Old), New: l.shown(e.New)})
-	l.counts[e.Key]++
-}
-
-func (l *v3Changes) shown(s *changelist.State) *client.KeyState {
-	if s != nil && !l.Values {
-		s.Value = ""
-	}
-	return (*client.KeyState)(s)
-}
-
-// prune drops the older rows that have only busy keys, and returns the others, newest first.
-func (l *v3Changes) prune() []*client.Change {
-	calm := func(k client.ChangedKey) bool {
-		return l.All || k.Key == l.root || l.counts[k.Key] <= changelist.BusyChanges
-	}
-	var rows []*client.Change
-	busyRows := 0
-	for _, row := range slices.SortedFunc(maps.Values(l.rows), func(a, b *client.Change) int { return cmp.Compare(b.Index, a.Index) }) {
-		if !slices.ContainsFunc(row.Keys, calm) {
-			if busyRows++; busyRows > changelist.BusyRows {
-				l.busy[row.Keys[0].Key] = true
-				delete(l.rows, row.Index)
-				continue
-			}
-		}
-		rows = append(rows, row)
-	}
-	return rows
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 const (
@@ -51,11 +52,15 @@ func hasRevision(key string, revision int64) clientv3.Cmp {
 	return clientv3.Compare(clientv3.ModRevision(key), "=", revision)
 }
 
-func (s *v3) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clientv3.Op) (succeeded bool, _ error) {
+// txn returns the revision after a transaction, or 0 if its conditions do not hold.
+func (s *v3) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clientv3.Op) (revision int64, _ error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	r, err := s.client.Txn(ctx).If(conditions...).Then(ops...).Commit()
-	return err == nil && r.Succeeded, err
+	if err != nil || !r.Succeeded {
+		return 0, err
+	}
+	return r.Header.Revision, nil
 }
 
 // IsTooLarge reports whether a request of v3 or its response was rejected for its bytes or its operations.
@@ -64,14 +69,19 @@ func IsTooLarge(err error) bool {
 		cli.V3Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 }
 
-func (s *v3) send(ctx context.Context, changes []Change) error {
+func (s *v3) send(ctx context.Context, changes []Change) (undo.Span, error) {
 	if len(changes) == 0 {
-		return nil
+		return undo.Span{}, nil
 	}
-	err := s.sendOnce(ctx, changes, false)
+	revision, err := s.sendOnce(ctx, changes, false)
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) { // a short lease has ended since its grant
-		err = s.sendOnce(ctx, changes, true)
+		revision, err = s.sendOnce(ctx, changes, true)
 	}
+	return undo.Span{First: uint64(revision), Last: uint64(revision)}, s.explain(ctx, changes, err)
+}
+
+// explain tells the errors that a smaller batch avoids from those of one key.
+func (s *v3) explain(ctx context.Context, changes []Change, err error) error {
 	switch {
 	case err == nil || errors.Is(err, ErrChanged):
 		return err
@@ -89,10 +99,10 @@ func (s *v3) send(ctx context.Context, changes []Change) error {
 
 func aboutKey(key string, err error) error { return fmt.Errorf("%.200s: %w", cli.Printable(key), err) }
 
-func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) error {
+func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) (revision int64, _ error) {
 	leases, err := s.grantLeases(ctx, changes, grantAgain)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	conditions, ops := make([]clientv3.Cmp, len(changes)), make([]clientv3.Op, len(changes))
 	for i, c := range changes {
@@ -101,14 +111,14 @@ func (s *v3) sendOnce(ctx context.Context, changes []Change, grantAgain bool) er
 			ops[i] = clientv3.OpPut(c.Key(), c.New.Value, clientv3.WithLease(leases[i]))
 		}
 	}
-	succeeded, err := s.txn(ctx, conditions, ops...)
+	revision, err = s.txn(ctx, conditions, ops...)
 	switch {
 	case len(changes) == 1 && changes[0].New != nil && IsTooLarge(err):
 		return s.putAlone(ctx, changes[0], leases[0])
-	case err != nil || succeeded:
-		return err
+	case err != nil || revision != 0:
+		return revision, err
 	}
-	return cmp.Or(s.findChanged(ctx, changes), fmt.Errorf("a key %w", ErrChanged))
+	return 0, cmp.Or(s.findChanged(ctx, changes), fmt.Errorf("a key %w", ErrChanged))
 }
 
 // findChanged returns ErrChanged for the first key that is not as its change expects.
@@ -117,7 +127,7 @@ func (s *v3) findChanged(ctx context.Context, changes []Change) error {
 	for i, c := range changes {
 		conditions[i] = hasRevision(c.Key(), c.modRevision())
 	}
-	if same, err := s.txn(ctx, conditions); err != nil || same {
+	if revision, err := s.txn(ctx, conditions); err != nil || revision != 0 {
 		return err
 	}
 	if key := changes[0].Key(); len(changes) == 1 {
@@ -132,21 +142,21 @@ func (s *v3) findChanged(ctx context.Context, changes []Change) error {
 
 // putAlone writes a value that fits into a put but not into a transaction. A put has no condition, so
 // it compares before and after.
-func (s *v3) putAlone(ctx context.Context, c Change, lease clientv3.LeaseID) error {
+func (s *v3) putAlone(ctx context.Context, c Change, lease clientv3.LeaseID) (revision int64, _ error) {
 	if err := s.findChanged(ctx, []Change{c}); err != nil {
-		return err
+		return 0, err
 	}
 	bounded, cancel := s.bounded(ctx)
 	defer cancel()
 	put, err := s.client.Put(bounded, c.Key(), c.New.Value, clientv3.WithLease(lease))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	before, err := s.get(ctx, c.Key(), clientv3.WithRev(put.Header.Revision-1), clientv3.WithKeysOnly())
 	if err == nil && len(before.Kvs) > 0 && before.Kvs[0].ModRevision != c.modRevision() {
-		return fmt.Errorf("the value is too large for a conditional write, and has replaced one of revision %d; 'witanctl v3 history' shows that", before.Kvs[0].ModRevision)
+		return 0, fmt.Errorf("the value is too large for a conditional write, and has replaced one of revision %d; 'witanctl v3 history' shows that", before.Kvs[0].ModRevision)
 	}
-	return nil
+	return put.Header.Revision, nil
 }
 
 // The API does not tell its limits, and has no dry run. But a server checks sizes and permissions

@@ -77,6 +77,9 @@ func runWithHint(app *cli.App, cmd *cobra.Command, subjects []Subject, run func(
 	if result.switched.Load() {
 		return err
 	}
+	if missing && hint == "" && subjects[0].past {
+		hint = hintOfPast(ctx, app, subjects[0])
+	}
 	// An error shows only its outermost hint, and a command that has found its keys may have a hint of its own.
 	if err != nil && hint != "" && (missing || subjects[0].kind != keys) {
 		return cli.WithHint(err, hint)

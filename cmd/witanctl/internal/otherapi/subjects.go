@@ -28,6 +28,7 @@ type Subject struct {
 	advice   advice
 	keyRange cli.V3Range
 	observed bool // the command waits for it, and so cannot say that it is missing
+	past     bool // the command reads its history
 }
 
 // advice is the commands that a hint suggests in each API, for one thing and for many.
@@ -75,10 +76,10 @@ var subjectsOf = map[string]finder{
 	"set": key(0, readKey), "mk": key(0, readKey), "update": key(0, readKey), "put": key(0, readKey),
 	"setdir": key(0, readKey), "mkdir": key(0, readKey), "updatedir": key(0, readKey),
 
-	"tree": tree(0, always("tree")), "dump": tree(0, always("dump")), "find": tree(1, always("tree")), "diff": tree(2, always("tree")),
+	"tree": tree(0, always("tree")), "dump": tree(0, always("dump")), "find": tree(1, always("tree")), "diff": past(tree(2, always("tree"))),
 	"cp": key(0, readKey), "mv": key(0, readKey), "edit": key(0, readKey), "load": key(1, always("tree")),
-	"history": key(0, keyHistory), "rollback": key(0, keyHistory),
-	"changes": tree(0, always("changes")), "undo": key(0, always("changes")), "forget": key(0, keyHistory),
+	"history": past(key(0, keyHistory)), "rollback": past(key(0, keyHistory)),
+	"changes": past(tree(0, always("changes"))), "undo": past(undone), "forget": key(0, keyHistory),
 
 	"user add": users(readUser), "user passwd": users(readUser), "user get": users(readUser), "user list": users(readUser),
 	"user remove": users(removeUser), "user delete": users(removeUser),
@@ -106,6 +107,22 @@ func key(i int, a advice) finder {
 		}
 		return tree(i, a)(cmd, args)
 	}
+}
+
+// past marks the subjects of a command that reads their history.
+func past(find finder) finder {
+	return func(cmd *cobra.Command, args []string) []Subject {
+		subjects := find(cmd, args)
+		for i := range subjects {
+			subjects[i].past = true
+		}
+		return subjects
+	}
+}
+
+// undone finds the directory in [DIR] INDEX, or else all keys.
+func undone(cmd *cobra.Command, args []string) []Subject {
+	return tree(0, always("changes"))(cmd, args[:len(args)-1])
 }
 
 // keyOrRange finds v3's KEY [RANGE_END]. A range with an end has nothing like it in v2.

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 func anyChange(kvclient.Change) bool { return true }
@@ -28,6 +29,7 @@ func worthRepeating(ctx context.Context, err error) bool {
 }
 
 // applyAndReport is kvclient.Apply with a progress line. It names the skipped keys, and its error says how far it came.
+// If the changes take several batches, it prints the command that reverts all that were made.
 func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, changes iter.Seq[kvclient.Change], o kvclient.ApplyOptions) (done int, err error) {
 	progress, total, notify := app.Progress(), plan.Count(changes), o.Progress
 	o.Progress = func(done int) {
@@ -36,8 +38,13 @@ func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, change
 		}
 		progress.Updatef("%d of %d changes", done, total)
 	}
+	var batches []undo.Span
+	o.Wrote = func(events undo.Span) { batches = append(batches, events) }
 	done, err = kvclient.Apply(ctx, s, changes, o)
 	progress.Clear()
+	if len(batches) > 1 {
+		printUndoCommand(app, kvclient.UndoLayout(s), changes, batches)
+	}
 	switch skipped, ended := errors.AsType[*kvclient.SkippedError](err); {
 	case err == nil:
 		return done, nil
@@ -50,4 +57,33 @@ func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, change
 		return done, fmt.Errorf("%w; nothing was changed", err)
 	}
 	return done, fmt.Errorf("%w; stopped after %d of %s", err, done, cli.Count(total, "change"))
+}
+
+// maxListedBatches is the length up to which a list of indexes is still usable on a command line.
+const maxListedBatches = 200
+
+func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclient.Change], batches []undo.Span) {
+	what := "all of them"
+	selection := undo.Select(batches)
+	if len(selection) > maxListedBatches {
+		what += ", together with what other clients wrote there meanwhile"
+		selection = undo.Selection{selection.Bounds()}
+	}
+	args := []string{selection.String()}
+	if root := commonRoot(layout, changes); root != layout.All() { // the user may not be allowed to read more
+		args = []string{root, args[0]}
+	}
+	app.Warnf("The changes took %d batches. To revert %s, run: %s", len(batches), what, app.OtherCommandLine("undo", args...))
+}
+
+func commonRoot(layout undo.Layout, changes iter.Seq[kvclient.Change]) (root string) {
+	first := true
+	for c := range changes {
+		if first {
+			root = c.Key()
+			first = false
+		}
+		root = layout.Common(root, c.Key())
+	}
+	return root
 }

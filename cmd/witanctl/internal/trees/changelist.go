@@ -28,12 +28,14 @@ func changesCommand(app *cli.App) *cobra.Command {
 		Use:   "changes [DIR]",
 		Short: "List who changed which keys of a directory, and when",
 		Long: `List the changes at and below DIR, newest first, even if DIR has been deleted.
-A key is added (+), changed (~) or removed (-). A batch is one row, so the index
-of any row suits undo and rollback. A note says how far back the list is complete.
+Each line is one write or one whole batch, and shows which keys were added (+),
+modified (~) or deleted (-). You can pass its index to undo or rollback. A note
+tells you how far back the list is complete.
 
-Expiring keys and writes of an equal value are left out. Keys that have changed
-more than 50 times in a day share five rows, unless --all is given.
-In v3 the rows are the revisions that are not compacted, and have no user.`,
+The list omits expiring keys, and writes that did not change the value. Of keys
+that changed more than 50 times in a day, it shows only the newest five changes,
+unless you add --all. In v3, it lists the revisions since the last compaction,
+which do not record a user.`,
 		Example:           "  witanctl changes /app\n  witanctl changes --values --limit 1 /app",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -50,9 +52,9 @@ In v3 the rows are the revisions that are not compacted, and have no user.`,
 			return cli.Interruptible(ctx, func() error { return printChangeList(app, root, page, o.Values) })
 		}),
 	}
-	cmd.Flags().IntVar(&o.Limit, "limit", defaultChanges, "show at most this `number` of rows; 0 shows all")
+	cmd.Flags().IntVar(&o.Limit, "limit", defaultChanges, "show at most this `number` of changes; 0 shows all")
 	cmd.Flags().BoolVar(&o.Values, "values", false, "show the old and the new values")
-	cmd.Flags().BoolVar(&o.All, "all", false, "show all rows of keys that change all the time")
+	cmd.Flags().BoolVar(&o.All, "all", false, "also show every change of keys that are rewritten constantly")
 	return cmd
 }
 

@@ -20,13 +20,17 @@ func forgetCommand(app *cli.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "forget KEY",
-		Short: "End the earlier values of a key, such as a leaked password",
-		Long: `End the earlier values of a v2 key on all members, for good, even if the key has
-been deleted. Its present value stays, so replace or remove a secret first.
-It needs root. Other keys keep their lasting versions, but the event history is
-dropped, so watchers that are behind read their keys again. In v3, use compaction.
+		Short: "Erase a key's history, for example after a password has leaked",
+		Long: `Permanently erase the old values of a v2 key on all members, even if the key has
+been deleted. The current value is kept, so overwrite or delete a secret first.
+This requires the root role. For v3 keys, use "witanctl compaction" instead.
 
-` + stillHeld,
+Other keys keep their version history. However, the event history is discarded,
+so clients whose watches are lagging must read their keys again.
+
+The old values remain in earlier backups and dumps, in the backup archive and in
+clients' caches. They also remain in the members' files until the Raft log and the
+store are compacted. If you mirror the keys, run forget on the target cluster too.`,
 		Example:           "  witanctl forget /app/db/password\n  witanctl forget --recursive /app/secrets",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -44,9 +48,9 @@ dropped, so watchers that are behind read their keys again. In v3, use compactio
 			return forget(cmd.Context(), app, c, client.CleanKey(args[0]), opts, yes)
 		},
 	}
-	cmd.Flags().BoolVarP(&opts.Recursive, "recursive", "r", false, "also all keys below KEY")
-	cmd.Flags().BoolVar(&opts.Force, "force", false, "also if the member knows no such key, now or earlier")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
+	cmd.Flags().BoolVarP(&opts.Recursive, "recursive", "r", false, "also erase the history of all keys below KEY")
+	cmd.Flags().BoolVar(&opts.Force, "force", false, "proceed even if the member has no record of the key")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 

@@ -129,7 +129,10 @@ func diffCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff FROM TO [DIR]",
 		Short: "Show what changed between two times or indexes",
-		Long: `Compare the states at two times, or right after two indexes. Either may be "now".
+		Long: `Compare the keys at two points in their history. FROM and TO are each a time,
+an index or "now". An index means the state right after that change. If old values
+have been lost, diff shows the other keys and exits with status 4.
+
 ` + whenHelp,
 		Example: "  witanctl diff 40 52\n  witanctl diff 10m now /app",
 		Args:    cobra.RangeArgs(2, 3),
@@ -146,10 +149,11 @@ func diffCommand(app *cli.App) *cobra.Command {
 					return err
 				}
 			}
+			otherapi.Found(ctx, states[0].Len()+states[1].Len() > 0)
 			p := plan.Replace(states[0], states[1])
 			p.LeaveUnknown(states[:]...)
 			warnOfUnknown(app, "left out", states[:]...)
-			return cmp.Or(printChanges(ctx, app, p.ByKey()), failIfLost(app, "diff", slices.Concat(states[0].Lost, states[1].Lost)))
+			return cmp.Or(printChanges(ctx, app, p.ByKey()), failIfUnknown(app, "diff", states[:]...))
 		}),
 	}
 }

@@ -53,31 +53,36 @@ func loadCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "load FILE [DIR]",
 		Short: "Merge a dump, an export of etcd or Consul, or a file of settings into a tree",
-		Long: `Merge a file into the tree at DIR; "-" is standard input. The file is one of:
+		Long: `Merge a file into the directory DIR. Use "-" to read standard input.
+load accepts these kinds of file:
 
-  a dump, or the body of GET /v2/keys/...?recursive=true
-      DIR replaces the directory that was read, and is optional.
-  the output of consul kv export, etcddump or etcdctl get -w json
-      DIR is put before each key, and is optional.
-  any other JSON, YAML, TOML, .properties or .env file
-      It needs a DIR. Maps become directories, and lists directories with the
-      keys 0, 1, 2 and so on. ls, tree and dump show those in order. The API sorts
-      10 before 2; for its clients, --list-digits pads the names with zeros.
-      A name with dots is one key. $NAME and ${NAME} stay text.
+  A dump, or the response to GET /v2/keys/...?recursive=true
+      DIR is optional, and replaces the directory that was dumped.
+  The output of consul kv export, etcddump or etcdctl get -w json
+      DIR is optional, and is added in front of each key.
+  Any other JSON, YAML, TOML, .properties or .env file
+      DIR is required. Maps become directories, and lists become directories
+      with the keys 0, 1, 2 and so on. ls, tree and dump sort those by number,
+      but the API sorts 10 before 2; use --list-digits if that matters to your
+      clients. A name with dots is one key. $NAME and ${NAME} are not expanded.
 
-Nothing is written if the file has a syntax error or a duplicate key, or if the
-server's limits or your roles do not allow it. In .properties and .env, the last
-duplicate counts. A file with several documents needs --document.
+Nothing is written if the file has a syntax error or a duplicate key, or if it
+exceeds the server's limits or your permissions. In .properties and .env files,
+duplicates are allowed and the last one wins. If a file contains several
+documents, choose one with --document. TTLs start again when they are loaded.
 
-The changes are shown first, and on a terminal you are asked. A key that is
-modified after that is not overwritten: load names it, makes the other changes,
-and fails. With --if-unchanged it stops there. After a failure or an
-interruption the same command makes the remaining changes. TTLs restart.
+load shows the changes first, and asks for confirmation on a terminal. If another
+client modifies a key after that, load skips it, makes the other changes, and
+fails. With --if-unchanged, it stops at that key instead. After a failure or an
+interruption, run the same command again to make the remaining changes.
 
-A file of either API loads into the other. In v2, a key that is not a clean path,
-or that also has keys below it, is refused by name. In v3, empty directories are
-left out with a warning, and keys with the same TTL share a new lease. A lease of
-a dump keeps its id: it is used if it exists, and else granted for the time left.`,
+A large file takes several batches, so it is not loaded atomically. load then
+prints the undo command that reverts all of them.
+
+You can load a dump of either API into the other. v2 rejects a key that is not a
+clean path, or that also has keys below it. v3 skips empty directories with a
+warning, and gives keys with the same TTL one new lease. A lease from a dump keeps
+its ID, and is granted again for its remaining time if it no longer exists.`,
 		Example: `  witanctl load --dry-run app.yaml
   witanctl load --prune settings.json /app/settings
   consul kv export app/ | witanctl load -

@@ -30,8 +30,8 @@ type review struct {
 }
 
 func (r *review) bind(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the changes and make none")
-	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask on a terminal")
+	cmd.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the changes without making them")
+	cmd.Flags().BoolVarP(&r.yes, "yes", "y", false, "do not ask for confirmation")
 	cmd.Flags().BoolVarP(&r.quiet, "quiet", "q", false, "do not show the changes")
 }
 
@@ -60,11 +60,20 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	if r.ownPast {
 		misnamed = p.LeaveMisnamed(ctx, s)
 	}
+	if isRootUnknown(wanted) && plan.Count(p.ByKey()) == 0 { // the caller fails, and "Nothing to change" would be false
+		return nil
+	}
 	return cmp.Or(r.carryOut(ctx, s, p), failIfMisnamed(misnamed))
 }
 
+// changeSet is a plan of any command; see plan.Plan.
+type changeSet interface {
+	ByKey() iter.Seq[kvclient.Change]
+	InOrder() iter.Seq[kvclient.Change]
+}
+
 // carryOut shows a plan, asks, and makes its changes.
-func (r *review) carryOut(ctx context.Context, s kvclient.Client, p *plan.Plan) (err error) {
+func (r *review) carryOut(ctx context.Context, s kvclient.Client, p changeSet) (err error) {
 	changes := plan.Count(p.ByKey())
 	if changes == 0 {
 		r.app.Warnf("Nothing to change.")

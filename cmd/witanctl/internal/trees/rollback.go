@@ -46,21 +46,25 @@ func rollbackCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollback KEY WHEN",
 		Short: "Revert a key or a directory to its state at a time or an index",
-		Long: `Revert a key, or a directory with everything below it, to its state at a time or
-right after an index. Keys that were added since are removed. The changes are
-shown and made as by load. They are new writes, so they can be rolled back too.
-In v3 too, /app means that key and the keys below /app/, and not /apple.
+		Long: `Revert a key, or a directory with everything below it, to its state at a given
+time or right after an index. Keys that were added since then are deleted.
+In v3, /app means that key and the keys below /app/, but not /apple.
+
+rollback shows the changes first, and asks for confirmation on a terminal. It
+makes them as new writes, so you can revert a rollback too.
 
 ` + whenHelp + `
 
-Going back by time leaves locks and other expiring keys alone: all that have or had
-a TTL or a lease, or a directory with a TTL above them. An index, or --expiring,
-reverts them too. A key whose lease has ended then expires again at once.
-Keys whose past is no longer known are named, and left alone. Unless they expire
-or are rewritten all the time, the command then fails, after the other changes.
+A rollback to a time skips locks and other expiring keys: those that have or had
+a TTL, a lease, or a parent directory with a TTL. To revert them too, give an index
+or add --expiring. A key whose lease has ended then expires again immediately.
 
-A rollback that fails prints the command that finishes it. If it takes several
-batches, it keeps the old values in ~/.local/state/witanctl until it is finished.`,
+If the old values of some keys are no longer available, rollback lists those keys,
+reverts the others, and fails. It only warns about keys that normally have a short
+history, such as locks, unless the history of KEY itself is missing.
+
+If a rollback stops partway, it prints the command that finishes it. One that takes
+several batches saves the old values in ~/.local/state/witanctl until it is done.`,
 		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run --at 14:02 /app\n  witanctl rollback /app/db/host 41",
 		Args:              r.checkArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -68,8 +72,8 @@ batches, it keeps the old values in ~/.local/state/witanctl until it is finished
 	}
 	r.cmd, r.write = cmd, r.writeWithJournal
 	r.bind(cmd)
-	cmd.Flags().BoolVar(&r.expiring, "expiring", false, "with a time, also revive and remove locks and other expiring keys")
-	cmd.Flags().StringVar(&r.when, "at", "", "the `time` or index, in place of WHEN")
+	cmd.Flags().BoolVar(&r.expiring, "expiring", false, "with a time, also restore and delete locks and other expiring keys")
+	cmd.Flags().StringVar(&r.when, "at", "", "the `time` or index, instead of WHEN")
 	return cmd
 }
 
@@ -110,7 +114,7 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		}
 		return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", where, r.app.IndexName(), index, r.app.Program(), cli.ShellQuote(r.root))
 	}
-	incomplete := failIfLost(r.app, "rollback", r.wanted.Lost)
+	incomplete := failIfUnknown(r.app, "rollback", r.wanted)
 	if err := r.run(ctx, s, r.wanted); err != nil || r.dryRun {
 		return cmp.Or(err, incomplete)
 	}

@@ -3,112 +3,217 @@ package trees
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
-	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/changelist"
+	"github.com/witan-kv/witan/internal/undo"
 )
 
+// undoer is the command undo. It plans on the client, so that it also works with servers that have no route for undo.
+type undoer struct {
+	review
+	undo.Request
+	skipChanged bool
+}
+
 func undoCommand(app *cli.App) *cobra.Command {
-	r := &review{app: app, ifUnchanged: true}
+	u := &undoer{review: review{app: app}}
 	cmd := &cobra.Command{
-		Use:   "undo DIR INDEX",
-		Short: "Revert one row of changes, and keep the later ones",
-		Long: `Revert what one row of "witanctl changes DIR" did at and below DIR. Later changes
-stay. If one of the row's keys has another value by now, the command names it and
-changes nothing. Repeating the command does no harm. The changes are shown and made
-as by rollback, and get a row of their own.`,
-		Example:           "  witanctl undo /app 812\n  witanctl undo --dry-run /app 812",
+		Use:   "undo [DIR] INDEX",
+		Short: "Revert one change, and keep the later ones",
+		Long: `Revert a change that "witanctl changes" lists, and keep all later changes.
+INDEX can also be a range such as 812..815, or a list such as 812,815..817.
+
+Without DIR, the whole change is reverted. With DIR, only its keys at and below
+DIR are, and a warning tells you if the change has other keys.
+
+If one of the keys has changed again since, undo names it and changes nothing.
+Add --skip-changed to revert the other keys. Keys that had a TTL or a lease are
+not restored, and neither are the keys of a deleted directory that had a TTL.
+
+undo shows its plan first, and asks for confirmation on a terminal. It is safe to
+repeat, for example after an interruption. You can also undo an undo.`,
+		Example:           "  witanctl undo 812\n  witanctl undo --dry-run /app 812..815\n  witanctl undo --skip-changed /app 812",
 		Args:              undoArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withSpace(app, func(ctx context.Context, s kvclient.Client, args []string) error {
-			if args[0] == "" { // an unset shell variable must not mean "everything"
-				return cli.Usagef("key required")
-			}
-			root := s.Layout().Key(args[0])
-			change, err := findChange(ctx, app, s, root, args[1])
-			if err != nil {
-				return err
-			}
-			return undo(ctx, r, s, root, change)
-		}),
+		RunE:              withSpace(app, u.undo),
 	}
-	r.bind(cmd)
+	u.write = u.writeSteps
+	u.bind(cmd)
+	cmd.Flags().BoolVar(&u.skipChanged, "skip-changed", false, "leave keys that have changed since, and revert the others")
+	cmd.Flags().BoolVar(&u.WithoutTTL, "without-ttl", false, "restore a deleted or expired directory that had a TTL as a permanent one")
 	return cmd
 }
 
 // undoArgs answers the bare word with the exit code and the advice that it had before it was a command.
 func undoArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return cli.Failf(cli.ExitUnknownCommand, "undo needs a directory and an index from 'witanctl changes DIR'; to go back by time, see 'witanctl rollback --help'")
+		return cli.Failf(cli.ExitUnknownCommand, "undo needs an index from 'witanctl changes DIR'; to go back by time, see 'witanctl rollback --help'")
 	}
-	return cobra.ExactArgs(2)(cmd, args)
+	return cobra.RangeArgs(1, 2)(cmd, args)
 }
 
-// findChange returns the row that the user has named, with its values.
-func findChange(ctx context.Context, app *cli.App, s kvclient.Client, root, text string) (*client.Change, error) {
-	see := fmt.Sprintf("see: %s changes %s", app.Program(), cli.ShellQuote(root))
-	index, err := strconv.ParseUint(text, 10, 63)
-	if err != nil || index == 0 {
-		return nil, cli.Usagef("%q is not the %s of a change; give the directory, and then a number from '%s changes DIR'", text, app.IndexName(), app.Program())
+func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) error {
+	if err := u.parse(s, args); err != nil {
+		return err
 	}
-	page, err := s.Changes(ctx, root, client.ChangesOptions{Index: index, Values: true, Quorum: true})
+	source := &exactNames{Source: kvclient.UndoSource(s), layout: u.Layout}
+	change, err := undo.Find(ctx, source, u.Request)
+	otherapi.Found(ctx, !errors.Is(err, undo.ErrNoChange))
 	if err != nil {
-		return nil, err
+		return u.explain(err)
 	}
-	otherapi.Found(ctx, len(page.Changes) > 0)
-	for _, c := range page.Changes {
-		if c.Index != index {
-			continue
-		}
-		if c.FirstIndex < c.Index { // the batch may have had these keys too
-			app.WarnUnknown(page.Busy, "left alone")
-		}
-		return c, nil
-	}
-	switch {
-	case len(page.Changes) > 0:
-		c := page.Changes[0]
-		return nil, cli.Usagef("index %d is inside the batch from %d to %d; to undo that batch, give %[3]d", index, c.FirstIndex, c.Index)
-	case index <= page.Since:
-		return nil, withArchiveHint(app, cli.Failf(cli.ExitServer, "no change is known at %s %d; the list is complete only since %s",
-			app.IndexName(), index, formatPoint(app, page.Since, page.SinceTime)))
-	}
-	return nil, cli.Usagef("%s has no change with %s %d; %s", cli.Printable(root), app.IndexName(), index, see)
-}
-
-func undo(ctx context.Context, r *review, s kvclient.Client, root string, change *client.Change) error {
-	app := r.app
-	var misnamed []string
-	change.Keys = slices.DeleteFunc(change.Keys, func(k client.ChangedKey) bool {
-		if app.V3() || !strings.Contains(k.Key, "\ufffd") {
-			return false
-		}
-		misnamed = append(misnamed, k.Key)
-		return true
-	})
-	reversal, err := plan.Revert(ctx, s, root, change)
+	p, err := change.Plan(ctx)
 	if err != nil {
 		return err
 	}
-	if len(reversal.Conflicts) > 0 {
-		return cli.WithHint(fmt.Errorf("nothing was changed, because of later changes of %s", listKeys(reversal.Conflicts)),
-			fmt.Sprintf("undo those changes first; see: %s changes %s", app.Program(), cli.ShellQuote(reversal.Conflicts[0])))
+	u.warnOfScope(change)
+	if len(p.Conflicts) > 0 && !u.skipChanged {
+		// The advice has no directory for the second undo, which might otherwise revert half of a batch.
+		return cli.WithHint(fmt.Errorf("nothing was changed, because of later changes of %s", listKeys(p.Conflicts)),
+			fmt.Sprintf("add --skip-changed to revert the other keys. Or first undo the later changes, giving only their %s and no directory; see: %s",
+				u.app.IndexName(), u.changesCommand()))
 	}
-	if len(reversal.Expiring) > 0 {
-		app.Warnf("Keys that would expire again are left alone: %s", listKeys(reversal.Expiring))
+	for _, key := range p.Conflicts {
+		u.app.Warnf("Skipped %s", cli.Printable(key))
 	}
-	lost := reversal.Unknown
-	if change.Incomplete {
-		lost = []string{root}
+	if len(p.Expiring) > 0 {
+		u.app.Warnf("Keys that would expire again are left alone: %s", listKeys(p.Expiring))
 	}
-	return cmp.Or(r.carryOut(ctx, s, reversal.Plan), failIfLost(app, "undo", lost), failIfMisnamed(misnamed))
+	if p.Lapsed {
+		u.app.Warnf("If the TTL of their directory was a mistake, --without-ttl restores it as a permanent one.")
+	}
+	err = u.carryOut(ctx, s, undoSteps{p.Steps, s.Layout()})
+	if _, skipped := errors.AsType[*kvclient.SkippedError](err); skipped { // which --skip-changed has allowed
+		u.app.Warnf("Warning: %s.", cli.Message(err))
+		err = nil
+	}
+	return cmp.Or(err, failIfLost(u.app, "undo", p.Unknown), failIfMisnamed(source.misnamed))
+}
+
+func (u *undoer) parse(s kvclient.Client, args []string) error {
+	u.Layout = kvclient.UndoLayout(s)
+	u.Root = u.Layout.All()
+	if len(args) == 2 {
+		if args[0] == "" { // an unset shell variable must not mean "everything"
+			return cli.Usagef("key required; to undo the whole change, give only its %s", u.app.IndexName())
+		}
+		u.Root = s.Layout().Key(args[0])
+	}
+	text := args[len(args)-1]
+	selection, ok := undo.ParseSelection(text)
+	if !ok {
+		return cli.Usagef("%q is not the %s of a change; the last argument comes from '%s changes DIR', and is %s",
+			text, u.app.IndexName(), u.app.Program(), undo.SelectionForms)
+	}
+	u.Selection = selection
+	return nil
+}
+
+func (u *undoer) isWhole() bool { return u.Root == u.Layout.All() }
+
+func (u *undoer) changesCommand() string {
+	if u.isWhole() {
+		return u.app.Program() + " changes"
+	}
+	return u.app.Program() + " changes " + cli.ShellQuote(u.Root)
+}
+
+// explain words an error of undo.Find.
+func (u *undoer) explain(err error) error {
+	app := u.app
+	if gone, ok := errors.AsType[*undo.GoneError](err); ok {
+		var since *time.Time
+		if !gone.SinceTime.IsZero() {
+			since = &gone.SinceTime
+		}
+		return withArchiveHint(app, cli.Failf(cli.ExitServer, "no change is known at %s %d; the list is complete only since %s",
+			app.IndexName(), gone.Index, formatPoint(app, gone.Since, since)))
+	}
+	switch missing := errors.Is(err, undo.ErrNoChange); {
+	case missing && u.isWhole():
+		return cli.Usagef("found no change with %s %s; see: %s", app.IndexName(), u.Selection, u.changesCommand())
+	case missing:
+		return cli.Usagef("%s has no change with %s %s; see: %s", cli.Printable(u.Root), app.IndexName(), u.Selection, u.changesCommand())
+	case kvclient.IsDenied(err) && u.isWhole():
+		return cli.WithHint(err, fmt.Sprintf("name a directory that you may read, as in: %s undo DIR %s", app.Program(), u.Selection))
+	}
+	return err
+}
+
+// warnOfScope says which parts of the change the plan does not cover.
+func (u *undoer) warnOfScope(change *undo.Change) {
+	u.app.WarnUnknown(change.Busy, "left alone")
+	if outside := change.Outside; outside.Whole != nil {
+		names := listKeys(outside.Keys)
+		if more := outside.Count - len(outside.Keys); more > 0 {
+			names += fmt.Sprintf(" and %d more", more)
+		}
+		u.app.Warnf("Warning: this is only a part of the change, which also has keys outside %s: %s", cli.Printable(u.Root), names)
+		u.app.Warnf("To revert the whole change, run: %s", u.app.OtherCommandLine("undo", outside.Whole.String()))
+	} else if change.Unverified {
+		u.app.Warnf("Note: you may not read all keys, so witanctl cannot tell whether the change has more than these.")
+	}
+}
+
+func (u *undoer) writeSteps(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
+	err := apply(ctx, u.app, s, changes, func(kvclient.Change) bool { return u.skipChanged })
+	if errors.Is(err, kvclient.ErrChanged) && !u.skipChanged {
+		return cli.WithHint(err, "if a program keeps writing that key, add --skip-changed")
+	}
+	return err
+}
+
+// undoSteps presents the steps of an undo as a changeSet.
+type undoSteps struct {
+	steps  []undo.Step
+	layout treefile.Layout
+}
+
+func (u undoSteps) InOrder() iter.Seq[kvclient.Change] {
+	return func(yield func(kvclient.Change) bool) {
+		for _, s := range u.steps {
+			if !yield(kvclient.Change{Old: (*treefile.Node)(s.Old), New: (*treefile.Node)(s.New), Implied: s.Implied, Requires: s.Requires}) {
+				return
+			}
+		}
+	}
+}
+
+func (u undoSteps) ByKey() iter.Seq[kvclient.Change] {
+	return slices.Values(slices.SortedStableFunc(u.InOrder(), func(a, b kvclient.Change) int { return u.layout.Compare(a.Key(), b.Key()) }))
+}
+
+// exactNames drops the keys whose names v2's JSON may have garbled, because a write would go to another key.
+type exactNames struct {
+	undo.Source
+	layout   undo.Layout
+	misnamed []string
+}
+
+func (s *exactNames) History(ctx context.Context, q undo.Query, visit func(changelist.Row) error) (undo.Coverage, error) {
+	if s.layout == undo.V3 || q.KeysOnly { // without values, nothing is going to be written
+		return s.Source.History(ctx, q, visit)
+	}
+	return s.Source.History(ctx, q, func(row changelist.Row) error {
+		row.Edits = slices.DeleteFunc(row.Edits, func(e changelist.Edit) bool {
+			garbled := strings.Contains(e.Key, "\ufffd")
+			if garbled {
+				s.misnamed = append(s.misnamed, e.Key)
+			}
+			return garbled
+		})
+		return visit(row)
+	})
 }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -32,6 +34,43 @@ func failIfLost(app *cli.App, what string, lost []string) error {
 	}
 	return withArchiveHint(app, cli.Failf(cli.ExitServer,
 		"the %s is incomplete: versions were evicted or forgotten, so the past is no longer known at or below %s", what, listKeys(lost)))
+}
+
+// failIfUnknown is failIfLost for trees of the past. Keys that are not meant to have a history are only worth a note,
+// unless they are the very directory that the user has named.
+func failIfUnknown(app *cli.App, what string, trees ...*treefile.Tree) error {
+	var lost []string
+	for _, t := range trees {
+		lost = append(lost, t.Lost...)
+	}
+	if len(lost) > 0 {
+		return failIfLost(app, what, lost)
+	}
+	for _, t := range trees {
+		if isRootUnknown(t) {
+			return withArchiveHint(app, cli.Failf(cli.ExitServer,
+				"the %s is incomplete: the state of %s at that time is unknown, because its past is kept only for the last --event-history changes",
+				what, cli.Printable(t.Root)))
+		}
+	}
+	return nil
+}
+
+// unversionedDirs are the directories for which members keep no version history.
+var unversionedDirs = []string{coord.LocksDir, coord.ElectionsDir, coord.BarriersDir, coord.QueuesDir, coord.TopicsDir, service.Dir}
+
+// isRootUnknown reports whether the cluster has no history of the root of t. A gap at the root does not prove that,
+// because 0.6.0 reports the same gap for an ordinary directory that has held many locks.
+func isRootUnknown(t *treefile.Tree) bool {
+	if !slices.Contains(t.Unknown, t.Root) || slices.Contains(t.Expiring, t.Root) {
+		return false
+	}
+	for n := range t.All() {
+		if !n.Dir {
+			return slices.ContainsFunc(unversionedDirs, func(dir string) bool { return treefile.Within(t.Root, dir) })
+		}
+	}
+	return true
 }
 
 // failIfMisnamed is failIfLost for keys whose names v2's JSON has garbled, so that a write would go to another key.
