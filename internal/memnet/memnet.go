@@ -4,6 +4,7 @@
 package memnet
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -61,13 +62,33 @@ type Network struct {
 	mu        sync.Mutex // guards the network and all its connections; nothing waits under it
 	listeners map[netip.AddrPort]*listener
 	ways      map[[2]netip.Addr]*way
+	vacant    map[netip.Addr]bool
+	gateways  map[netip.Addr]netip.Addr // see Masquerade
 	lastPort  uint16
 	relinked  signal
 }
 
 // New returns a network with healthy links.
 func New() *Network {
-	return &Network{listeners: map[netip.AddrPort]*listener{}, ways: map[[2]netip.Addr]*way{}}
+	return &Network{
+		listeners: map[netip.AddrPort]*listener{}, ways: map[[2]netip.Addr]*way{},
+		vacant: map[netip.Addr]bool{}, gateways: map[netip.Addr]netip.Addr{},
+	}
+}
+
+// SetVacant sets whether new connections to a host wait, as they do when no machine has its address.
+func (n *Network) SetVacant(host netip.Addr, vacant bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.vacant[host] = vacant
+	n.relinked.raise()
+}
+
+// Masquerade makes listeners see a gateway as the source of a host's new connections.
+func (n *Network) Masquerade(host, gateway netip.Addr) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.gateways[host] = gateway
 }
 
 // SetLink changes the way from one host to another, also for open connections. The way back stays.
@@ -138,7 +159,7 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	for ctx.Err() == nil && !passed(answered) {
 		n.waitLocked(ctx.Done(), answered)
 	}
-	for ctx.Err() == nil && (out.Cut || back.Cut || out.Firewall != 0) {
+	for ctx.Err() == nil && (out.Cut || back.Cut || out.Firewall != 0 || n.vacant[to.Addr()]) {
 		n.waitLocked(ctx.Done())
 	}
 	if err := ctx.Err(); err != nil {
@@ -149,7 +170,8 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
 	}
 	local, up, down := n.freeAddressLocked(from), &pipe{way: out, dialed: out}, &pipe{way: back, dialed: out}
-	l.backlog = append(l.backlog, &conn{network: n, local: to, remote: local, in: up, out: down})
+	source := netip.AddrPortFrom(cmp.Or(n.gateways[from], from), local.Port())
+	l.backlog = append(l.backlog, &conn{network: n, local: to, remote: source, in: up, out: down})
 	l.changed.raise()
 	return &conn{network: n, local: local, remote: to, in: down, out: up}, nil
 }

@@ -30,6 +30,15 @@ type Host struct {
 	resumed chan struct{} // closed when fsync changes
 }
 
+// IP returns the address of h.
+func (h *Host) IP() string { return h.ip.String() }
+
+// SetVacant sets whether new connections to h get no response, like those to a deleted pod.
+func (h *Host) SetVacant(vacant bool) { h.world.network.SetVacant(h.ip, vacant) }
+
+// Masquerade makes new connections from h appear to come from a gateway, as source NAT does.
+func (h *Host) Masquerade(gateway *Host) { h.world.network.Masquerade(h.ip, gateway.ip) }
+
 // FreeAddress returns an address of h with a new port.
 func (h *Host) FreeAddress() string { return h.world.network.FreeAddress(h.ip).String() }
 
@@ -42,9 +51,9 @@ func (h *Host) Listen(_ context.Context, address string) (net.Listener, error) {
 	return h.world.network.Listen(at)
 }
 
-// Dial connects h to an address.
+// Dial connects h to an address, whose host may be a name from World.SetRecord.
 func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
-	to, err := netip.ParseAddrPort(address)
+	to, err := h.world.resolve(ctx, address)
 	if err != nil {
 		return nil, err
 	}

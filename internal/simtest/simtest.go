@@ -29,6 +29,7 @@ type World struct {
 	Client *Host // of the test's own clients
 
 	network *memnet.Network
+	records sync.Map // the Record of each DNS name
 
 	mu    sync.Mutex
 	hosts []*Host
