@@ -82,6 +82,13 @@ func unexpectedResponse(resp *http.Response) error {
 	if resp.StatusCode == http.StatusBadRequest && (strings.Contains(reason, "use https://") || strings.Contains(reason, "HTTPS server")) {
 		return fmt.Errorf("%w: the URL is http, but the port serves only https", ErrScheme)
 	}
+	// A client port that is still starting responds with an error of the v2 API, which may quote this very error.
+	if resp.StatusCode == http.StatusNotFound || strings.HasPrefix(reason, `{"errorCode":`) {
+		return ErrNotPeerPort
+	}
+	if detail, ok := strings.CutPrefix(reason, ErrProxied.Error()); ok {
+		return fmt.Errorf("%w%s", ErrProxied, detail)
+	}
 	return fmt.Errorf("refused: %s: %s", resp.Status, reason)
 }
 

@@ -14,69 +14,92 @@ import (
 // call is an authenticated request to another member, with its response. The caller closes conn.
 type call struct {
 	conn       net.Conn
-	resp       *http.Response
-	transcript transcript // covered by the proofs in the response
+	reader     *bufio.Reader  // of conn
+	host       string         // for the Host header
+	resp       *http.Response // the latest
+	challenge  string         // the server's nonce, or "" if it has sent none
+	transcript transcript     // covered by the proofs in the response
 }
 
-// call connects to a URL and sends an authenticated request. to is the member expected there, or 0
-// for any member.
+// call sends an authenticated request to a URL, and returns the first response from any server. to is the member
+// expected there, or 0 for any member.
 func (t *Transport) call(ctx context.Context, raw string, to uint64, method, request string, h http.Header) (*call, error) {
+	return t.search(ctx, raw, to, method, request, h, func(*call) (bool, error) { return true, nil })
+}
+
+// search is call, but tries the known addresses of the URL until check has found the member. The results of check are
+// those of lastaddr.Verify.
+func (t *Transport) search(ctx context.Context, raw string, to uint64, method, request string, h http.Header, check func(*call) (bool, error)) (*call, error) {
 	u, err := url.Parse(raw)
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}
-	conn, err := t.cfg.Dialer.dial(ctx, u)
+	var c *call
+	err = t.cfg.Dialer.search(ctx, u, func(conn net.Conn) (found bool, err error) {
+		c = &call{
+			conn: conn, reader: bufio.NewReader(conn), host: hostOf(u),
+			transcript: transcript{cluster: t.cfg.Cluster, from: t.cfg.Self, to: to, request: request},
+		}
+		stop := context.AfterFunc(ctx, func() { conn.Close() })
+		err = markStalled(t.handshake(c, method, h))
+		if err == nil {
+			found, err = check(c)
+		}
+		if !stop() {
+			err = context.Cause(ctx)
+		}
+		if err != nil {
+			conn.Close()
+			return found, fmt.Errorf("%s: %w", raw, err)
+		}
+		return found, nil
+	})
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
-	}
-	c := &call{conn: conn, transcript: transcript{cluster: t.cfg.Cluster, from: t.cfg.Self, to: to, request: request}}
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	err = t.handshake(c, method, hostOf(u), h)
-	if !stop() {
-		err = context.Cause(ctx)
-	}
-	if err != nil {
-		conn.Close()
-		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
 	return c, nil
 }
 
 // handshake sends the request, receives the server's nonce, and sends the request again with the
 // proofs.
-func (t *Transport) handshake(c *call, method, host string, h http.Header) error {
+func (t *Transport) handshake(c *call, method string, h http.Header) error {
+	h.Del(headerOwn) // left from an attempt at another address
+	h.Del(headerOther)
+	h.Set(headerLocalIP, ipOf(c.conn.LocalAddr()))
 	h.Set("Upgrade", raftProtocol)
 	h.Set(headerCluster, Target(t.cfg.Cluster))
 	h.Set(headerFrom, Target(t.cfg.Self))
 	h.Set(headerTo, Target(c.transcript.to))
 	t.describeSelf(h)
-	r := bufio.NewReader(c.conn)
-	if err := c.exchange(r, method, host, h); err != nil || c.resp.StatusCode != http.StatusUnauthorized {
+	if err := c.exchange(method, c.transcript.request, h); err != nil || c.resp.StatusCode != http.StatusUnauthorized {
 		return err // without an error, the caller finds the rejection in c.resp
 	}
 	theirs, err := nonceOf(c.resp.Header)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(io.Discard, io.LimitReader(c.resp.Body, maxRequest))
-	if c.resp.Body.Close(); err != nil {
-		return err
-	}
+	c.challenge = theirs
+	h.Set(headerChallenge, theirs)
 	mine := newNonce()
 	h.Set(headerNonce, mine)
 	c.transcript.nonces = mine + theirs
 	c.transcript.sign(h, t.cfg.Origin, t.instance(c.transcript.to))
-	err = c.exchange(r, method, host, h)
+	err = c.exchange(method, c.transcript.request, h)
 	c.transcript.response = true
 	return err
 }
 
-// exchange sends the request once and reads the response header.
-func (c *call) exchange(r *bufio.Reader, method, host string, h http.Header) error {
-	if err := c.conn.SetDeadline(time.Now().Add(responseTimeout(c.transcript.request))); err != nil {
+// exchange discards the rest of the previous response, sends a request, and reads the response header.
+func (c *call) exchange(method, request string, h http.Header) error {
+	if c.resp != nil {
+		if _, err := io.Copy(io.Discard, io.LimitReader(c.resp.Body, maxRequest)); err != nil {
+			return err
+		}
+	}
+	if err := c.conn.SetDeadline(time.Now().Add(responseTimeout(request))); err != nil {
 		return err
 	}
-	req, err := http.NewRequest(method, "http://"+host+c.transcript.request, nil)
+	req, err := http.NewRequest(method, "http://"+c.host+request, nil)
 	if err != nil {
 		return err
 	}
@@ -84,6 +107,6 @@ func (c *call) exchange(r *bufio.Reader, method, host string, h http.Header) err
 	if err := req.Write(c.conn); err != nil {
 		return err
 	}
-	c.resp, err = http.ReadResponse(r, req) //nolint:bodyclose // the caller of call closes it
+	c.resp, err = http.ReadResponse(c.reader, req) //nolint:bodyclose // the caller of call closes it
 	return err
 }

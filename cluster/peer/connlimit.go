@@ -23,7 +23,7 @@ type connLimiter struct {
 type httpConn struct {
 	l      *connLimiter
 	number uint64 // ascending
-	nonce  string // for the handshake on this connection
+	nonce  string // of the handshake in progress; only the handlers of the connection use it
 	busy   bool   // its request holds a semaphore, so it is not evicted
 }
 
@@ -39,7 +39,7 @@ func (l *connLimiter) opened(ctx context.Context, c net.Conn) context.Context {
 		l.closeOldestLocked()
 	}
 	l.next++
-	v := &httpConn{l: l, number: l.next, nonce: newNonce()}
+	v := &httpConn{l: l, number: l.next}
 	l.conns[c] = v
 	return context.WithValue(ctx, httpConnKey{}, v)
 }
@@ -76,10 +76,11 @@ func setBusy(r *http.Request, busy bool) {
 	}
 }
 
-// connNonce returns the nonce of a request's connection.
-func connNonce(r *http.Request) string {
+// swapConnNonce replaces the nonce of a request's connection, and returns the previous one.
+func swapConnNonce(r *http.Request, nonce string) (previous string) {
 	if v, ok := r.Context().Value(httpConnKey{}).(*httpConn); ok {
-		return v.nonce
+		previous = v.nonce
+		v.nonce = nonce
 	}
-	return newNonce() // no proof can match a new nonce
+	return previous
 }

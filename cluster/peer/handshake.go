@@ -20,7 +20,7 @@ import (
 // number, it adds a second HMAC keyed with that one.
 //
 // The client sends its request twice on one connection. The first response is a 401 with the
-// server's nonce.
+// server's nonce (challenges.go).
 
 // Origin identifies the data directory from which a member runs, by its random instance number and
 // its count of starts. Members check both before they exchange raft messages, because a member with
@@ -142,9 +142,8 @@ type caller struct {
 // challenge returns the caller of a request, with its claim not yet verified. If the request has no
 // proof, it responds with 401 and a nonce, and returns nil without an error.
 func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, error) {
-	mine := connNonce(r)
 	if r.Header.Get(headerOwn) == "" {
-		w.Header().Set(headerNonce, mine)
+		w.Header().Set(headerNonce, t.challenges.issue(r))
 		http.Error(w, "show that you are a member", http.StatusUnauthorized)
 		return nil, nil
 	}
@@ -159,6 +158,11 @@ func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, 
 	if err != nil {
 		return nil, err
 	}
+	mine, err := t.challenges.redeem(r)
+	if err != nil {
+		return nil, err
+	}
+	w.Header().Set(headerNonce, mine) // see checkSameChallenge
 	sender := &caller{transcript: transcript{nonces: nonce + mine, cluster: cluster, request: r.URL.RequestURI()}}
 	if sender.from, err = parseTarget(r.Header.Get(headerFrom)); err != nil {
 		return nil, fmt.Errorf("%s: %w", headerFrom, err)
@@ -197,10 +201,7 @@ func (t *Transport) describeSelf(h http.Header) {
 	if t.cfg.Votes != nil && t.cfg.Votes() {
 		h.Set(headerVotes, "1")
 	}
-	if t.cfg.Founding == nil {
-		return
-	}
-	if founding := t.cfg.Founding(); founding != 0 {
+	if founding := t.founding(); founding != 0 {
 		h.Set(headerBootstrapID, Target(founding))
 	}
 }

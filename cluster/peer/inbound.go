@@ -8,22 +8,20 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
-
-	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
 // inbound is a raft connection from another member.
 type inbound struct {
 	*caller
 	conn       net.Conn
-	keepalives bool // the sender has asked for keepalives
+	ips        []string // from noteCaller
+	keepalives bool     // the sender has asked for keepalives
 
 	number   uint64 // ascending
 	snapshot snapshotStream
@@ -56,18 +54,8 @@ func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer t.untrack(in)
-	t.suggestAddress(in)
 	t.remote(in.from).greeted()
 	t.serve(in, rw)
-}
-
-// suggestAddress lets a member that has started during an outage of DNS connect to those that connect to it.
-func (t *Transport) suggestAddress(in *inbound) {
-	for _, raw := range t.cfg.Addresses(in.from) {
-		if u, err := url.Parse(raw); err == nil && !unixsocket.Is(u) {
-			t.cfg.Dialer.LastAddresses.Suggest(u.Host, in.conn.RemoteAddr())
-		}
-	}
 }
 
 // authenticate checks an upgrade request. It returns nil without an error if it has sent the
@@ -78,6 +66,9 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 			t.cfg.Logger.Warn().Str("member", r.Header.Get(headerFrom)).Str("speaks", p).Str("expected", raftProtocol).
 				Msg("a member speaks another peer protocol; upgrade all members")
 		}
+		if p == "" && r.Header.Get(headerFrom) != "" {
+			return nil, fmt.Errorf("%w; the header Upgrade is missing", ErrProxied)
+		}
 		return nil, fmt.Errorf("this is for raft connections with Upgrade: %s, not %q; the two releases have no peer protocol in common", raftProtocol, p)
 	}
 	sender, err := t.challenge(w, r)
@@ -87,21 +78,26 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 	// Check the sender before the receiver. A removed member must learn of its removal even if
 	// another member now has the address that it called.
 	if sender.from == t.cfg.Self {
+		if sender.claim.RunsFrom(t.cfg.Origin.Instance) {
+			t.noteSwap(sender.to)
+		}
 		return nil, fmt.Errorf("%x is not another member of this cluster", sender.from)
 	}
-	if err := t.admit(sender.from, sender.claim); err != nil {
+	if err := t.admitIntact(sender.from, sender.claim); err != nil {
 		return nil, err
 	}
-	if sender.to != t.cfg.Self {
-		return nil, fmt.Errorf("another member: this is %x, not %x", t.cfg.Self, sender.to)
-	}
+	// A call that was meant for another member still shows where the caller is.
 	if urls := sender.claim.URLs; urls != "" && t.cfg.Announce != nil {
 		t.cfg.Announce(sender.from, strings.Split(urls, ","))
+	}
+	ips := t.noteCaller(sender.from, r)
+	if sender.to != t.cfg.Self {
+		return nil, fmt.Errorf("another member: this is %x, not %x", t.cfg.Self, sender.to)
 	}
 	if len(t.cfg.Addresses(sender.from)) == 0 {
 		return nil, fmt.Errorf("%x is not another member of this cluster", sender.from)
 	}
-	return &inbound{caller: sender, keepalives: r.Header.Get(headerKeepalive) != ""}, nil
+	return &inbound{caller: sender, ips: ips, keepalives: r.Header.Get(headerKeepalive) != ""}, nil
 }
 
 func (t *Transport) track(in *inbound) bool {
@@ -211,6 +207,7 @@ func (in *inbound) frames(r *bufio.Reader) io.Reader {
 func (t *Transport) acceptUpgrade(in *inbound, rw *bufio.ReadWriter) error {
 	h := http.Header{"Connection": {"Upgrade"}, "Upgrade": {raftProtocol}}
 	t.signResponse(in.caller, h)
+	h.Set(headerSeen, t.seenAddresses())
 	if in.keepalives {
 		h.Set(headerKeepalive, "1")
 	} else if t.cfg.SnapshotRoom != nil {

@@ -52,6 +52,12 @@ type JoinRequest struct {
 	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in, and
 	// 0.2.0 sends none.
 	Supported int `json:"supported,omitempty"`
+	// Name is the name of the process. Releases up to 0.7.0 neither send nor read it and the following fields.
+	Name string `json:"name,omitempty"`
+	// Cluster and Founding repeat the Description of the cluster that the process has chosen, because the next
+	// connection to the same URL may lead to another.
+	Cluster  string `json:"cluster,omitempty"`
+	Founding uint64 `json:"founding,omitempty,string"`
 }
 
 // JoinResponse tells an accepted process its member id and its cluster.

@@ -70,6 +70,10 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 		return Description{}, err
 	}
 	defer resp.Body.Close()
+	return d.readDescription(resp, peerURL)
+}
+
+func (d Dialer) readDescription(resp *http.Response, peerURL string) (Description, error) {
 	h := resp.Header
 	desc := Description{Cluster: h.Get(headerClusterID), Running: h.Get(headerRunning) != "", Data: Data(h.Get(headerData))}
 	if desc.Data != "" {

@@ -79,56 +79,27 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 	if keepalives {
 		h.Set(headerKeepalive, "1")
 	}
-	c, err := t.call(ctx, raw, member, http.MethodGet, raftPath, h)
+	var claim *Claim
+	c, err := t.search(ctx, raw, member, http.MethodGet, raftPath, h, func(c *call) (found bool, err error) {
+		if c.resp.StatusCode != http.StatusSwitchingProtocols {
+			err = t.checkRefusal(c)
+			verdict, ok := errors.AsType[*VerdictError](err)
+			return ok && verdict.By == member, err
+		}
+		claim, err = c.transcript.claim(c.resp.Header)
+		if err != nil {
+			return false, err
+		}
+		err = t.admitIntact(member, claim)
+		return err == nil, err
+	})
 	if err != nil {
+		t.reportRefusal(member, err)
 		return nil, err
 	}
-	claim, err := t.checkUpgrade(ctx, c, member, raw)
-	if err != nil {
-		c.conn.Close()
-		return nil, fmt.Errorf("peer: %s: %w", raw, err)
-	}
+	t.noteSeen(c.resp.Header)
 	release := context.AfterFunc(ctx, func() { c.conn.Close() })
 	return &outbound{c.conn, raw, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header), release}, c.conn.SetDeadline(time.Time{})
-}
-
-// checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
-func (t *Transport) checkUpgrade(ctx context.Context, c *call, member uint64, peerURL string) (*Claim, error) {
-	defer c.resp.Body.Close()
-	if c.resp.StatusCode != http.StatusSwitchingProtocols {
-		err := rejection(c.resp)
-		if errors.Is(err, ErrExpelled) {
-			if err = t.checkExpulsion(ctx, peerURL, err); !errors.Is(err, ErrExpelled) && !errors.Is(err, ErrRecovered) {
-				return nil, err
-			}
-		}
-		if rejections[c.resp.StatusCode] != nil && t.cfg.Refused != nil {
-			t.cfg.Refused(member, err)
-		}
-		return nil, err
-	}
-	claim, err := c.transcript.claim(c.resp.Header)
-	if err != nil {
-		return nil, err
-	}
-	return claim, t.admit(member, claim)
-}
-
-// checkExpulsion returns expelled if the member at peerURL speaks for this member's bootstrap. A recovered
-// member rejects all its former peers as removed, even if they are a majority that still runs.
-func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled error) error {
-	if t.cfg.Founding == nil || t.cfg.Founding() == 0 {
-		return expelled
-	}
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
-	switch d, err := t.cfg.Dialer.Describe(ctx, peerURL); {
-	case err != nil:
-		return err
-	case d.Data != "" && d.Founding != t.cfg.Founding(): // a release that says no Data knows no bootstraps
-		return ErrRecovered
-	}
-	return expelled
 }
 
 // messageConn sends frames to one member, on lanes that outlast it. It is for one goroutine.

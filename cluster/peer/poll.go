@@ -54,7 +54,7 @@ func (t *Transport) Check(ctx context.Context, member uint64) error {
 // Examine is Check, and also returns Info.InSync and Info.Resting of the member.
 func (t *Transport) Examine(ctx context.Context, member uint64) (inSync, resting bool, err error) {
 	answer, err := t.poll(ctx, member, fitnessSubject, func(peerURL string) ([]byte, error) {
-		d, err := t.cfg.Dialer.Describe(ctx, peerURL)
+		d, err := t.Describe(ctx, member, peerURL)
 		if err != nil {
 			return nil, err
 		}

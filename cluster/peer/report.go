@@ -58,24 +58,20 @@ func (t *Transport) fetch(ctx context.Context, member uint64, request string, ad
 
 // fetchAt never quotes a body in an error: clients see the error, and any server may respond at a URL.
 func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request string, admit func(uint64, *Claim) error) ([]byte, error) {
-	c, err := t.call(ctx, peerURL, member, http.MethodPost, request, http.Header{})
-	if err != nil {
+	c, err := t.search(ctx, peerURL, member, http.MethodPost, request, http.Header{}, func(c *call) (bool, error) {
+		err := checkReporter(c, member, admit)
+		return err == nil, err
+	})
+	switch {
+	case errors.Is(err, errUnknownRequest):
+		return nil, t.confirmOlderRelease(ctx, member, peerURL)
+	case errors.Is(err, ErrOtherServer):
+		return nil, fmt.Errorf("peer: %w at %s", ErrOtherServer, peerURL)
+	case err != nil:
 		return nil, err
 	}
 	defer c.conn.Close()
 	defer context.AfterFunc(ctx, func() { c.conn.Close() })()
-	switch status := c.resp.StatusCode; {
-	case status == http.StatusNotFound:
-		return nil, t.confirmOlderRelease(ctx, member, peerURL)
-	case Data(c.resp.Header.Get(headerData)) == DataNone:
-		return nil, fmt.Errorf("peer: %s: %w", peerURL, ErrNoData)
-	case status != http.StatusOK && status != http.StatusNoContent:
-		return nil, fmt.Errorf("peer: %s refuses this member with status %d", peerURL, status)
-	}
-	claim, err := c.transcript.claim(c.resp.Header)
-	if err != nil || admit(member, claim) != nil {
-		return nil, fmt.Errorf("peer: another server answers at %s", peerURL)
-	}
 	if c.resp.StatusCode == http.StatusNoContent {
 		return nil, ErrNotServing
 	}
@@ -84,6 +80,25 @@ func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request
 		return nil, fmt.Errorf("peer: %s: %w", peerURL, err)
 	}
 	return report, nil
+}
+
+var errUnknownRequest = errors.New("it does not know the request")
+
+// checkReporter returns nil if a response to fetch comes from the member.
+func checkReporter(c *call, member uint64, admit func(uint64, *Claim) error) error {
+	switch status := c.resp.StatusCode; {
+	case status == http.StatusNotFound:
+		return errUnknownRequest
+	case Data(c.resp.Header.Get(headerData)) == DataNone:
+		return ErrNoData
+	case status != http.StatusOK && status != http.StatusNoContent:
+		return fmt.Errorf("it refuses this member with status %d", status)
+	}
+	claim, err := c.transcript.claim(c.resp.Header)
+	if err != nil || admit(member, claim) != nil {
+		return ErrOtherServer
+	}
+	return nil
 }
 
 // confirmOlderRelease returns ErrNoReports if it is the member that has sent 404, as any server may.

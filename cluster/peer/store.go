@@ -24,13 +24,14 @@ type StoreRequest struct {
 // reader, and must detect a truncated snapshot by its content. The error is a *RefusedError if
 // retrying would not help.
 func (t *Transport) FetchStore(ctx context.Context, peerURL string, group int) (io.ReadCloser, error) {
-	c, err := t.call(ctx, peerURL, 0, http.MethodPost, storePath+"?group="+strconv.Itoa(group), http.Header{})
+	c, err := t.search(ctx, peerURL, 0, http.MethodPost, storePath+"?group="+strconv.Itoa(group), http.Header{}, func(c *call) (bool, error) {
+		if err := t.checkStoreResponse(c); err != nil {
+			return false, fmt.Errorf("store of group %d: %w", group, err)
+		}
+		return true, nil
+	})
 	if err != nil {
 		return nil, err
-	}
-	if err := t.checkStoreResponse(c); err != nil {
-		c.conn.Close()
-		return nil, fmt.Errorf("peer: store of group %d at %s: %w", group, peerURL, err)
 	}
 	return &storeReader{c, context.AfterFunc(ctx, func() { c.conn.Close() })}, c.conn.SetDeadline(time.Time{})
 }

@@ -113,15 +113,16 @@ type Transport struct {
 	takesPosts map[uint64]bool // by member, as of its latest connection
 	outboxes   map[route]*outbox
 
-	budget   frameBudget
-	filter   *raftfilter.Filter
-	appends  appends
-	traffic  traffic
-	backlogs *backlogs
-	streams  sync.Map             // the snapshotConn that is sending, by remoteReplica
-	remotes  sync.Map             // the *remote of each member, by id
-	polls    sync.Map             // the channel for each awaited answer, by pollID
-	info     atomic.Pointer[Info] // answers polls; nil until NewServer
+	challenges challenges
+	budget     frameBudget
+	filter     *raftfilter.Filter
+	appends    appends
+	traffic    traffic
+	backlogs   *backlogs
+	streams    sync.Map             // the snapshotConn that is sending, by remoteReplica
+	remotes    sync.Map             // the *remote of each member, by id
+	polls      sync.Map             // the channel for each awaited answer, by pollID
+	info       atomic.Pointer[Info] // answers polls; nil until NewServer
 
 	rechecks atomic.Uint64 // calls of Recheck
 	batches  atomic.Uint64 // see RaftBatches

@@ -1,7 +1,8 @@
-// Package lastaddr connects to a host at its last address while DNS gives no response.
+// Package lastaddr finds a host while its DNS record is stale, missing or unavailable.
 //
-// DNS is asked at every dial, and its answer counts, also if it is that the name does not exist. So the caller follows a
-// host that moves. It must authenticate the other side, because an old address may belong to another host by now.
+// An address from any source is only a place to try, because it may belong to another host by now. A caller that can
+// verify who responds uses [Cache.Search], which tries all known addresses after any failure. A caller that cannot
+// uses [Cache.Dial], which believes every answer of DNS. Both ask DNS each time.
 package lastaddr
 
 import (
@@ -10,7 +11,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"net/url"
 	"sync"
 	"time"
 
@@ -34,52 +34,15 @@ type Cache struct {
 	log zerolog.Logger
 
 	mu    sync.Mutex
-	names map[string]entry // by HOST:PORT
-}
-
-type entry struct {
-	address string // IP:PORT
-	outage  bool   // see InUse
+	names map[string]*entry // by HOST:PORT
 }
 
 // New returns an empty Cache, which logs once for each name and outage.
-func New(log zerolog.Logger) *Cache { return &Cache{log: log, names: map[string]entry{}} }
-
-// Suggest records that the host of a HOST:PORT has connected from an address. That stands in for a last
-// address in a process that has started during the outage.
-func (c *Cache) Suggest(name string, from net.Addr) {
-	if c != nil && isName(name) {
-		c.record(name, from, false)
-	}
-}
-
-// InUse reports whether DNS has given no response for the host of a URL since it last led to a connection.
-func (c *Cache) InUse(rawURL string) bool {
-	u, err := url.Parse(rawURL)
-	if c == nil || err != nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.names[u.Host].outage
-}
+func New(log zerolog.Logger) *Cache { return &Cache{log: log, names: map[string]*entry{}} }
 
 func isName(address string) bool {
 	_, err := netip.ParseAddrPort(address)
 	return err != nil
-}
-
-func (c *Cache) record(name string, remote net.Addr, replace bool) {
-	_, port, nameErr := net.SplitHostPort(name)
-	at, err := netip.ParseAddrPort(remote.String())
-	if nameErr != nil || err != nil {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if _, known := c.names[name]; known && replace || !known && len(c.names) < maxNames {
-		c.names[name] = entry{address: net.JoinHostPort(at.Addr().String(), port)}
-	}
 }
 
 type result struct {
@@ -90,12 +53,8 @@ type result struct {
 // Dial connects to a HOST:PORT. If the lookup fails or takes long, it also tries the last address, and returns the
 // first connection. If both fail, the error is that of the name.
 func (c *Cache) Dial(ctx context.Context, name string, dial DialFunc) (net.Conn, error) {
-	if c == nil || !isName(name) {
-		return dial(ctx, name)
-	}
-	c.mu.Lock()
-	last := c.names[name].address
-	c.mu.Unlock()
+	var last string
+	c.update(name, func(e *entry) { last = e.last })
 	if last == "" {
 		return c.dialName(ctx, name, dial)
 	}
@@ -148,17 +107,20 @@ func start(ctx context.Context, dial func() (net.Conn, error)) <-chan result {
 
 func (c *Cache) dialName(ctx context.Context, name string, dial DialFunc) (net.Conn, error) {
 	conn, err := dial(ctx, name)
-	if err == nil {
-		c.record(name, conn.RemoteAddr(), true)
-		return conn, nil
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if e, known := c.names[name]; known && !e.outage && IsOutage(err) {
-		c.names[name] = entry{address: e.address, outage: true}
-		c.log.Warn().Err(err).Str("name", name).Str("address", e.address).Msg("DNS gives no response; a member's last address is used")
-	}
-	return nil, err
+	c.update(name, func(e *entry) {
+		e.dialed = true
+		e.resolved = ""
+		switch {
+		case err == nil:
+			e.resolved = conn.RemoteAddr().String()
+			e.last = e.resolved
+			e.outage = false
+		case e.last != "" && !e.outage && IsOutage(err):
+			e.outage = true
+			c.log.Warn().Err(err).Str("name", name).Str("address", e.last).Msg("DNS gives no response; a member's last address is used")
+		}
+	})
+	return conn, err
 }
 
 // IsOutage reports whether err is from a lookup that has said nothing about its name.

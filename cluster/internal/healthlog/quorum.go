@@ -37,6 +37,15 @@ const movedAdvice = "if most members have lost their old addresses for good, sto
 const InitialMembersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
 	"correct those of the member that is wrong and start it again with an empty data directory; move the old directory aside, because it may hold keys"
 
+// OtherClusterAdvice is what to do when another cluster responds at a member's address.
+const OtherClusterAdvice = "if that member has moved and its DNS record is stale, wait for DNS; otherwise " + InitialMembersAdvice
+
+// PeerPortAdvice is what to do about peer.ErrNotPeerPort.
+const PeerPortAdvice = "--initial-cluster and --initial-advertise-peer-urls need the port of --listen-peer-urls (usually 2380), not the client port (usually 2379); " +
+	"if this cluster has never served, correct both flags on all members, move their data directories aside, and start them again"
+
+const proxyAdvice = "no data is at fault; remove the HTTP proxy from the peer ports or correct it, and the members reconnect by themselves"
+
 // RestoredAdvice is what to do when too few members were restored from a backup.
 const RestoredAdvice = "stop the members without data, run witan restore on them with the same backup and settings, and start them again; " +
 	"or restore one member with an --initial-cluster of itself alone, and let the others join it"
@@ -120,12 +129,16 @@ func (m *Monitor) quorumAdvice(absences []absence, enough bool) string {
 	switch starting := m.starting(); {
 	case failedWith(absences, peer.ErrOtherFounding):
 		return OtherBootstrapAdvice
+	case failedWith(absences, peer.ErrProxied):
+		return proxyAdvice
+	case failedWith(absences, peer.ErrNotPeerPort) && !m.Directory.Published():
+		return PeerPortAdvice
 	case urls != "":
 		return urls + "; start any member that is down; " + movedAdvice
 	case starting && m.Restored && (failedWith(absences, peer.ErrNoData) || failedWith(absences, peer.ErrOtherCluster)):
 		return "this member holds a restored backup; " + RestoredAdvice
 	case starting && failedWith(absences, peer.ErrOtherCluster):
-		return InitialMembersAdvice
+		return OtherClusterAdvice
 	}
 	return LostQuorumAdvice
 }
@@ -202,6 +215,8 @@ func networkReason(err error) string {
 		return text
 	case errors.Is(err, peer.ErrNoData):
 		return peer.ErrNoData.Error()
+	case errors.Is(err, peer.ErrNotPeerPort):
+		return peer.ErrNotPeerPort.Error()
 	case errors.As(err, &lookup):
 		return "its name does not resolve"
 	case errors.As(err, &number):

@@ -159,7 +159,7 @@ func (m *Source) collectMembers(s samples) {
 			s.with("reason", healthlog.PublicReason(link.DialErr)).with("connected", strconv.FormatBool(link.Err == nil)).
 				flag("witan_peer_connect_error", "1 while new connections to the peer fail. The label connected says whether open connections still work.", true)
 		}
-		s.flag("witan_peer_dns_outage", "Whether DNS gives no response for the peer, so that its last address is used.", slices.ContainsFunc(other.PeerURLs, m.DNSOutage))
+		s.flag("witan_peer_dns_outage", "Whether the peer is reached at a remembered address, because DNS does not lead to it.", slices.ContainsFunc(other.PeerURLs, m.DNSOutage))
 		s.flag("witan_peer_data_differs", "Whether the last comparison found different data on the peer.", m.Differs(other.ID))
 		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)
 		s.counter("witan_peer_appends_failed_total", "Messages with log entries that could not be sent to the peer.", appends.Failed)

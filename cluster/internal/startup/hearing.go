@@ -26,9 +26,9 @@ type hearing struct {
 
 // word is the response of one member.
 type word struct {
-	member           uint64
-	err              error // of a handshake; nil if the two admit each other
-	inSync, disputed bool  // see peer.Info
+	member           uint64 // who has responded, which need not be who was asked
+	err              error  // of a handshake; nil if the two admit each other
+	inSync, disputed bool   // see peer.Info
 }
 
 // hear asks all other members.
@@ -49,17 +49,17 @@ func (s *starter) hear(ctx context.Context) *hearing {
 
 // ask makes the handshake last, so that a member which was in sync judges by a current table.
 func (s *starter) ask(ctx context.Context, member uint64) word {
+	d := s.describe(ctx, member)
 	w := word{member: member}
-	for _, u := range s.Members.Directory.Addresses(member) {
-		ctx, cancel := context.WithTimeout(ctx, max(time.Second, s.cfg.ElectionTimeout))
-		d, err := s.cfg.Dialer.Describe(ctx, u)
-		if cancel(); err == nil {
-			w.inSync, w.disputed = d.InSync, d.Disputed
-			break
-		}
-	}
 	if err := s.Members.Transport.Probe(ctx, member); err != nil {
 		w.err = fmt.Errorf("cluster: refused where member %x should be: %w", member, err)
+	}
+	if verdict, ok := errors.AsType[*peer.VerdictError](w.err); ok {
+		w.member = verdict.By
+	}
+	if d.Member == w.member {
+		w.inSync = d.InSync
+		w.disputed = d.Disputed
 	}
 	if len(s.Members.Directory.Addresses(member)) == 0 { // it was removed meanwhile, so a refusal may be our own
 		w.err = membership.ErrMemberRemoved
@@ -67,10 +67,26 @@ func (s *starter) ask(ctx context.Context, member uint64) word {
 	return w
 }
 
-// count returns how many of the other voters say something.
+// describe returns the zero Description if no member responds at the addresses of the given one.
+func (s *starter) describe(ctx context.Context, member uint64) (described peer.Description) {
+	for _, u := range s.Members.Directory.Addresses(member) {
+		ctx, cancel := context.WithTimeout(ctx, max(time.Second, s.cfg.ElectionTimeout))
+		d, err := s.Members.Transport.Describe(ctx, member, u)
+		cancel()
+		if err == nil {
+			described = d
+		}
+		if d.Member == member {
+			break
+		}
+	}
+	return described
+}
+
+// count returns how many of the other voters say something. A voter that responds at several addresses counts once.
 func (h *hearing) count(says func(word) bool) (n int) {
-	for _, w := range h.words {
-		if slices.Contains(h.voters, w.member) && says(w) {
+	for _, voter := range h.voters {
+		if slices.ContainsFunc(h.words, func(w word) bool { return w.member == voter && says(w) }) {
 			n++
 		}
 	}

@@ -58,7 +58,7 @@ func (s *starter) followsLeader(ctx context.Context, other stranger) bool {
 	ctx, cancel := context.WithTimeout(ctx, max(time.Second, s.cfg.ElectionTimeout))
 	defer cancel()
 	for _, u := range s.urlsOf(other) {
-		if d, err := s.cfg.Dialer.Describe(ctx, u); err == nil && d.Member == other.id {
+		if d, err := s.Members.Transport.Describe(ctx, other.id, u); err == nil && d.Member == other.id {
 			return d.InSync && d.Founding == s.Members.Directory.BootstrapID()
 		}
 	}

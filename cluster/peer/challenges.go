@@ -1,0 +1,78 @@
+package peer
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+)
+
+// An HTTP proxy may pass the two requests of a handshake on different connections. So the second request repeats the
+// server's nonce, and the server accepts each nonce once, on any connection. Releases up to 0.7.0 tie the nonce to
+// the connection. Through a proxy their proofs fail, which must not be mistaken for a wrong data directory.
+
+// headerChallenge repeats the server's nonce in the second request.
+const headerChallenge = "X-Witan-Challenge"
+
+// maxChallenges is far above the number of handshakes that members have in progress.
+const maxChallenges = 1024
+
+// ErrProxied means that the two sides of a handshake have seen different messages. It says nothing about their data.
+var ErrProxied = errors.New("the handshake was altered on its way, probably by an HTTP proxy in front of a peer port; " +
+	"forward that port as plain TCP, or upgrade all members beyond 0.7.0 and let the proxy pass requests unchanged")
+
+// challenges holds the latest nonces that were sent and not yet used.
+type challenges struct {
+	mu     sync.Mutex
+	unused []string // the oldest first
+}
+
+// issue returns a new nonce. The connection remembers it too, so no flood of requests can displace the nonce of a
+// member that connects directly.
+func (c *challenges) issue(r *http.Request) string {
+	nonce := newNonce()
+	swapConnNonce(r, nonce)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.unused) == maxChallenges {
+		c.unused = c.unused[1:]
+	}
+	c.unused = append(c.unused, nonce)
+	return nonce
+}
+
+// redeem returns the nonce against which to verify a request.
+func (c *challenges) redeem(r *http.Request) (string, error) {
+	ofConn := swapConnNonce(r, "")
+	repeated := r.Header.Get(headerChallenge)
+	switch {
+	case c.remove(repeated):
+		return repeated, nil
+	case ofConn != "":
+		c.remove(ofConn)
+		return ofConn, nil
+	case repeated == "":
+		return "", ErrProxied
+	}
+	return newNonce(), nil // a replay, or a nonce from before a restart: no proof can match
+}
+
+func (c *challenges) remove(nonce string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := slices.Index(c.unused, nonce)
+	if i >= 0 {
+		c.unused = slices.Delete(c.unused, i, i+1)
+	}
+	return i >= 0
+}
+
+// admitIntact is admit, but does not blame a member's data for an altered handshake. A member with a new data
+// directory fails only the proof of its own number, whereas an alteration breaks both proofs.
+func (t *Transport) admitIntact(member uint64, c *Claim) error {
+	err := t.admit(member, c)
+	if errors.Is(err, ErrForeignData) && c.other != "" && !c.Knows(t.cfg.Origin.Instance) && !c.RunsFrom(t.instance(member)) {
+		return ErrProxied
+	}
+	return err
+}
