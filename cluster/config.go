@@ -70,6 +70,10 @@ type Config struct {
 	// password if there is none. The member then rejects a change that would leave both APIs without auth.
 	RequireAuth bool
 
+	// GuardRestore makes a restored member look for its former cluster until it has a peer, and records a refusal
+	// in the data directory. Without it, only the first start under JoinOnly looks. The program witan always sets it.
+	GuardRestore bool
+
 	// StrictReconfig rejects membership changes after which the started
 	// members would not be a quorum.
 	StrictReconfig bool
@@ -234,6 +238,7 @@ func (c *Config) startup() *startup.Config {
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
 
+		GuardRestore:   c.GuardRestore,
 		HashCheck:      hashcheck.Config{Interval: c.CorruptCheckInterval, SkipStart: c.SkipInitialCorruptCheck},
 		OfferedVersion: min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.Cluster),
 		RequestTimeout: cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout), // as in etcd (docs/internals/v2-contract.md §1.13)

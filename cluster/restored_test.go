@@ -2,6 +2,8 @@ package cluster_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -87,4 +89,64 @@ func TestOneOfSeveralRestoredMembersRemains(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRestoredMemberRemembersItsRefusal(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := prepareJoinOnly(t, 3)
+		c.Restart(0, 1, 2)
+		mustPut(t, c.Nodes[0], "/old", "v")
+		file, _ := clustertest.Backup(t, c.Nodes[0])
+		c.Stop(0)
+		restoreAlone(t, c, 0, file)
+		c.Config(0).GuardRestore = true
+		record := filepath.Join(c.Config(0).DataDir, "restore-refused")
+		begin(t, c, 0).failsWith("delete the file " + record)
+		c.Stop(1)
+		begin(t, c, 0).failsWith("found earlier")
+
+		t.Log("after the documented step, it serves beside a minority")
+		time.Sleep(5 * time.Second)
+		if err := os.Remove(record); err != nil {
+			t.Fatal(err)
+		}
+		c.Restart(0)
+		wantOldKey(t, c.Nodes[0])
+		if got := failureOf(c.Nodes[0]); got != "" {
+			t.Fatal(got)
+		}
+
+		t.Log("the quorum returns")
+		c.Restart(1)
+		if got := failureOf(c.Nodes[0]); !strings.Contains(got, "may hold writes") {
+			t.Fatalf("the restored member fails with %q", got)
+		}
+		stopEvery(c)
+		begin(t, c, 0).failsWith("found earlier")
+	})
+}
+
+func TestRestoredPodStopsOnlyForItsOwnCluster(t *testing.T) {
+	simtest.Long(t)
+	runWithDNS(t, func(t *testing.T) {
+		p := startPods(t, "ours", 3)
+		other := startPods(t, "theirs", 2)
+		file, _ := clustertest.Backup(t, p.running[0].node)
+		p.stop(0)
+		p.PutData(0, "")
+		alone := *p.Config(0)
+		alone.InitialCluster = alone.InitialCluster[:1]
+		mustRestore(t, &alone, file)
+		p.Config(0).GuardRestore = true
+		p.setRecord(1, simtest.Record{Host: other.Host(0)})
+		p.setRecord(2, simtest.Record{})
+		p.start(0, p.Host(0))
+		if got := failureOf(p.running[0].serves()); got != "" {
+			t.Fatal(got)
+		}
+		p.publish(1)
+		p.start(0, p.stop(0))
+		p.running[0].failsWith(wasRestored)
+	})
 }

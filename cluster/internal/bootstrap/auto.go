@@ -22,7 +22,7 @@ const (
 		"run witan recover on their data directories, or restore a backup (witan restore); this member then joins by itself"
 )
 
-// JoinOrBootstrap joins the cluster if another member reports one. It returns the identity of an initial member
+// JoinOrBootstrap joins the cluster if another member reports one that the flags describe. It returns the identity of an initial member
 // only when all other initial members have said, in one round, that they are empty: a silent one may hold
 // the last copy of the data. It waits for either until it is rejected or ctx ends.
 func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error) {
@@ -39,7 +39,7 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 	w := waiter{Config: c, since: time.Now()}
 	c.Waiting("it asks the other members whether there is a cluster")
 	for pause := firstPause; ; pause = min(2*pause, queryPause) {
-		responses := c.ask(ctx, urlsOf(others), c.queryTimeout())
+		responses := screen(c.ask(ctx, urlsOf(others), c.queryTimeout()), c.recognizes)
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
@@ -125,6 +125,10 @@ func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help s
 	switch {
 	case errors.Is(r.err, peer.ErrScheme):
 		return healthlog.ShortReason(r.err), "give each member the same scheme in --listen-peer-urls and in --initial-cluster"
+	case errors.As(r.err, new(unrecognizedError)):
+		return r.err.Error(), unrecognizedAdvice
+	case errors.Is(r.err, peer.ErrNotPeerPort):
+		return healthlog.ShortReason(r.err), healthlog.PeerPortAdvice
 	case r.err != nil:
 		return healthlog.ShortReason(r.err), startInitialMembersAdvice
 	case r.Data == peer.DataRestored:
@@ -145,15 +149,16 @@ func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help s
 
 // join makes one attempt to join the cluster that some of the responses describe.
 func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Identity, error) {
-	members := responses[slices.IndexFunc(responses, response.established)].Members
-	members = slices.DeleteFunc(slices.Clone(members), func(m peer.Member) bool { return m.IsLearner || w.nonce != 0 && m.Name == "" })
+	chosen := responses[slices.IndexFunc(responses, response.established)]
+	members := slices.DeleteFunc(slices.Clone(chosen.Members), func(m peer.Member) bool { return m.IsLearner || w.nonce != 0 && m.Name == "" })
 	quorum := len(members)/2 + 1
 	missing := w.absent(members, responses)
 	if len(members)-len(missing) < quorum { // the others may not be in --initial-cluster
 		unasked := slices.DeleteFunc(urlsOf(members), func(u string) bool {
 			return slices.ContainsFunc(responses, func(r response) bool { return r.url == u })
 		})
-		responses = append(responses, w.ask(ctx, unasked, w.queryTimeout())...)
+		isChosen := func(r response) bool { return r.Cluster == chosen.Cluster }
+		responses = append(responses, screen(w.ask(ctx, unasked, w.queryTimeout()), isChosen)...)
 		missing = w.absent(members, responses)
 	}
 	running := slices.DeleteFunc(responses, func(r response) bool { return !r.established() })
@@ -163,9 +168,9 @@ func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Ident
 		}
 		return nil, err
 	}
-	if i := slices.IndexFunc(running, func(r response) bool { return r.Cluster != running[0].Cluster }); i >= 0 && w.nonce != 0 {
+	if i := slices.IndexFunc(running, func(r response) bool { return r.Cluster != running[0].Cluster }); i >= 0 {
 		err := fmt.Errorf("%s and %s are members of different clusters", running[0].url, running[i].url)
-		w.warn(err.Error(), "stop the members of the unwanted cluster, such as the one from before a restore")
+		w.warn(err.Error(), "stop the members of the unwanted cluster, such as the one from before a restore, or wait for DNS if a record is stale")
 		return nil, err
 	}
 	responding := len(members) - len(missing)

@@ -68,11 +68,21 @@ func (c *Config) RunsAt(ctx context.Context, id *datadir.Identity, urls []string
 	for i, u := range urls {
 		wg.Go(func() {
 			cluster, member, err := c.Dialer.Identify(ctx, u)
-			if err == nil && cluster == peer.Target(id.ClusterID) && member == peer.Target(id.MemberID) {
+			if err == nil && cluster == peer.Target(id.ClusterID) && member == peer.Target(id.MemberID) && !c.isTwinAt(ctx, id, u) {
 				found[i] = u
 			}
 		})
 	}
 	wg.Wait()
 	return cmp.Or(found...)
+}
+
+// isTwinAt reports whether this member's own DNS name leads to a separate cluster that was founded with the same
+// flags, and so has the same ids.
+func (c *Config) isTwinAt(ctx context.Context, id *datadir.Identity, u string) bool {
+	if id.BootstrapID == 0 || dnsName(u) == "" || !slices.Contains(c.PeerURLs, u) {
+		return false
+	}
+	d, err := c.Dialer.Describe(ctx, u)
+	return err == nil && d.Founding != 0 && d.Founding != id.BootstrapID && !slices.Contains(id.Ancestors, d.Founding)
 }

@@ -55,7 +55,7 @@ func (c *Config) Locate(ctx context.Context, id *datadir.Identity) map[uint64][]
 // whereabouts returns the URLs at which the contacts place the member with this identity. It waits only briefly,
 // because a machine that is down delays each start.
 func (c *Config) whereabouts(ctx context.Context, id *datadir.Identity, contacts []string) (urls []string) {
-	for _, r := range c.query(ctx, contacts, c.queryTimeout()/5) {
+	for _, r := range c.query(ctx, contacts, c.BriefTimeout()) {
 		if r.foreignTo(id) || len(r.Members) == 1 { // a clone that serves alone has no vote in this member's cluster
 			continue
 		}

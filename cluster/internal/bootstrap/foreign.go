@@ -40,9 +40,9 @@ func findForeign(id *datadir.Identity, members []peer.Member, responses []respon
 //
 // In general only the operator can tell whose settings are wrong, so an initial member continues without
 // the foreign members. It stops if an established cluster expects it as a member, or if the members
-// of established clusters leave too few for its own quorum.
+// of established clusters leave too few for its own quorum. A cluster that the flags do not describe counts as silence.
 func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMember) error {
-	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() })
+	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() || !c.recognizes(s.response) })
 	reject := func(s *foreignMember, advice string) error {
 		if id.Lineage != "" {
 			advice = keptAdvice

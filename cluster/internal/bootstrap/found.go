@@ -33,6 +33,9 @@ func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
 		responses = c.queryOthers(ctx, c.queryTimeout())
 	}
 	for _, r := range responses {
+		if !c.recognizes(r) {
+			continue
+		}
 		if r.Data == peer.DataRestored {
 			return nil, fmt.Errorf("cluster: %s holds a restored backup, which a new cluster would ignore; %s", r.url, healthlog.RestoredAdvice)
 		}

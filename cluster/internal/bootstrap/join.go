@@ -74,9 +74,15 @@ func (c *Config) requestJoin(ctx context.Context, responses []response, req peer
 		return nil, err
 	}
 	req.Instance, req.PeerURLs = instance, c.PeerURLs
+	req.Name = c.Name
 	var failures []error
 	for _, r := range responses {
+		req.Cluster = r.Cluster
+		req.Founding = r.Founding
 		accepted, err := c.Dialer.Join(ctx, r.url, req)
+		if err == nil && peer.Target(accepted.Cluster.ID) != r.Cluster { // releases up to 0.7.0 do not check it
+			err = unrecognizedError{accepted.Members}
+		}
 		if err == nil {
 			return joinedIdentity(&accepted, instance), nil
 		}

@@ -35,7 +35,7 @@ func (c *Config) JoinOnly(ctx context.Context) (*datadir.Identity, error) {
 		responses := c.ask(ctx, contacts, c.queryTimeout())
 		if !slices.ContainsFunc(responses, response.established) {
 			callers := slices.DeleteFunc(server.Callers(), func(u string) bool { return slices.Contains(contacts, u) || !c.hasSchemeOf(u) })
-			responses = append(responses, c.ask(ctx, callers, c.queryTimeout())...)
+			responses = append(responses, screen(c.ask(ctx, callers, c.queryTimeout()), c.expectsSelf)...)
 		}
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
@@ -90,7 +90,7 @@ func whyNoCluster(r response) string {
 	return healthlog.ShortReason(r.err)
 }
 
-// warn reports what keeps JoinOnly waiting.
+// warn reports what keeps a join waiting.
 func (w *waiter) warn(reason, help string) {
 	if w.report(reason, help) {
 		w.Log.Warn().Str("dir", w.DataDir).Str("reason", reason).Str("help", help).Msg("this member cannot join a cluster yet")

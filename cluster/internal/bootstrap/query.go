@@ -23,6 +23,9 @@ const (
 // queryTimeout returns the time after which a member that has not responded counts as absent.
 func (c *Config) queryTimeout() time.Duration { return max(minQueryTimeout, c.ElectionTimeout) }
 
+// BriefTimeout limits a query that runs at every start, which a machine that is down must not delay for long.
+func (c *Config) BriefTimeout() time.Duration { return c.queryTimeout() / 5 }
+
 // response is the description of a cluster that was received from one peer URL, or why none was.
 type response struct {
 	url string

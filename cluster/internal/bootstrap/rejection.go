@@ -118,12 +118,12 @@ func (h *RejectionHandler) inspect(ctx context.Context, r rejection, logged map[
 		}
 		logged[s.member.ID] = s.Cluster
 		h.cfg.Log.Warn().Str("name", s.member.Name).Strs("peers", s.member.PeerURLs).Str("here", here).
-			Str("there", s.Cluster+": "+describeMembers(s.Members)).Str("help", healthlog.InitialMembersAdvice).
+			Str("there", s.Cluster+": "+describeMembers(s.Members)).Str("help", healthlog.OtherClusterAdvice).
 			Msg("a member is of another cluster; this one goes on without it")
 	}
 	if logged[r.member] == "" { // it has stopped since the rejection
 		logged[r.member] = "unknown"
-		h.cfg.Log.Warn().Str("name", h.directory.NameOf(r.member)).Err(r.err).Str("here", here).Str("help", healthlog.InitialMembersAdvice).
+		h.cfg.Log.Warn().Str("name", h.directory.NameOf(r.member)).Err(r.err).Str("here", here).Str("help", healthlog.OtherClusterAdvice).
 			Msg("a member is of another cluster; this one goes on without it")
 	}
 	return h.cfg.checkForeign(h.id, len(members)+1, foreign)

@@ -22,8 +22,6 @@ import (
 // Invariant: of restored members that start together and reach each other, exactly one serves. Each opens its peer port
 // before it asks, so of any two at least one sees the other. The lower id cannot just go on, because the other may have
 // asked earlier and found silence. It waits until the other serves or is gone.
-//
-// Nothing is recorded, so an operator who wants the restored data stops the other cluster and starts this member again.
 
 // rivalPatience is for how many election timeouts another cluster may be about to serve. After that it counts as broken.
 const rivalPatience = 30
@@ -36,7 +34,7 @@ func (c *Config) CheckRestoredAlone(ctx context.Context, id *datadir.Identity) e
 	for deadline, pause := time.Now().Add(rivalPatience*c.queryTimeout()), firstPause; ; pause = min(2*pause, queryPause) {
 		others := c.queryOtherClusters(ctx, id)
 		if i := slices.IndexFunc(others, func(r response) bool { return r.InSync }); i >= 0 {
-			return fmt.Errorf("%w the cluster that has a quorum at %s (%s)", ErrRestoredBeside, others[i].url, describeMembers(others[i].Members))
+			return besideQuorum(others[i])
 		}
 		for _, r := range others {
 			if r.Data == peer.DataRestored && len(r.Members) == 1 && r.Cluster < peer.Target(id.ClusterID) {
@@ -52,6 +50,21 @@ func (c *Config) CheckRestoredAlone(ctx context.Context, id *datadir.Identity) e
 			return err
 		}
 	}
+}
+
+// CheckNoLiveCluster asks once, and returns ErrRestoredBeside if another cluster of at least minSize members has a
+// quorum. keyed says that TLS has proved that whoever responds has this member's cluster key.
+func (c *Config) CheckNoLiveCluster(ctx context.Context, id *datadir.Identity, minSize int, keyed bool) error {
+	for _, r := range c.queryOtherClusters(ctx, id) {
+		if r.InSync && len(r.Members) >= minSize && (keyed || c.recognizes(r)) {
+			return besideQuorum(r)
+		}
+	}
+	return nil
+}
+
+func besideQuorum(r response) error {
+	return fmt.Errorf("%w the cluster that has a quorum at %s (%s)", ErrRestoredBeside, r.url, describeMembers(r.Members))
 }
 
 // queryOtherClusters returns the responses of other clusters, from the contacts and from the members that those list.

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/witan-kv/witan/internal/durable"
 )
 
 // rejectedFile records that a directory is an old copy, or differs from the majority. The evidence does not
@@ -31,14 +29,7 @@ func (d *Claimed) Reject(reason error) error {
 	if !d.rejection.CompareAndSwap(nil, &reason) {
 		return d.Rejection()
 	}
-	err := d.Lock.Check()
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(d.Path, rejectedFile), []byte(d.Identity.rejectedSubject()+reason.Error()+"\n"))
-	}
-	if err != nil {
-		return fmt.Errorf("%w; do not start it again, because this could not be recorded: %w", reason, err)
-	}
-	return reason
+	return d.recordLocked(rejectedFile, reason)
 }
 
 // Rejection returns the reason that this process has given to Reject, or nil. It takes no lock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -20,6 +21,9 @@ import (
 func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResponse, error) {
 	if !m.Life.Reached(lifecycle.Serving) {
 		return peer.JoinResponse{}, errors.New("cluster: this member has not caught up with its cluster yet; try another one or again")
+	}
+	if !m.isMeantBy(&req) {
+		return peer.JoinResponse{}, errors.New("cluster: the request has reached another cluster than it was meant for; check DNS")
 	}
 	urls, err := ParsePeerURLs(req.PeerURLs)
 	if err != nil {
@@ -60,6 +64,13 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 	return peer.JoinResponse{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers(), Version: m.State.ClusterVersion()}, nil
 }
 
+func (m *Manager) isMeantBy(req *peer.JoinRequest) bool {
+	if own := m.Directory.BootstrapID(); own != 0 && req.Founding != 0 && req.Founding != own {
+		return false
+	}
+	return req.Cluster == "" || req.Cluster == peer.Target(m.Identity.ClusterID)
+}
+
 // callBack returns an error unless the process that asks to join responds at one of its peer URLs. So a wrong address
 // adds no member, and evicts none, not even a member that is down for the moment.
 func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err error) {
@@ -72,6 +83,8 @@ func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err erro
 			err = fmt.Errorf("the cluster cannot reach the new member at %s (%w); check its --address, and that its peer port is open", u, cause)
 		case d.Member == req.Nonce:
 			return nil
+		case !slices.ContainsFunc(d.Members, func(o peer.Member) bool { return o.ID == d.Member && slices.Contains(o.PeerURLs, u) }):
+			err = fmt.Errorf("another member is running at %s; wait for DNS if its record is stale, or give each machine its own --address", u)
 		default:
 			return &peer.RefusedError{Reason: fmt.Sprintf("another member is running at %s; give each machine its own --address", u)}
 		}
@@ -82,6 +95,11 @@ func (m *Manager) callBack(ctx context.Context, req *peer.JoinRequest) (err erro
 // memberFor finds, adds or replaces the member that the joining process will be.
 func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record, error) {
 	r, found := m.findByURLs(req.PeerURLs)
+	// A stale record makes two names resolve alike, and must not cost a member with intact data its place.
+	if found && r.Started() && req.Name != "" && req.Name != r.Name && !equalSets(r.PeerURLs, req.PeerURLs) {
+		return Record{}, fmt.Errorf("cluster: %s resolves to the address of member %s (%s); wait for DNS if a record is stale, "+
+			"or remove that member if this process succeeds it (witanctl member remove %x)", strings.Join(req.PeerURLs, ","), r.Name, strings.Join(r.PeerURLs, ","), r.ID)
+	}
 	// The strict check counts members that have never started, so a process that died while it joined would block the
 	// next. After callBack it protects nothing: the old member is gone, and the new one votes only when it has caught up.
 	strict := m.Strict && req.Nonce == 0
@@ -107,11 +125,13 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 	return Record{Member: member}, err
 }
 
-// findByURLs returns the member that has the given peer URLs.
+// findByURLs returns the member that has the given peer URLs. It asks DNS only if no member has them literally.
 func (m *Manager) findByURLs(urls PeerURLs) (Record, bool) {
-	for _, member := range m.State.Members() {
-		if SameURLs(member.PeerURLs, urls) {
-			return m.State.Record(member.ID)
+	for _, same := range []func(a, b []string) bool{equalSets, SameURLs} {
+		for _, member := range m.State.Members() {
+			if same(member.PeerURLs, urls) {
+				return m.State.Record(member.ID)
+			}
 		}
 	}
 	return Record{}, false

@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,8 +16,7 @@ import (
 // cluster that runs at its --join: at its start to any, and while it serves only to one of several members, so that
 // a stray single member cannot stop it. Nothing is recorded, and silence decides nothing.
 //
-// What is left of a lost cluster may still run, and must not stop its successor. So a restored member gives way only
-// to a quorum, and only before it has ever served. A recovered member never does: it has removed the others.
+// restored.go has the rule for a member that was restored from a backup.
 
 // rivalPause is the pause between two checks of a member that serves.
 const rivalPause = 5 * time.Second
@@ -54,21 +54,6 @@ const rivalAdvice = "either cluster may be the stray one, so first see what the 
 	"to give up this cluster's keys and users, root's password included, move this data directory aside and start again; " +
 	"to keep both, take the other out of --join"
 
-// checkRestoredAlone returns an error if this member comes from a restore, has never served, and must give way.
-func (s *starter) checkRestoredAlone(ctx context.Context) error {
-	if id := s.id; s.cfg.Join != joinOnly || !isFounding(id) || id.Lineage == "" || len(id.Ancestors) > 0 {
-		return nil
-	}
-	err := s.cfg.CheckRestoredAlone(ctx, s.id)
-	if errors.Is(err, bootstrap.ErrRestoredBeside) {
-		return rivalError{fmt.Errorf("%w; stop its service until you have chosen, because a restart while the other cluster is down would serve; "+
-			"to keep the other cluster, move the data directory %s aside and start again, and this member joins it; "+
-			"to keep this backup's data instead, stop all other members, move their data directories aside, and start this member and then those; "+
-			"to keep both, take the other out of --join", err, s.cfg.DataDir)}
-	}
-	return err
-}
-
 // describeDataDir says where the cluster of a lone member comes from, and whether clients have used it.
 func (s *starter) describeDataDir() string {
 	origin, founder := "with TLS, as witan init does", s.id.Members[0].PeerURLs[0]
@@ -90,7 +75,7 @@ func (s *starter) describeDataDir() string {
 // rivalError ends a start without another attempt.
 type rivalError struct{ error }
 
-// watchForRival finds a cluster that was down when this member started. It runs while the member is lone.
+// watchForRival finds a cluster that was down when this member started. It runs until the member has a peer.
 func (s *starter) watchForRival(ctx context.Context) {
 	for {
 		select {
@@ -101,10 +86,10 @@ func (s *starter) watchForRival(ctx context.Context) {
 		if !s.Life.Reached(lifecycle.Serving) {
 			continue
 		}
-		if lone, _ := s.isLone(); !lone {
+		if lone, _ := s.isLone(); !lone && !s.isRestoredAlone() {
 			return
 		}
-		if err := s.checkNoRival(ctx, 2); err != nil {
+		if err := cmp.Or(s.checkNoRival(ctx, 2), s.checkNoLiveCluster(ctx, 2)); err != nil {
 			s.Life.Fail(err)
 			return
 		}

@@ -60,7 +60,7 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	if err := s.checkNoRival(ctx, 1); err != nil { // before auth is enabled in a directory that was not meant
 		return err
 	}
-	if err := s.checkRestoredAlone(ctx); err != nil {
+	if err := s.checkRestoredStart(ctx); err != nil {
 		return err
 	}
 	for _, g := range groups {

@@ -50,6 +50,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	if err := s.dir.CheckNotRejected(); err != nil { // after Save, which lets --force-new-cluster count again
 		return err
 	}
+	if err := s.dir.CheckRestoreNotRefused(); err != nil {
+		return err
+	}
 	if s.id.Published {
 		s.Restarts = datadir.RecordRestart(dir)
 	}

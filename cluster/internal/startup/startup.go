@@ -48,6 +48,7 @@ type Config struct {
 	TokenGiven      bool // Token is neither empty nor the default
 	ForceNewCluster bool
 	StrictReconfig  bool
+	GuardRestore    bool
 	RequireAuth     bool
 	MaxLearners     *int
 	OfferedVersion  int // the newest cluster version that this member agrees to

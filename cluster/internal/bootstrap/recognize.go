@@ -1,0 +1,93 @@
+package bootstrap
+
+import (
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// A process without data and without a cluster key has only its flags to tell its cluster from others. That a
+// cluster responds at a listed URL is not enough, because a stale DNS record can lead anywhere. The cluster id is
+// too strict a test, because the list of a cluster that has grown or was restored no longer yields that id.
+// So the cluster's own list of members must agree with the flags.
+
+const unrecognizedAdvice = "if a DNS record is stale, this member continues when it is corrected; " +
+	"to join that cluster, list its members in --initial-cluster with the names and peer URLs that witanctl member list shows"
+
+// unrecognizedError replaces the response of a cluster that the flags do not describe.
+type unrecognizedError struct{ members []peer.Member }
+
+func (e unrecognizedError) Error() string {
+	return fmt.Sprintf("another cluster responds there, with the members %s", describeMembers(e.members))
+}
+
+// recognizes reports whether a response comes from the cluster that InitialCluster describes.
+func (c *Config) recognizes(r response) bool {
+	if id, err := c.InitialMemberIdentity(); err == nil && r.Cluster == peer.Target(id.ClusterID) {
+		return true
+	}
+	for _, p := range c.InitialCluster {
+		if slices.ContainsFunc(r.Members, p.identifies) {
+			return true
+		}
+	}
+	isMissing := func(p Peer) bool { return p.Name != c.Name && !slices.ContainsFunc(r.Members, p.resembles) }
+	return !slices.ContainsFunc(c.InitialCluster, isMissing)
+}
+
+// identifies reports whether an entry names a member unambiguously. IP addresses are reused, so with those the
+// member's name must agree too.
+func (p Peer) identifies(m peer.Member) bool {
+	sameName := p.Name == m.Name || p.Name == "" || m.Name == ""
+	return slices.ContainsFunc(p.URLs, func(u string) bool {
+		return slices.Contains(m.PeerURLs, u) && (sameName || dnsName(u) != "")
+	})
+}
+
+// resembles reports whether an entry could be a member under another name, or with its address spelled differently.
+func (p Peer) resembles(m peer.Member) bool {
+	for _, given := range p.URLs {
+		for _, stored := range m.PeerURLs {
+			if given == stored || p.Name == m.Name && isAlias(given, stored) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isAlias reports whether two URLs spell one address. Two unrelated DNS names do not count even if they resolve
+// alike, because that is just what a stale record looks like.
+func isAlias(a, b string) bool {
+	related := strings.HasPrefix(dnsName(a), dnsName(b)) || strings.HasPrefix(dnsName(b), dnsName(a))
+	return related && membership.SameURLs([]string{a}, []string{b})
+}
+
+// dnsName returns the host of a URL with a final dot, or "" if it is an IP address.
+func dnsName(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil || net.ParseIP(u.Hostname()) != nil {
+		return ""
+	}
+	return strings.ToLower(strings.TrimSuffix(u.Hostname(), ".")) + "."
+}
+
+// expectsSelf reports whether a cluster has a member at the peer URLs of this process.
+func (c *Config) expectsSelf(r response) bool {
+	return slices.ContainsFunc(r.Members, Peer{Name: c.Name, URLs: c.PeerURLs}.resembles)
+}
+
+// screen turns the responses of the established clusters that fail a test into failures.
+func screen(responses []response, isOwn func(response) bool) []response {
+	for i, r := range responses {
+		if r.established() && !isOwn(r) {
+			responses[i] = response{url: r.url, err: unrecognizedError{r.Members}}
+		}
+	}
+	return responses
+}
