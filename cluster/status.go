@@ -147,7 +147,7 @@ func (n *Node) Metrics() prometheus.Collector {
 		Transfers: &n.groups.Transfers, Behind: n.groups.Behind, LacksRoom: n.groups.LacksRoom, Restarts: n.parts.Restarts.Recent,
 		Latencies: n.groups.Latency, Members: n.members.State, Position: n.groups.Host.Position, Disk: n.groups.DiskMetrics,
 		Differs: n.parts.Peers.Hashes.Differs, Reaches: n.parts.Monitor.Reaches, Ranks: n.members.Dialer.Ranks,
-		DNSOutage: n.members.Dialer.LastAddresses.InUse,
+		DNSOutage: n.members.Dialer.LastAddresses.InUse, Leftover: n.parts.Monitor.Leftover,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

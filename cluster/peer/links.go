@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -47,6 +49,8 @@ type Link struct {
 	DialErr error
 	// Inbound says that the other member has a connection to this member.
 	Inbound bool
+	// Stalls says that connections open promptly, but time out again and again.
+	Stalls bool
 }
 
 var errNotConnected = errors.New("peer: not connected yet")
@@ -56,6 +60,7 @@ func (t *Transport) Link(member uint64) Link {
 	r := t.remote(member)
 	r.mu.Lock()
 	state := r.state
+	state.Stalls = slices.ContainsFunc(r.stalls[:], func(s stallCounter) bool { return s.repeats() })
 	r.mu.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -74,8 +79,9 @@ type remote struct {
 	open    [lanes]*laneConn     // nil where there is no connection
 	dialing [lanes]chan struct{} // closed when the dial in progress ends; nil without a dial
 	failed  [lanes]time.Time     // when a dial last failed
-	heard   time.Time            // when a keepalive last came
-	suspect bool                 // a lane has broken since all lanes were last pinged
+	stalls  [lanes]stallCounter
+	heard   time.Time // when a keepalive last came
+	suspect bool      // a lane has broken since all lanes were last pinged
 }
 
 func (t *Transport) remote(member uint64) *remote {
@@ -164,6 +170,7 @@ func (r *remote) startDial(l lane) <-chan struct{} {
 }
 
 func (r *remote) dial(l lane) {
+	begun := time.Now()
 	out, err := r.t.dial(r.t.ctx, r.id, true)
 	if r.t.cfg.Dialed != nil {
 		r.t.cfg.Dialed(r.id, err)
@@ -174,6 +181,7 @@ func (r *remote) dial(l lane) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.dialing[l] = nil
+	r.stalls[l].dialed(time.Since(begun), err)
 	if r.dialedLocked(err); err != nil {
 		r.failed[l] = time.Now()
 		return
@@ -200,6 +208,9 @@ func (r *remote) observe(l lane, err error) {
 	}
 	if r.state.Err == nil {
 		r.setErrLocked(fmt.Errorf("peer: the connection broke: %w", err))
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		r.stalls[l].timedOut()
 	}
 	r.open[l], r.suspect = nil, true
 	r.news.Wake()

@@ -25,7 +25,7 @@ func (f *Findings) checkAddresses(members []*Member) {
 	var moved, first, then []string
 	for _, m := range members {
 		urls := m.unstoredURLs()
-		if urls == nil {
+		if urls == nil || m.ignoresInitialCluster() > 0 { // checkLeftover reports the cause
 			continue
 		}
 		what := fmt.Sprintf("%s advertises the peer URL %s, but the cluster has stored %s", m.label(), strings.Join(urls, ","), strings.Join(m.PeerURLs, ","))

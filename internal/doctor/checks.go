@@ -41,6 +41,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	f.checkAddresses(members)
 	f.checkReplicas(members)
 	for _, m := range members {
+		f.checkLeftover(m)
 		f.checkState(m, members)
 		f.checkLinks(m, members)
 		f.checkClientURLs(m)

@@ -5,14 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/internal/linkfault"
 	"github.com/witan-kv/witan/internal/shell"
 )
 
 // checkLinks finds the members that run, and that m cannot connect to. checkState reports those that do not run.
 func (f *Findings) checkLinks(m *Member, members []*Member) {
-	if m.metrics["witan_peer_dns_outage"] > 0 {
-		f.add(Warning, m.label()+" gets no response from DNS, and uses the last addresses of its peers", "Repair DNS before you restart a member, because a restart clears the cached addresses.")
-	}
+	f.checkPeerDNS(m, members)
 	for _, to := range members {
 		if heard, _ := peersOn(to, members); to == m || !to.Responded() && heard == nil {
 			continue
@@ -20,6 +19,7 @@ func (f *Findings) checkLinks(m *Member, members []*Member) {
 		up, known := seriesOnPeer(m, "witan_peer_up", to)
 		failure, fails := seriesOnPeer(m, "witan_peer_connect_error", to)
 		_, failsBack := seriesOnPeer(to, "witan_peer_connect_error", m)
+		stalls, _ := seriesOnPeer(m, "witan_peer_stalls", to)
 		switch {
 		case fails:
 			risk := "Until the connection is repaired, losing another member can make the cluster unavailable."
@@ -28,12 +28,49 @@ func (f *Findings) checkLinks(m *Member, members []*Member) {
 			}
 			f.add(Warning, fmt.Sprintf("%s cannot connect to %s at %s: %s",
 				m.label(), to.label(), shell.Printable(strings.Join(to.PeerURLs, ",")), shell.Printable(failure.labels["reason"])),
-				fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %[1]s to that peer URL, and the peer flags of %[2]s. The log of %[1]s shows the full error. %[3]s",
-					m.label(), to.label(), risk))
+				fmt.Sprintf("%s The log of %s shows the full error. %s", linkAdvice(failure.labels["reason"], m, to), m.label(), risk))
+		case stalls.value > 0:
+			f.add(Warning, fmt.Sprintf("the connections from %s to %s open, but then stall again and again", m.label(), to.label()), mtuAdvice)
 		case known && up.value == 0 && !failsBack && m.State == StateReady && to.State == StateReady: // releases up to 0.6.0 say no more
 			f.add(Warning, fmt.Sprintf("%s has no contact with %s", m.label(), to.label()),
 				"If this persists, check the firewalls, routes and DNS between their peer URLs, in both directions. Until the connection is repaired, losing another member can make the cluster unavailable.")
 		}
+	}
+}
+
+const mtuAdvice = "The peer port is open, so the network probably loses large packets. " +
+	"Compare the MTU of both machines with that of any tunnel or overlay network between them, for example with ping -M do -s 1472."
+
+// linkAdvice says what to do when one running member cannot connect to another.
+func linkAdvice(reason string, from, to *Member) string {
+	switch {
+	case reason == linkfault.Stalled && to.Responded(): // a process that hangs looks the same to its peers
+		return mtuAdvice
+	case reason == linkfault.OutOfDate:
+		return clockAdvice([]*Member{from, to})
+	case reason == linkfault.Proxied:
+		return "No data is at fault. Forward the peer port as plain TCP, or see docs/troubleshooting.md for what an HTTP proxy must do."
+	case reason == linkfault.NotPeerPort:
+		return "Compare that URL with the --listen-peer-urls of " + to.label() + ", and correct it with witanctl member update."
+	}
+	return fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %s to that peer URL, and the peer flags of %s.", from.label(), to.label())
+}
+
+// checkPeerDNS reports the peers that m reaches only at a remembered address. It skips a peer that is down, because
+// the name of a container disappears when the container stops.
+func (f *Findings) checkPeerDNS(m *Member, members []*Member) {
+	var affected []*Member
+	for _, to := range members {
+		outage, _ := seriesOnPeer(m, "witan_peer_dns_outage", to)
+		_, fails := seriesOnPeer(m, "witan_peer_connect_error", to)
+		heard, _ := peersOn(to, members)
+		if outage.value > 0 && (to.Responded() || heard != nil && !fails) {
+			affected = append(affected, to)
+		}
+	}
+	if affected != nil {
+		f.add(Warning, fmt.Sprintf("%s cannot find %s through DNS, and uses the last known addresses", m.label(), labels(affected)),
+			"Repair DNS before you restart a member, because a restart clears the cached addresses. If a member has just moved, wait for its record to be updated.")
 	}
 }
 

@@ -19,6 +19,8 @@ func adviceFor(m *Member, members []*Member) string {
 	rejection, rejected := errors.AsType[*tlserror.RefusedError](m.err)
 	heard, missed := peersOn(m, members)
 	switch {
+	case tlserror.IsOutOfDate(m.err):
+		return "The member is running, but a certificate is expired or not yet valid. " + clockAdvice(members)
 	case m.askedBy != nil && rejected:
 		return "The member is running, but the TLS handshake fails. Check --peer-cert-file and --peer-trusted-ca-file on both that member and " + m.askedBy.label() + "."
 	case m.askedBy != nil && heard != nil:
@@ -46,6 +48,16 @@ func adviceFor(m *Member, members []*Member) string {
 		return "Start it if it is not running. Otherwise check its peer URLs and the network."
 	}
 	return "Start it if it is not running. Otherwise check its --advertise-client-urls and the network."
+}
+
+// clockAdvice is the advice for a certificate that is refused because of its dates.
+func clockAdvice(members []*Member) string {
+	const advice = "Check the clocks of both machines, and synchronize them with NTP. "
+	if hasClusterKey(members) {
+		return advice + "The certificates that members issue themselves fail if the clocks differ by more than 30 days; the cluster key is not at fault. " +
+			"If you supply a --cert-file, check its dates too."
+	}
+	return advice + "If the clocks are right, renew the certificate."
 }
 
 // ifItExits is the advice for a member that a start does not bring back. The others must have a quorum.

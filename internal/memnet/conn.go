@@ -55,6 +55,9 @@ func (p *pipe) end() {
 func (p *pipe) take(b []byte) (n int, next time.Time, ended bool) {
 	for now := time.Now(); !p.cut() && len(p.segments) > 0 && n < len(b); {
 		s := &p.segments[0]
+		if p.way.MTU > 0 && len(s.data) > p.way.MTU {
+			break
+		}
 		if s.heals != p.way.heals {
 			s.arrives = now
 		}

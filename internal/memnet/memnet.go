@@ -25,6 +25,7 @@ type Link struct {
 	BytesPerSecond int  // shared by all connections; 0 means no limit
 	Cut            bool // data and new connections wait, as TCP's do, and nobody is told
 	Firewall       Firewall
+	MTU            int // a larger write stops its connection, as if the network lost large packets; 0 means no limit
 }
 
 // Firewall says which of the connections that one host opens to another are cut, in both their directions.

@@ -79,3 +79,12 @@ func explain(err error, own *x509.Certificate) error {
 	}
 	return err
 }
+
+// IsOutOfDate reports whether either side has refused a certificate as expired or not yet valid.
+func IsOutOfDate(err error) bool {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
+		return invalid.Reason == x509.Expired
+	}
+	refusal, ok := errors.AsType[*RefusedError](err)
+	return ok && refusal.Remote && strings.Contains(refusal.Err.Error(), "expired certificate")
+}

@@ -41,6 +41,11 @@ func (c *Config) CheckNoRival(ctx context.Context, id *datadir.Identity, own []p
 	return nil
 }
 
+// FindsOtherCluster reports whether a contact belongs to a cluster that the flags describe, but that is not this member's.
+func (c *Config) FindsOtherCluster(ctx context.Context, id *datadir.Identity) bool {
+	return slices.ContainsFunc(c.query(ctx, c.Contacts(), c.queryTimeout()), func(r response) bool { return r.foreignTo(id) && c.recognizes(r) })
+}
+
 // Locate returns the contacts at which other members of this cluster respond, by member.
 func (c *Config) Locate(ctx context.Context, id *datadir.Identity) map[uint64][]string {
 	found := map[uint64][]string{}

@@ -20,7 +20,7 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 	responses := c.queryOthers(ctx, existingQueryTimeout)
 	if len(responses) == 0 {
 		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
-			"--initial-cluster-state=existing needs a running member in --initial-cluster")
+			"--initial-cluster-state=existing needs a running member in --initial-cluster" + c.describeClientPort(ctx))
 	}
 	if err := checkOneBootstrap(responses); err != nil {
 		return nil, fmt.Errorf("%w; %s", err, healthlog.OtherBootstrapAdvice)
@@ -35,6 +35,16 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 		return nil, fmt.Errorf("cluster: error validating peerURLs against %s: %w", first.url, c.checkMembers(first.Members))
 	}
 	return c.requestJoin(ctx, responses, peer.JoinRequest{})
+}
+
+// describeClientPort returns the end of an error message if a contact is not a peer port, and otherwise "".
+func (c *Config) describeClientPort(ctx context.Context) string {
+	for _, r := range c.ask(ctx, c.Contacts(), c.BriefTimeout()) {
+		if errors.Is(r.err, peer.ErrNotPeerPort) {
+			return fmt.Sprintf("; %s: %v; use the port of that member's --listen-peer-urls", r.url, peer.ErrNotPeerPort)
+		}
+	}
+	return ""
 }
 
 // awaitedBy reports whether a member with this one's peer URLs was added and has not started.

@@ -20,6 +20,10 @@ type Flags struct {
 	ListenPeerURLs []string
 	Others         []peer.Member // names and URLs of the initial cluster, without this member
 	Keyed          bool          // the member has a cluster key
+	New            bool          // --initial-cluster-state is new
+	DataDir        string
+	// FoundedAloneAt has the peer URLs with which this member founded an empty cluster of one, or is nil.
+	FoundedAloneAt []string
 }
 
 // watchFlags logs where the flags differ from the member table, each difference once, until ctx
@@ -31,17 +35,24 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+	// With a leftover directory, witanctl member update would only hide the symptoms.
+	advise := func(usual string) string {
+		if m.findLeftover(ctx) != NoLeftover {
+			return leftoverAdvice
+		}
+		return usual
+	}
 	// Only once: later changes of the members are expected to leave this flag behind.
 	if unknown := m.unknownOthers(); len(unknown) > 0 {
 		m.Log.Warn().Strs("ignored", unknown).
-			Str("help", "the flag counts only at the first start; correct it, or change the cluster with witanctl member update or witanctl member add").
+			Str("help", advise("the flag counts only at the first start; correct it, or change the cluster with witanctl member update or witanctl member add")).
 			Msg("--initial-cluster lists peer URLs that the cluster does not have")
 	}
 	for logged := ""; ; {
 		changed := m.Members.Changed()
 		problem := m.ownURLProblem()
 		if problem != "" && problem != logged {
-			m.Log.Warn().Str("help", problem).Msg("the flags of this member do not match its stored peer URLs")
+			m.Log.Warn().Str("help", advise(problem)).Msg("the flags of this member do not match its stored peer URLs")
 		}
 		logged = problem
 		select {

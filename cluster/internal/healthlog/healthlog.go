@@ -8,6 +8,7 @@ package healthlog
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -39,6 +40,10 @@ type Monitor struct {
 	Directory       *membership.Directory
 	Flags           Flags
 	Restored        bool // the member holds a backup from which no cluster has run yet
+	// FindsOtherCluster reports whether the others in --initial-cluster have a cluster without this member.
+	FindsOtherCluster func(context.Context) bool
+
+	leftover atomic.Int32 // see Leftover
 }
 
 // Run logs until ctx ends.
@@ -47,6 +52,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	wg.Go(func() { m.watchLeaders(ctx) })
 	wg.Go(func() { m.watchPeers(ctx) })
 	wg.Go(func() { m.watchFlags(ctx) })
+	wg.Go(func() { m.watchLeftover(ctx) })
 	wg.Wait()
 }
 

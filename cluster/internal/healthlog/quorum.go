@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/linkfault"
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
@@ -129,6 +130,8 @@ func (m *Monitor) quorumAdvice(absences []absence, enough bool) string {
 	switch starting := m.starting(); {
 	case failedWith(absences, peer.ErrOtherFounding):
 		return OtherBootstrapAdvice
+	case slices.ContainsFunc(absences, func(a absence) bool { return tlserror.IsOutOfDate(a.reason) }):
+		return "check the clocks of the machines, and synchronize them with NTP; if they are right, renew the certificate"
 	case failedWith(absences, peer.ErrProxied):
 		return proxyAdvice
 	case failedWith(absences, peer.ErrNotPeerPort) && !m.Directory.Published():
@@ -192,6 +195,14 @@ func ShortReason(err error) string {
 
 // PublicReason is ShortReason for a label of a metric. It has few values, and never quotes the server at a peer URL.
 func PublicReason(err error) string {
+	switch {
+	case tlserror.IsOutOfDate(err):
+		return linkfault.OutOfDate
+	case errors.Is(err, peer.ErrStalled):
+		return linkfault.Stalled
+	case errors.Is(err, peer.ErrProxied):
+		return linkfault.Proxied
+	}
 	if _, refused := errors.AsType[*tlserror.RefusedError](err); refused {
 		return "a certificate is refused"
 	}

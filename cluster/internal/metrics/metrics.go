@@ -80,6 +80,7 @@ type Source struct {
 	Transport *peer.Transport
 	Latencies Latencies
 	Ranks     *leadrank.Table
+	Leftover  func() healthlog.Leftover
 	DNSOutage func(peerURL string) bool
 
 	Members  *membership.State
@@ -143,6 +144,7 @@ func (m *Source) collectMembers(s samples) {
 	s.with("name", m.Name).with("member_id", peer.Target(m.Meta.Self)).with("cluster_id", peer.Target(m.ClusterID)).
 		flag("witan_member_info", "Always 1 once the member has started. The labels name it.", true)
 	s.gauge("witan_recent_restarts", "Restarts of this member in the last 30 minutes.", float64(m.Restarts()))
+	s.gauge("witan_initial_cluster_ignored", "1 if data from an earlier start may keep this member out of the cluster that its flags list, 2 if that is likely.", float64(m.Leftover()))
 	members := m.Members.Members()
 	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
 	self, _ := m.Members.Record(m.Meta.Self)
@@ -159,6 +161,7 @@ func (m *Source) collectMembers(s samples) {
 			s.with("reason", healthlog.PublicReason(link.DialErr)).with("connected", strconv.FormatBool(link.Err == nil)).
 				flag("witan_peer_connect_error", "1 while new connections to the peer fail. The label connected says whether open connections still work.", true)
 		}
+		s.flag("witan_peer_stalls", "Whether connections to the peer open but keep timing out, as they do if large packets are lost.", m.Transport.Link(other.ID).Stalls)
 		s.flag("witan_peer_dns_outage", "Whether the peer is reached at a remembered address, because DNS does not lead to it.", slices.ContainsFunc(other.PeerURLs, m.DNSOutage))
 		s.flag("witan_peer_data_differs", "Whether the last comparison found different data on the peer.", m.Differs(other.ID))
 		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)

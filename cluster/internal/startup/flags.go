@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -29,8 +30,12 @@ func (s *starter) warnIfRenamed() {
 }
 
 // memberFlags returns the settings that the member table overrides.
-func (c *Config) memberFlags() healthlog.Flags {
-	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs, Keyed: c.Join == joinOnly}
+func (c *Config) memberFlags(id *datadir.Identity) healthlog.Flags {
+	f := healthlog.Flags{PeerURLs: c.PeerURLs, ListenPeerURLs: c.ListenPeerURLs, Keyed: c.Join == joinOnly, DataDir: c.DataDir}
+	f.New = c.Join != joinOnly && c.Join != joinAuto && c.Join != joinExisting
+	if len(id.Members) == 1 && !id.Joined && id.Lineage == "" {
+		f.FoundedAloneAt = id.Members[0].PeerURLs
+	}
 	for _, p := range c.InitialCluster {
 		if p.Name != c.Name && c.Join != joinOnly { // which may list machines that have yet to join
 			f.Others = append(f.Others, peer.Member{Name: p.Name, PeerURLs: p.URLs})

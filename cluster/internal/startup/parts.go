@@ -103,7 +103,8 @@ func (s *starter) startBackground() {
 		Meta: s.Members.MetaGroup, Replicas: replicas, Transport: transport,
 		Life: s.Life, Started: s.Started, ElectionTimeout: s.cfg.ElectionTimeout,
 		Waiting: s.waitingUnlessHeld, Log: s.cfg.Log, Members: table, Directory: s.Members.Directory,
-		Flags: s.cfg.memberFlags(), Restored: s.id.Lineage != "" && !s.id.Published,
+		Flags: s.cfg.memberFlags(s.id), Restored: s.id.Lineage != "" && !s.id.Published,
+		FindsOtherCluster: func(ctx context.Context) bool { return s.cfg.FindsOtherCluster(ctx, s.id) },
 	}
 	s.wg.Go(func() { s.Monitor.Run(ctx) })
 	s.wg.Go(func() { membership.LogChanges(ctx, table, s.Life, s.cfg.Log) })

@@ -1,0 +1,85 @@
+package healthlog
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+)
+
+// A machine that was started once, for example by its package, has founded a cluster of one. If it is then given a
+// list of three members, its data overrides the list, and it serves alone. A cluster of one that is about to grow can
+// have the same data and the same flags, so the finding has two degrees, and its advice covers both cases.
+
+// Leftover says whether data from an earlier start keeps a member out of the cluster in its --initial-cluster.
+// The numbers are the values of a metric.
+type Leftover int32
+
+// The degrees of Leftover.
+const (
+	NoLeftover Leftover = iota
+	PossibleLeftover
+	LikelyLeftover
+)
+
+const leftoverInterval = 5 * time.Second
+
+const leftoverAdvice = "--initial-cluster applies only to an empty data directory; to make this machine a member of the listed cluster, " +
+	"stop it, move its data directory aside, and start it again; to keep its keys and grow this cluster instead, " +
+	"check its peer URL with witanctl member list, and add the other machines with witanctl member add"
+
+// Leftover returns the latest finding, without waiting.
+func (m *Monitor) Leftover() Leftover {
+	if !m.neverHadPeer() {
+		return NoLeftover
+	}
+	return Leftover(m.leftover.Load())
+}
+
+func (m *Monitor) neverHadPeer() bool {
+	only, _ := m.Members.OnlyMember(m.Meta.Self)
+	return only && m.Flags.FoundedAloneAt != nil && len(m.Members.Table().Removed) == 0
+}
+
+// findLeftover needs a current table.
+func (m *Monitor) findLeftover(ctx context.Context) Leftover {
+	if m.starting() || !m.neverHadPeer() || len(m.unknownOthers()) == 0 {
+		return NoLeftover
+	}
+	self, _ := m.Members.Record(m.Meta.Self)
+	advertises := func(urls []string) bool {
+		return !givenURLs(m.Flags.PeerURLs) || membership.SameURLs(urls, m.Flags.PeerURLs)
+	}
+	switch {
+	case !advertises(self.PeerURLs), m.Flags.New && !advertises(m.Flags.FoundedAloneAt), m.FindsOtherCluster(ctx):
+		return LikelyLeftover
+	case m.Flags.New:
+		return PossibleLeftover
+	}
+	return NoLeftover
+}
+
+// watchLeftover updates the finding and logs it once. It runs until the member has a peer, or ctx ends.
+func (m *Monitor) watchLeftover(ctx context.Context) {
+	select {
+	case <-m.Life.Entered(lifecycle.Serving):
+	case <-ctx.Done():
+		return
+	}
+	logged := false
+	for len(m.Flags.Others) > 0 && m.neverHadPeer() {
+		found := m.findLeftover(ctx)
+		m.leftover.Store(int32(found))
+		if found != NoLeftover && !logged {
+			logged = true
+			m.Log.Warn().Str("dir", m.Flags.DataDir).Str("help", leftoverAdvice).
+				Msg("this member is a cluster of its own, because its data directory is from an earlier start without the members in --initial-cluster")
+		}
+		select {
+		case <-time.After(leftoverInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package cluster_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+// In each case member 0 has served alone, and then restarts with a list of three.
+func TestLeftoverDataDirectory(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		state  cluster.JoinMode
+		before func(*testing.T, *clustertest.Cluster)
+		want   float64
+	}{
+		"at another address":          {cluster.JoinExisting, func(_ *testing.T, c *clustertest.Cluster) { c.Move(0) }, 2},
+		"the others have a cluster":   {cluster.JoinAuto, func(_ *testing.T, c *clustertest.Cluster) { c.Restart(1, 2) }, 2},
+		"meant for a new cluster":     {cluster.JoinNew, nil, 1},
+		"growing":                     {cluster.JoinExisting, nil, 0},
+		"growing with the state auto": {cluster.JoinAuto, nil, 0},
+		"restored": {cluster.JoinNew, func(t *testing.T, c *clustertest.Cluster) {
+			c.PutData(0, "")
+			mustRestore(t, c.Config(0), backupWithOldKey(t))
+		}, 0},
+		"shrunk": {cluster.JoinNew, func(t *testing.T, c *clustertest.Cluster) {
+			c.Restart(0)
+			second := c.Join(0)
+			if err := c.Nodes[0].RemoveMember(t.Context(), c.Nodes[second].Status().ID); err != nil {
+				t.Fatal(err)
+			}
+			c.Stop(second)
+			c.Stop(0)
+		}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+				three := c.Config(0).InitialCluster
+				c.Config(0).InitialCluster = three[:1]
+				c.Restart(0)
+				c.Stop(0)
+				if tc.before != nil {
+					tc.before(t, c)
+				}
+				c.Config(0).InitialCluster = three
+				c.Config(0).Join = tc.state
+				s := begin(t, c, 0)
+				n := s.serves()
+				time.Sleep(2 * time.Second)
+				logged := s.log.With("a cluster of its own", "move its data directory aside")
+				if got := sumGauge(t, n, "witan_initial_cluster_ignored"); got != tc.want || (logged != nil) != (tc.want > 0) {
+					t.Errorf("the metric is %v, want %v; logged: %q", got, tc.want, logged)
+				}
+			})
+		})
+	}
+}
+
+func TestClientPortInInitialCluster(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
+		c.Config(0).InitialCluster[1].URLs = []string{"http://" + c.Host(1).IP() + ":2380"}
+		serveAt(t, c.Host(1), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"errorCode":300,"message":"Raft Internal Error"}`, http.StatusServiceUnavailable)
+		}))
+		for _, state := range []cluster.JoinMode{cluster.JoinAuto, cluster.JoinNew} {
+			c.Config(0).Join = state
+			s := begin(t, c, 0)
+			s.waits(s.told, "probably a client port", "--listen-peer-urls")
+			s.stop()
+		}
+		c.PutData(0, "")
+		c.Config(0).Join = cluster.JoinExisting
+		begin(t, c, 0).failsWith("probably a client port")
+	})
+}
+
+func TestLostLargePacketsShowAsStalls(t *testing.T) {
+	simtest.Long(t)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		letLeadAll(t, c.Nodes[0])
+		stalls := func() bool { return sumGauge(t, c.Nodes[0], "witan_peer_stalls") > 0 }
+		for range 3 {
+			simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(2)})
+			time.Sleep(5 * time.Second)
+			simtest.Of(t).Heal()
+			time.Sleep(5 * time.Second)
+		}
+		if stalls() {
+			t.Fatal("a flapping link counts as one that loses large packets")
+		}
+		c.Host(0).SetLink(c.Host(2), simtest.Link{MTU: 1400})
+		mustPut(t, c.Nodes[0], "/large", strings.Repeat("x", 4000))
+		time.Sleep(20 * time.Second)
+		poll.Until(t, "the stalls are reported", stalls)
+		simtest.Of(t).Heal()
+		time.Sleep(40 * time.Second)
+		if stalls() {
+			t.Error("the report outlasts the fault")
+		}
+	})
+}
