@@ -65,8 +65,8 @@ func (t *Transport) fetchAt(ctx context.Context, member uint64, peerURL, request
 	switch {
 	case errors.Is(err, errUnknownRequest):
 		return nil, t.confirmOlderRelease(ctx, member, peerURL)
-	case errors.Is(err, ErrOtherServer):
-		return nil, fmt.Errorf("peer: %w at %s", ErrOtherServer, peerURL)
+	case errors.Is(err, errOtherServer):
+		return nil, fmt.Errorf("peer: %w at %s", errOtherServer, peerURL)
 	case err != nil:
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func checkReporter(c *call, member uint64, admit func(uint64, *Claim) error) err
 	}
 	claim, err := c.transcript.claim(c.resp.Header)
 	if err != nil || admit(member, claim) != nil {
-		return ErrOtherServer
+		return errOtherServer
 	}
 	return nil
 }

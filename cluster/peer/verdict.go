@@ -21,8 +21,8 @@ func (e *VerdictError) Error() string { return e.Err.Error() }
 
 func (e *VerdictError) Unwrap() error { return e.Err }
 
-// ErrOtherServer means that a peer URL leads to somebody other than the member.
-var ErrOtherServer = errors.New("another server answers")
+// errOtherServer means that a peer URL leads to somebody other than the member.
+var errOtherServer = errors.New("another server answers")
 
 // checkRefusal returns the error for a response that does not upgrade the connection.
 func (t *Transport) checkRefusal(c *call) error {
@@ -32,7 +32,7 @@ func (t *Transport) checkRefusal(c *call) error {
 	}
 	status := c.resp.StatusCode
 	if c.challenge == "" {
-		return fmt.Errorf("%w, with status %d", ErrOtherServer, status)
+		return fmt.Errorf("%w, with status %d", errOtherServer, status)
 	}
 	if errors.Is(refusal, ErrForeignData) {
 		if err := c.checkSameChallenge(); err != nil {
@@ -45,7 +45,7 @@ func (t *Transport) checkRefusal(c *call) error {
 	h := c.resp.Header
 	by, err := parseTarget(h.Get(headerMember))
 	if err != nil || c.resp.StatusCode != http.StatusOK || h.Get(headerClusterID) != Target(t.cfg.Cluster) {
-		return fmt.Errorf("%w, with status %d", ErrOtherServer, status)
+		return fmt.Errorf("%w, with status %d", errOtherServer, status)
 	}
 	// A recovered member rejects all its former peers as removed, even if they are a majority that still runs.
 	// A release that sends no headerData knows no bootstraps.
@@ -98,7 +98,7 @@ func (t *Transport) Describe(ctx context.Context, member uint64, peerURL string)
 			return false, err
 		}
 		if own := t.founding(); d.Cluster != Target(t.cfg.Cluster) || own != 0 && d.Founding != 0 && d.Founding != own {
-			return false, ErrOtherServer
+			return false, errOtherServer
 		}
 		if d.Member == member {
 			described = d
@@ -107,7 +107,7 @@ func (t *Transport) Describe(ctx context.Context, member uint64, peerURL string)
 		if described.Cluster == "" {
 			described = d
 		}
-		return false, ErrOtherServer
+		return false, errOtherServer
 	})
 	if described.Cluster == "" {
 		return Description{}, err
