@@ -75,17 +75,27 @@ func (s *v3) readableRanges(ctx context.Context, root string) (parts []keyrange.
 	return parts, revision, nil
 }
 
+// quietReports is how many progress reports in a row end a replay, if the server may send them ahead of the events.
+// Together they last several times as long as etcd takes to serve a watch that is behind.
+const quietReports = 4
+
 // replay is replayRoot for one range, and the revisions [from, until].
 func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64, visit func(uint64, changelist.Edit) error) error {
 	if from > until {
 		return nil
 	}
+	reports := 0 // of progress, since the last event
 	for r, err := range s.watch(ctx, part, true, clientv3.WithRev(from), clientv3.WithPrevKV()) {
 		if err != nil {
 			return err
 		}
-		ended := r.IsProgressNotify() && r.Header.Revision >= until
+		ended := false
+		if r.IsProgressNotify() && r.Header.Revision >= until {
+			reports++
+			ended = reports == quietReports || !reportsProgressEarly(s.version(ctx))
+		}
 		for _, event := range r.Events {
+			reports = 0
 			revision := event.Kv.ModRevision
 			ended = revision >= until
 			if e := changelist.EditOf(event); revision <= until && e.Matters() {

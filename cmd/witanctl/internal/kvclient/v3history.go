@@ -106,9 +106,8 @@ func (s *v3) history(ctx context.Context, key string, visit func(n treefile.Node
 func (s *v3) deletions(ctx context.Context, key string, until int64) ([]int64, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
-	status, err := pb.NewMaintenanceClient(s.client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
-	if err == nil && reportsProgressEarly(status.Version) {
-		s.warnf("Warning: etcd %s does not say when a watch has caught up, so deletions and the versions before them may be missing.", status.Version)
+	if version := s.version(ctx); reportsProgressEarly(version) {
+		s.warnf("Warning: etcd %s does not say when a watch has caught up, so deletions and the versions before them may be missing.", version)
 	}
 	found := []int64{}
 	for from := int64(1); from <= until; {
@@ -129,6 +128,14 @@ func (s *v3) deletions(ctx context.Context, key string, until int64) ([]int64, e
 		}
 	}
 	return found, nil
+}
+
+// version returns the version of etcd that the server reports, or "".
+func (s *v3) version(ctx context.Context) string {
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	status, _ := pb.NewMaintenanceClient(s.client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
+	return status.GetVersion()
 }
 
 // reportsProgressEarly reports whether a version of etcd responds to a progress request ahead of the
