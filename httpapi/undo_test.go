@@ -230,7 +230,7 @@ func TestLargeUndoSurvivesInterference(t *testing.T) {
 		s.write(numberedOps("/big/b%d=good", 900)...)
 		before := s.tree()
 		undo := "POST /v2/undo/big?limit=1&index=" + s.write("-/big")
-		apitest.Expect(t, apitest.Serve(t, s, httpapi.Config{MemoryLimit: 4 << 20}), undo, "", 413, "--memory-limit")
+		apitest.Expect(t, apitest.Serve(t, s, httpapi.Config{MemoryLimit: 4 << 20}), undo, "", 413, "--max-buffer-bytes")
 		s.beforeWrite = func() error {
 			s.beforeWrite = func() error { return cluster.ErrTimeout }
 			return nil

@@ -1913,7 +1913,7 @@ paths:
         Like `/v2/undo/{key}`, but reverts all keys of the change, wherever they are. You need permissions only for those keys. Not in etcd.
 
         Both routes fail with 404 if there is no such change, with 410 if it is older than the history,
-        and with 413 if its plan would need more than an eighth of `--memory-limit`.
+        and with 413 if its plan would need more memory than `--max-buffer-bytes`.
       parameters: *undoParameters
       responses: *undoResponses
 

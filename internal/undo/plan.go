@@ -75,7 +75,7 @@ func (p *present) judge(en *entry) verdict {
 		return keep
 	case e.Old == nil:
 		return p.judgeAdded(en)
-	case en.below(func(dir *entry) bool { return dir.lapsed }):
+	case !e.Old.Unknown && en.below(func(dir *entry) bool { return dir.lapsed }):
 		return lapsed // writing it would bring its directory back without the TTL
 	case en.now == nil && e.Old.Dir && e.Old.Expires:
 		return keep // it would have expired anyway

@@ -59,7 +59,7 @@ func (r *Run) Close() { r.share.Close() }
 func (r *Run) reserve(bytes int) error {
 	r.bytes += bytes
 	if int64(r.bytes) > r.memory.Limit() {
-		return refuse(tooLarge, "the change needs more than an eighth of --memory-limit; undo one subdirectory at a time, or use witanctl undo")
+		return refuse(tooLarge, "the change needs more memory than --max-buffer-bytes allows; undo one subdirectory at a time, or use witanctl undo")
 	}
 	if missing := r.bytes - r.share.Held(); missing > reply.Chunk && !r.share.Take(missing) {
 		return budget.ErrExhausted

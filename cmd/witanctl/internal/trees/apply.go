@@ -42,10 +42,12 @@ func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, change
 	o.Wrote = func(events undo.Span) { batches = append(batches, events) }
 	done, err = kvclient.Apply(ctx, s, changes, o)
 	progress.Clear()
-	if len(batches) > 1 {
+	skipped, ended := errors.AsType[*kvclient.SkippedError](err)
+	stopped := err != nil && !ended
+	if len(batches) > 1 || stopped && len(batches) == 1 {
 		printUndoCommand(app, kvclient.UndoLayout(s), changes, batches)
 	}
-	switch skipped, ended := errors.AsType[*kvclient.SkippedError](err); {
+	switch {
 	case err == nil:
 		return done, nil
 	case ended:
@@ -63,7 +65,7 @@ func applyAndReport(ctx context.Context, app *cli.App, s kvclient.Client, change
 const maxListedBatches = 200
 
 func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclient.Change], batches []undo.Span) {
-	what := "all of them"
+	what := "all that were made"
 	selection := undo.Select(batches)
 	if len(selection) > maxListedBatches {
 		what += ", together with what other clients wrote there meanwhile"
@@ -73,7 +75,7 @@ func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclien
 	if root := commonRoot(layout, changes); root != layout.All() { // the user may not be allowed to read more
 		args = []string{root, args[0]}
 	}
-	app.Warnf("The changes took %d batches. To revert %s, run: %s", len(batches), what, app.OtherCommandLine("undo", args...))
+	app.Warnf("The changes were split into several batches. To revert %s, run: %s", what, app.OtherCommandLine("undo", args...))
 }
 
 func commonRoot(layout undo.Layout, changes iter.Seq[kvclient.Change]) (root string) {
