@@ -79,7 +79,7 @@ func (f *Findings) checkUpgrade(members []*Member) {
 		case "older-binary":
 			f.add(Warning, what, "Upgrade that member. Alternatively, you can still downgrade the other members, because the cluster version has not increased yet.")
 		case "held":
-			f.add(Note, what, "When you are sure that you will not need to downgrade, restart that member without the flag.")
+			f.add(Note, what, "When you are sure that you will not need to downgrade, restart that member without that flag or the variable WITAN_MAX_CLUSTER_VERSION.")
 		default:
 			f.add(Note, what, "The cluster version increases automatically once all members are running and support the new version.")
 		}
