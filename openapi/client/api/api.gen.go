@@ -649,34 +649,34 @@ type AddedGroupStats struct {
 	Voters     []string `json:"voters"`
 }
 
-// BatchOp The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
+// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
 type BatchOp struct {
 	Dir *bool `json:"dir,omitempty"`
 
-	// Encoding Of `value` and `prevValue`.
+	// Encoding The encoding of `value` and `prevValue`.
 	Encoding *BatchOpEncoding `json:"encoding,omitempty"`
 	Key      string           `json:"key"`
 	Op       BatchOpOp        `json:"op"`
 
-	// PrevExist For `check`.
+	// PrevExist Applies to `check`.
 	PrevExist *bool `json:"prevExist,omitempty"`
 
-	// PrevIndex For `compareAndSwap`, `compareAndDelete` and `check`.
+	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`.
 	PrevIndex *int64 `json:"prevIndex,omitempty"`
 
-	// PrevValue For `compareAndSwap`, `compareAndDelete` and `check`; in a `check` it may be empty.
+	// PrevValue Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.
 	PrevValue *string `json:"prevValue,omitempty"`
 
-	// Recursive For `delete`.
+	// Recursive Applies to `delete`.
 	Recursive *bool `json:"recursive,omitempty"`
 
-	// Refresh For `set`, `update` and `compareAndSwap`.
+	// Refresh Applies to `set`, `update` and `compareAndSwap`.
 	Refresh *bool   `json:"refresh,omitempty"`
 	TTL     *int64  `json:"ttl,omitempty"`
 	Value   *string `json:"value,omitempty"`
 }
 
-// BatchOpEncoding Of `value` and `prevValue`.
+// BatchOpEncoding The encoding of `value` and `prevValue`.
 type BatchOpEncoding string
 
 // BatchOpOp defines model for BatchOp.Op.
@@ -691,7 +691,7 @@ type BatchRequest struct {
 type BatchResult struct {
 	Action BatchResultAction `json:"action"`
 
-	// Events One for each operation that is not a `check`.
+	// Events One event for each operation, except for `check` operations.
 	Events []Event `json:"events"`
 
 	// Index The index after the batch.
@@ -703,26 +703,26 @@ type BatchResultAction string
 
 // Caller defines model for Caller.
 type Caller struct {
-	// ClusterKey The member runs with a cluster key, so the cluster has one set of users.
+	// ClusterKey True if the member runs with a cluster key, so that the cluster has one set of users.
 	ClusterKey *bool `json:"clusterKey,omitempty"`
 
-	// Enabled Whether v2 has auth enabled.
+	// Enabled Whether authentication is enabled in the v2 API.
 	Enabled bool `json:"enabled"`
 
-	// GuardedBy `v3` while the users of v3 guard the keys. The user and the roles are then those of v3, and the permissions are the paths in their ranges.
+	// GuardedBy Set to `v3` if the v3 users control access to the v2 keys. The response then shows your v3 user and roles, and the permissions list the v2 paths that those roles' key ranges cover.
 	GuardedBy *string `json:"guardedBy,omitempty"`
 
-	// Locked True if the keys are refused to everybody, because only v3 has auth enabled. Otherwise it is left out.
+	// Locked True if all access to the v2 keys is blocked because authentication is enabled only in the v3 API. Otherwise, this field is omitted.
 	Locked *bool `json:"locked,omitempty"`
 
-	// Method `password`, `certificate` or `none`; for a user of v3 also `token`.
+	// Method How you authenticated: `password`, `certificate`, `token` (v3 users only) or `none`.
 	Method string `json:"method"`
 
-	// Permissions Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+	// Permissions The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 	Permissions Permissions `json:"permissions"`
 	Roles       []string    `json:"roles"`
 
-	// User Empty for a guest and while auth is disabled.
+	// User Your user name. Empty if you are a guest or authentication is disabled.
 	User string `json:"user"`
 }
 
@@ -735,7 +735,7 @@ type Error struct {
 	Index   int64  `json:"index"`
 	Message string `json:"message"`
 
-	// Op Which operation of a batch was refused, counted from 0.
+	// Op The position of the failed operation in a batch, counted from 0.
 	Op *int `json:"op,omitempty"`
 }
 
@@ -743,7 +743,7 @@ type Error struct {
 type Event struct {
 	Action EventAction `json:"action"`
 
-	// Count The result of `count=true`.
+	// Count The number of nodes, if you set `count=true`.
 	Count *int64 `json:"count,omitempty"`
 
 	// Node A key with a value, or a directory.
@@ -763,16 +763,16 @@ type EventPage struct {
 	// Index The page is complete up to this index.
 	Index int64 `json:"index"`
 
-	// More The page was cut short, perhaps inside a batch.
+	// More True if the page ended early, possibly in the middle of a batch.
 	More *bool `json:"more,omitempty"`
 }
 
 // GroupStats defines model for GroupStats.
 type GroupStats struct {
-	// Added The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
+	// Added Additional Raft groups that store no v2 keys, such as the group for the v3 API. Omitted if there are none.
 	Added *[]AddedGroupStats `json:"added,omitempty"`
 
-	// ClosedIndex This member has every change of every group up to this index.
+	// ClosedIndex This member has applied all changes in all Raft groups up to this index.
 	ClosedIndex int64 `json:"closedIndex"`
 	Groups      []struct {
 		Group          int    `json:"group"`
@@ -782,32 +782,32 @@ type GroupStats struct {
 		RaftIndex      int64  `json:"raftIndex"`
 		SkippedEntries int64  `json:"skippedEntries"`
 
-		// StoreBytes Disk space of the group's store on this member.
+		// StoreBytes The disk space that the group's store uses on this member.
 		StoreBytes *int64   `json:"storeBytes,omitempty"`
 		Term       int64    `json:"term"`
 		Voters     []string `json:"voters"`
 	} `json:"groups"`
 
-	// Meta The meta group, which holds the members, users and roles.
+	// Meta The meta group, which is the Raft group that stores members, users and roles.
 	Meta struct {
 		Leader *string   `json:"leader,omitempty"`
 		Term   *int64    `json:"term,omitempty"`
 		Voters *[]string `json:"voters,omitempty"`
 	} `json:"meta"`
 
-	// Origin Where the cluster's history begins. A higher index or revision means newer data only within one timeline.
+	// Origin The start of the cluster's timeline, which is its history since it was last bootstrapped, restored or recovered. A higher index or revision means newer data only within the same timeline.
 	Origin *struct {
 		// FirstIndex The index at which a restored or recovered cluster began.
 		FirstIndex *int64 `json:"firstIndex,omitempty"`
 
-		// Founding The random id of the timeline, which changes with every bootstrap, restore and recovery.
+		// Founding The random ID of the timeline, which changes with every bootstrap, restore and recovery.
 		Founding *string `json:"founding,omitempty"`
 
 		// Parent The timeline that the cluster was recovered from.
 		Parent *string `json:"parent,omitempty"`
 	} `json:"origin,omitempty"`
 
-	// Upgrade The cluster's version, which says what members may store and send. A member that sends none supports version 1.
+	// Upgrade The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
 	Upgrade *UpgradeStats `json:"upgrade,omitempty"`
 }
 
@@ -842,7 +842,7 @@ type Member struct {
 	ClientURLs []string `json:"clientURLs"`
 	ID         string   `json:"id"`
 
-	// IsLearner True for a learner, which serves clients but does not vote. Absent for other members.
+	// IsLearner True for a learner, which serves clients but does not vote. Omitted for voting members.
 	IsLearner *bool    `json:"isLearner,omitempty"`
 	Name      string   `json:"name"`
 	PeerURLs  []string `json:"peerURLs"`
@@ -856,20 +856,20 @@ type Node struct {
 	// Encoding `base64` if the value is in base64.
 	Encoding *string `json:"encoding,omitempty"`
 
-	// Expiration When it expires, by the clock of the member that set the TTL.
+	// Expiration When the node expires, according to the clock of the member that set the TTL.
 	Expiration *time.Time `json:"expiration,omitempty"`
 
-	// Key Absent for the root.
+	// Key The full path of the node. Omitted for the root directory.
 	Key           *string `json:"key,omitempty"`
 	ModifiedIndex *int64  `json:"modifiedIndex,omitempty"`
 	Nodes         *[]Node `json:"nodes,omitempty"`
 
-	// TTL The seconds left.
+	// TTL The remaining TTL in seconds.
 	TTL   *int64  `json:"ttl,omitempty"`
 	Value *string `json:"value,omitempty"`
 }
 
-// Permissions Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+// Permissions The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 type Permissions struct {
 	Kv *struct {
 		Read  *[]string `json:"read,omitempty"`
@@ -879,7 +879,7 @@ type Permissions struct {
 
 // Probe defines model for Probe.
 type Probe struct {
-	// Checks With `verbose`, every check.
+	// Checks The result of every check, if you set `verbose`.
 	Checks *[]struct {
 		Name   string  `json:"name"`
 		Reason *string `json:"reason,omitempty"`
@@ -888,14 +888,14 @@ type Probe struct {
 		Status string `json:"status"`
 	} `json:"checks,omitempty"`
 
-	// Reasons One for each check that has failed.
+	// Reasons The reason for each failed check.
 	Reasons *[]string `json:"reasons,omitempty"`
 
 	// Status `ok` or `failed`.
 	Status string `json:"status"`
 }
 
-// Revision An event with what was recorded about its request.
+// Revision An event in a key's history, with the time and user of the request that caused it.
 type Revision struct {
 	Action RevisionAction `json:"action"`
 
@@ -905,7 +905,7 @@ type Revision struct {
 	// PrevNode A key with a value, or a directory.
 	PrevNode *Node `json:"prevNode,omitempty"`
 
-	// Time By the clock of the member that accepted the request. An expiry has none.
+	// Time The time of the change, according to the clock of the member that accepted the request. Omitted for an expiry.
 	Time *time.Time `json:"time,omitempty"`
 
 	// User The authenticated user, if there was one.
@@ -917,23 +917,23 @@ type RevisionAction string
 
 // Role defines model for Role.
 type Role struct {
-	// Permissions Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+	// Permissions The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 	Permissions Permissions `json:"permissions"`
 	Role        string      `json:"role"`
 }
 
-// RoleChange With `grant` or `revoke` the role is changed; otherwise it is created with `permissions`.
+// RoleChange To change an existing role, set `grant` or `revoke`. If you set neither, the role is created with `permissions`.
 type RoleChange struct {
-	// Grant Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+	// Grant The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 	Grant *Permissions `json:"grant,omitempty"`
 
-	// Permissions Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+	// Permissions The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 	Permissions *Permissions `json:"permissions,omitempty"`
 
-	// Revoke Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+	// Revoke The key patterns that a role can read or write. A pattern that ends with `*`, such as `/app/*`, matches every key with that prefix. Any other pattern matches exactly one key.
 	Revoke *Permissions `json:"revoke,omitempty"`
 
-	// Role The name in the path.
+	// Role The same name as in the URL path.
 	Role string `json:"role"`
 }
 
@@ -942,7 +942,7 @@ type SearchPage struct {
 	// Action Always `search`.
 	Action string `json:"action"`
 
-	// After If the search is not complete, where it continues.
+	// After Present if the search is not complete. Pass it as `after` to continue.
 	After *string `json:"after,omitempty"`
 
 	// Index The index at which the tree was read.
@@ -983,20 +983,20 @@ type SelfStatsState string
 // StoreStats Example: {"expireCount":0,"getsFail":1,"getsSuccess":4,"setsFail":0,"setsSuccess":3,"watchers":2}
 type StoreStats map[string]int64
 
-// UpgradeStats The cluster's version, which says what members may store and send. A member that sends none supports version 1.
+// UpgradeStats The cluster version, which determines the data formats that members may store and send. A member that omits this object supports version 1.
 type UpgradeStats struct {
 	ClusterVersion int `json:"clusterVersion"`
 
-	// Directory The version that a binary must support to open its data directory.
+	// Directory The cluster version that a binary must support to open this member's data directory.
 	Directory int `json:"directory"`
 
-	// Offered The newest version that its `--max-cluster-version` allows.
+	// Offered The newest cluster version that this member's `--max-cluster-version` allows.
 	Offered int `json:"offered"`
 
-	// Supported The newest version that this member's binary knows.
+	// Supported The newest cluster version that this member's binary supports.
 	Supported int `json:"supported"`
 
-	// WaitsFor The members that keep the cluster below `supported`.
+	// WaitsFor The members that prevent the cluster from upgrading to the `supported` version.
 	WaitsFor []UpgradeWait `json:"waitsFor"`
 }
 
@@ -1005,7 +1005,7 @@ type UpgradeWait struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 
-	// Reason `older-binary`, `held`, `unreachable` or `starting`. More may be added.
+	// Reason `older-binary`, `held` (by `--max-cluster-version`), `unreachable` or `starting`. Future releases may add reasons.
 	Reason string `json:"reason"`
 }
 
@@ -1015,16 +1015,16 @@ type User struct {
 	User  string  `json:"user"`
 }
 
-// UserChange `roles` is for a new user; `grant` and `revoke` change the roles of one that exists.
+// UserChange To assign roles to a new user, set `roles`. To change the roles of an existing user, set `grant` or `revoke`.
 type UserChange struct {
 	Grant *[]string `json:"grant,omitempty"`
 
-	// Password At most 72 bytes.
+	// Password The password, which can be up to 72 bytes.
 	Password *string   `json:"password,omitempty"`
 	Revoke   *[]string `json:"revoke,omitempty"`
 	Roles    *[]string `json:"roles,omitempty"`
 
-	// User The name in the path.
+	// User The same name as in the URL path.
 	User string `json:"user"`
 }
 
@@ -1186,16 +1186,16 @@ type PeerURLs struct {
 
 // SetLogLevelJSONBody defines parameters for SetLogLevel.
 type SetLogLevelJSONBody struct {
-	// Level CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE, in any case.
+	// Level CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE (case-insensitive).
 	Level string `json:"Level"`
 }
 
 // GetProfileParams defines parameters for GetProfile.
 type GetProfileParams struct {
-	// Seconds How long to measure. The default is 30 for `profile` and 1 for `trace`; the others then show the difference over that time.
+	// Seconds How many seconds to measure. The default is 30 for `profile` and 1 for `trace`. If you set it for another profile, the result shows what changed during that time.
 	Seconds *int `form:"seconds,omitempty" json:"seconds,omitempty"`
 
-	// Debug 1 or 2 for text. Not for `profile` and `trace`.
+	// Debug Set this to 1 or 2 for text output. It does not apply to `profile` and `trace`.
 	Debug *int `form:"debug,omitempty" json:"debug,omitempty"`
 }
 
@@ -1207,31 +1207,32 @@ type GetHealth503JSONResponseBodyHealth string
 
 // GetLiveParams defines parameters for GetLive.
 type GetLiveParams struct {
-	// Verbose List every check. The name alone, `?verbose`, is enough.
+	// Verbose List the result of every check. You can write `?verbose` without a value.
 	Verbose *bool `form:"verbose,omitempty" json:"verbose,omitempty"`
 
-	// Exclude Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+	// Exclude The name of a check to skip. etcd's name `linearizable_read` skips `started`, `leader` and `quorum`. Unknown names are ignored.
 	Exclude *[]string `form:"exclude,omitempty" json:"exclude,omitempty"`
 }
 
 // GetReadyParams defines parameters for GetReady.
 type GetReadyParams struct {
-	// Verbose List every check. The name alone, `?verbose`, is enough.
+	// Verbose List the result of every check. You can write `?verbose` without a value.
 	Verbose *bool `form:"verbose,omitempty" json:"verbose,omitempty"`
 
-	// Exclude Leave out a check. etcd's `linearizable_read` stands for `started`, `leader` and `quorum`. An unknown name is ignored.
+	// Exclude The name of a check to skip. etcd's name `linearizable_read` skips `started`, `leader` and `quorum`. Unknown names are ignored.
 	Exclude *[]string `form:"exclude,omitempty" json:"exclude,omitempty"`
 
-	// Include Let the check `non_learner` fail the probe, or `disk`, which otherwise does not count for Kubernetes and at `--listen-metrics-urls`.
+	// Include The name of an optional check that must also pass. `non_learner` is always optional. `disk` is optional for Kubernetes probes and for requests to `--listen-metrics-urls`.
 	Include *[]string `form:"include,omitempty" json:"include,omitempty"`
 }
 
 // BatchParams defines parameters for Batch.
 type BatchParams struct {
-	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
 	Encoding *BatchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1240,37 +1241,37 @@ type BatchParamsEncoding string
 
 // GetEventsParams defines parameters for GetEvents.
 type GetEventsParams struct {
-	// Since The lowest index wanted. Without it, the changes from now on.
+	// Since The first index to return. If you omit it, only future changes are returned.
 	Since *int64 `form:"since,omitempty" json:"since,omitempty"`
 
-	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. Only whole path segments match, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *GetEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// WaitIndex It stands in for a missing `since`, and 0 means from now on.
+	// WaitIndex An alternative to `since`, used if `since` is not set. 0 selects only future changes.
 	WaitIndex *int64 `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 }
 
@@ -1279,37 +1280,37 @@ type GetEventsParamsEncoding string
 
 // HeadEventsParams defines parameters for HeadEvents.
 type HeadEventsParams struct {
-	// Since The lowest index wanted. Without it, the changes from now on.
+	// Since The first index to return. If you omit it, only future changes are returned.
 	Since *int64 `form:"since,omitempty" json:"since,omitempty"`
 
-	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. Only whole path segments match, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *HeadEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// WaitIndex It stands in for a missing `since`, and 0 means from now on.
+	// WaitIndex An alternative to `since`, used if `since` is not set. 0 selects only future changes.
 	WaitIndex *int64 `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 }
 
@@ -1318,25 +1319,26 @@ type HeadEventsParamsEncoding string
 
 // GetHistoryParams defines parameters for GetHistory.
 type GetHistoryParams struct {
-	// After In the history, continue with the events that are older than this index.
+	// After Continue with the events that are older than this index.
 	After *int64 `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *GetHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1345,25 +1347,26 @@ type GetHistoryParamsEncoding string
 
 // HeadHistoryParams defines parameters for HeadHistory.
 type HeadHistoryParams struct {
-	// After In the history, continue with the events that are older than this index.
+	// After Continue with the events that are older than this index.
 	After *int64 `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *HeadHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1375,76 +1378,77 @@ type GetRootParams struct {
 	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always sorted.
+	// Sorted Accepted for compatibility with etcd. Listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// Stream With `wait`, keep the response open and send every change.
+	// Stream Keep the response open and send every change. Use it with `wait`.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is valid UTF-8 and otherwise as `application/octet-stream`. For a directory, the request fails with error code 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *GetRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Return only the number of nodes that the listing would have. Not in etcd.
+	// Count Return the number of nodes instead of listing them. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
+	// Heartbeat Send a heartbeat when a stream has been idle for this long (at least `100ms`). The heartbeat is a newline if you set `stream`, or a comment line for server-sent events. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 Not Modified if the key has one of these ETags. For a key with a TTL, a JSON response is always sent in full. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
-	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
+	// LastEventID Resume a stream of server-sent events after this index. It takes precedence over `waitIndex`. Not in etcd.
 	LastEventID *LastEventID `json:"Last-Event-ID,omitempty"`
 }
 
@@ -1456,55 +1460,56 @@ type HeadRootParams struct {
 	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always sorted.
+	// Sorted Accepted for compatibility with etcd. Listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is valid UTF-8 and otherwise as `application/octet-stream`. For a directory, the request fails with error code 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *HeadRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Return only the number of nodes that the listing would have. Not in etcd.
+	// Count Return the number of nodes instead of listing them. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 Not Modified if the key has one of these ETags. For a key with a TTL, a JSON response is always sent in full. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1522,25 +1527,26 @@ type CreateInOrderInRootFormdataBody struct {
 
 // CreateInOrderInRootParams defines parameters for CreateInOrderInRoot.
 type CreateInOrderInRootParams struct {
-	// Value The value, if it is not in the body.
+	// Value The value to write. You can send it in the body instead.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL The seconds until the key expires. A write without it makes the key permanent.
+	// TTL The number of seconds until the key expires. A write without `ttl` makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir The key is a directory.
+	// Dir Treat the key as a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw Store the request body as the value, regardless of its media type. You must then send all parameters in the query string. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
 	Encoding *CreateInOrderInRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1571,22 +1577,23 @@ type DeleteKeyParams struct {
 	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Dir The key is a directory.
+	// Dir Treat the key as a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
-	// PrevIndex The `modifiedIndex` that the key must have. 0 is no condition.
+	// PrevIndex Require that the key has this `modifiedIndex`. 0 disables the condition.
 	PrevIndex *PrevIndex `form:"prevIndex,omitempty" json:"prevIndex,omitempty"`
 
-	// PrevValue The value that the key must have.
+	// PrevValue Require that the key has this value.
 	PrevValue *PrevValue `form:"prevValue,omitempty" json:"prevValue,omitempty"`
 
-	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
 	Encoding *DeleteKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfMatch The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+	// IfMatch Require that the key has this `ETag` (strong or weak), like `prevIndex`. `*` requires only that the key exists, like `prevExist=true`. Not in etcd.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 }
 
@@ -1598,76 +1605,77 @@ type GetKeyParams struct {
 	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always sorted.
+	// Sorted Accepted for compatibility with etcd. Listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// Stream With `wait`, keep the response open and send every change.
+	// Stream Keep the response open and send every change. Use it with `wait`.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is valid UTF-8 and otherwise as `application/octet-stream`. For a directory, the request fails with error code 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *GetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Return only the number of nodes that the listing would have. Not in etcd.
+	// Count Return the number of nodes instead of listing them. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
+	// Heartbeat Send a heartbeat when a stream has been idle for this long (at least `100ms`). The heartbeat is a newline if you set `stream`, or a comment line for server-sent events. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale Respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`. Not in etcd.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Not in etcd.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 Not Modified if the key has one of these ETags. For a key with a TTL, a JSON response is always sent in full. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
-	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
+	// LastEventID Resume a stream of server-sent events after this index. It takes precedence over `waitIndex`. Not in etcd.
 	LastEventID *LastEventID `json:"Last-Event-ID,omitempty"`
 }
 
@@ -1679,55 +1687,56 @@ type HeadKeyParams struct {
 	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always sorted.
+	// Sorted Accepted for compatibility with etcd. Listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw Return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
+	// Raw Return only the value, as `text/plain` if it is valid UTF-8 and otherwise as `application/octet-stream`. For a directory, the request fails with error code 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *HeadKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Return only the number of nodes that the listing would have. Not in etcd.
+	// Count Return the number of nodes instead of listing them. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
+	// IfNoneMatch Respond with 304 Not Modified if the key has one of these ETags. For a key with a TTL, a JSON response is always sent in full. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1745,25 +1754,26 @@ type CreateInOrderFormdataBody struct {
 
 // CreateInOrderParams defines parameters for CreateInOrder.
 type CreateInOrderParams struct {
-	// Value The value, if it is not in the body.
+	// Value The value to write. You can send it in the body instead.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL The seconds until the key expires. A write without it makes the key permanent.
+	// TTL The number of seconds until the key expires. A write without `ttl` makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir The key is a directory.
+	// Dir Treat the key as a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw Store the request body as the value, regardless of its media type. You must then send all parameters in the query string. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
 	Encoding *CreateInOrderParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1788,43 +1798,44 @@ type SetKeyFormdataBody struct {
 
 // SetKeyParams defines parameters for SetKey.
 type SetKeyParams struct {
-	// Value The value, if it is not in the body.
+	// Value The value to write. You can send it in the body instead.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL The seconds until the key expires. A write without it makes the key permanent.
+	// TTL The number of seconds until the key expires. A write without `ttl` makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir The key is a directory.
+	// Dir Treat the key as a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
-	// Refresh Set the TTL, keep the value, and notify no watcher.
+	// Refresh Set a new TTL without changing the value or notifying watchers.
 	Refresh *Refresh `form:"refresh,omitempty" json:"refresh,omitempty"`
 
-	// PrevExist The key must exist (`true`) or must not (`false`).
+	// PrevExist Require that the key exists (`true`) or does not exist (`false`).
 	PrevExist *PrevExist `form:"prevExist,omitempty" json:"prevExist,omitempty"`
 
-	// PrevIndex The `modifiedIndex` that the key must have. 0 is no condition.
+	// PrevIndex Require that the key has this `modifiedIndex`. 0 disables the condition.
 	PrevIndex *PrevIndex `form:"prevIndex,omitempty" json:"prevIndex,omitempty"`
 
-	// PrevValue The value that the key must have.
+	// PrevValue Require that the key has this value.
 	PrevValue *PrevValue `form:"prevValue,omitempty" json:"prevValue,omitempty"`
 
 	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
+	// Raw Store the request body as the value, regardless of its media type. You must then send all parameters in the query string. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
+	// Encoding Use base64 for `value`, `prevValue` and the values in the response. Not in etcd.
 	Encoding *SetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfMatch The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+	// IfMatch Require that the key has this `ETag` (strong or weak), like `prevIndex`. `*` requires only that the key exists, like `prevExist=true`. Not in etcd.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Only `*`, which is the same as `prevExist=false`. Not in etcd.
+	// IfNoneMatch Send `*` to require that the key does not exist, like `prevExist=false`. No other value is accepted. Not in etcd.
 	IfNoneMatch *IfAbsent `json:"If-None-Match,omitempty"`
 }
 
@@ -1852,25 +1863,25 @@ type SearchParams struct {
 	// In Where to search.
 	In *SearchParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
-	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	// Match With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
 	Match *SearchParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
 	// Case Whether the search is case-sensitive.
 	Case *SearchParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. Only whole path segments match, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
@@ -1879,28 +1890,29 @@ type SearchParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *SearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1924,25 +1936,25 @@ type HeadSearchParams struct {
 	// In Where to search.
 	In *HeadSearchParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
-	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	// Match With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
 	Match *HeadSearchParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
 	// Case Whether the search is case-sensitive.
 	Case *HeadSearchParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. Only whole path segments match, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. For events and searches, the default is 1,000. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After Start the page of a listing or search after this key. The key must be below the directory, but does not have to exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+	// MaxBytes End the page once the body reaches this many bytes, or 4 MiB if that is less. The node or event that reaches the limit is still included. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+	// Depth The number of levels to include in a recursive listing. Directories at the last level are listed without their `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
 	// KeysOnly Omit the values. Not in etcd.
@@ -1951,28 +1963,29 @@ type HeadSearchParams struct {
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding Return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding Return values in base64, which preserves bytes that are not valid UTF-8. Not in etcd.
 	Encoding *HeadSearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if that state is no longer known, 203 if this member has not seen the index. Not in etcd.
+	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Partial With `atIndex` or `atTime`, list a directory even if the past of some keys is unknown. `X-Witan-Unknown` names those. Not in etcd.
+	// Partial When you set `atIndex` or `atTime`, list the directory even if the history of some keys is missing. The `X-Witan-Unknown` header names those keys. Not in etcd.
 	Partial *Partial `form:"partial,omitempty" json:"partial,omitempty"`
 
-	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
-	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. When this time has passed, a watch responds with 204 No Content, and a stream ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that you have received from any member. If you send it, your write is assigned a higher index, even if the keys
+	// are split across several Raft groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -2094,7 +2107,7 @@ type ClientInterface interface {
 
 	// SetLogLevelWithBody Change the log level
 	//
-	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+	// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2103,92 +2116,101 @@ type ClientInterface interface {
 
 	// SetLogLevel Change the log level
 	//
-	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+	// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /config/local/log (the `SetLogLevel` operationId).
 	SetLogLevel(ctx context.Context, body SetLogLevelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetProfile A profile of the process
+	// GetProfile Get a Go runtime profile
 	//
-	// For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
-	// while auth is enabled. A gateway forwards the request to a member.
+	// For example, run `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. The member must run with `--enable-pprof`. If
+	// authentication is enabled, you need the `root` role. A gateway forwards the request to a member.
 	//
 	// Corresponds with GET /debug/pprof/{profile} (the `GetProfile` operationId).
 	GetProfile(ctx context.Context, profile string, params *GetProfileParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadProfile The status alone
+	// HeadProfile Get only the status code
 	//
 	// Corresponds with HEAD /debug/pprof/{profile} (the `HeadProfile` operationId).
 	HeadProfile(ctx context.Context, profile string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHealth Whether a quorum responds
+	// GetHealth Check whether the member can reach a quorum
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	// As in etcd, `?serializable=true` skips the quorum check. `?exclude=NOSPACE` ignores the NOSPACE alarm and a full disk.
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadHealth The status alone
+	// HeadHealth Get only the status code
 	//
 	// Corresponds with HEAD /health (the `HeadHealth` operationId).
 	HeadHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetLive Whether the process serves requests
+	// GetLive Check whether the process is alive
 	//
-	// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
+	// This route responds even while the member is starting, so a supervisor can restart the process if there is no response.
 	//
 	// Corresponds with GET /livez (the `GetLive` operationId).
 	GetLive(ctx context.Context, params *GetLiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadLive The status alone
+	// HeadLive Get only the status code
 	//
 	// Corresponds with HEAD /livez (the `HeadLive` operationId).
 	HeadLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetMetrics Metrics for Prometheus
+	// GetMetrics Get Prometheus metrics
 	//
-	// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
+	// The metrics cover only the member or gateway that receives the request. They are listed in `docs/monitoring.md`.
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadMetrics The status alone
+	// HeadMetrics Get only the status code
 	//
 	// Corresponds with HEAD /metrics (the `HeadMetrics` operationId).
 	HeadMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetReady Whether the server is ready for clients
+	// GetReady Check whether the server is ready for clients
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReady(ctx context.Context, params *GetReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadReady The status alone
+	// HeadReady Get only the status code
 	//
 	// Corresponds with HEAD /readyz (the `HeadReady` operationId).
 	HeadReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DisableAuth Disable auth
+	// DisableAuth Disable authentication
 	//
-	// Users and roles are kept. Credentials are ignored from then on.
+	// Users and roles are kept, but the server ignores credentials from then on.
 	//
 	// Corresponds with DELETE /v2/auth/enable (the `DisableAuth` operationId).
 	DisableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetAuthEnabled Whether auth is enabled
+	// GetAuthEnabled Check whether authentication is enabled
 	//
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadAuthEnabled The headers that a GET would have
+	// HeadAuthEnabled Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
 	HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// EnableAuth Enable auth
+	// EnableAuth Enable authentication
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
+	// default, this lets clients without credentials read and write all keys.
+	//
+	// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
+	// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
+	// already enabled, and the response is 200 OK.
+	//
+	// The request fails with 409 Conflict if there is no `root` user, if authentication was already enabled, or if an existing `guest`
+	// role would expose all the v2 keys that v3 authentication protects. You also receive 409 Conflict if the request did enable
+	// authentication, but a member has not confirmed the change.
 	//
 	// Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 	EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2198,7 +2220,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadRoles The headers that a GET would have
+	// HeadRoles Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
 	HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2213,7 +2235,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/roles/{name} (the `GetRole` operationId).
 	GetRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadRole The headers of a role
+	// HeadRole Get the headers for a role
 	//
 	// Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
 	HeadRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2237,7 +2259,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadUsers The headers that a GET would have
+	// HeadUsers Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
 	HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2249,12 +2271,12 @@ type ClientInterface interface {
 
 	// GetUser Show a user
 	//
-	// As in etcd, the status is also 404 if one of the user's roles does not exist.
+	// As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
 	//
 	// Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 	GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadUser The headers of a user
+	// HeadUser Get the headers for a user
 	//
 	// Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
 	HeadUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2273,37 +2295,42 @@ type ClientInterface interface {
 	// Corresponds with PUT /v2/auth/users/{name} (the `PutUser` operationId).
 	PutUser(ctx context.Context, name string, body PutUserJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// Whoami Show the caller and its permissions
+	// Whoami Show your user and permissions
 	//
 	// Not in etcd.
 	//
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadWhoami The headers that a GET would have
+	// HeadWhoami Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 	HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBackup Back up the keys of both APIs, the leases and the users
 	//
-	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+	// To create a cluster from the backup, run `witan restore --from FILE`. If the connection breaks during the download, the backup is
+	// incomplete. Not in etcd.
 	//
-	// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+	// If the member has no quorum, the request fails with 503 Service Unavailable. To back up that member's local data anyway, add
+	// `?stale=true`. Such a backup may lack acknowledged writes, and is marked with the header `X-Witan-No-Quorum: true`.
 	//
 	// Corresponds with GET /v2/backup (the `GetBackup` operationId).
 	GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadBackup The headers of a backup
+	// HeadBackup Get the headers for a backup
 	//
 	// Corresponds with HEAD /v2/backup (the `HeadBackup` operationId).
 	HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// BatchWithBody Apply several operations atomically
 	//
-	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+	// in the batch. Not in etcd.
+	//
+	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+	// must belong to the same group. Keys below the same top-level directory always do.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2312,57 +2339,63 @@ type ClientInterface interface {
 
 	// Batch Apply several operations atomically
 	//
-	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+	// in the batch. Not in etcd.
+	//
+	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+	// must belong to the same group. Keys below the same top-level directory always do.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v2/batch (the `Batch` operationId).
 	Batch(ctx context.Context, params *BatchParams, body BatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetEvents Read the changes below a prefix, many at a time
+	// GetEvents Read many changes below a prefix in one request
 	//
-	// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
-	// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
-	// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
+	// The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
+	// `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
+	//
+	// If you set `wait`, the server responds at the first change, or after `timeout`. Error code 401 means that the event history no
+	// longer reaches back to `since`.
 	//
 	// Corresponds with GET /v2/events (the `GetEvents` operationId).
 	GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadEvents The headers of a page of changes
+	// HeadEvents Get the headers for a page of changes
 	//
-	// It cannot `wait`.
+	// A HEAD request does not support `wait`.
 	//
 	// Corresponds with HEAD /v2/events (the `HeadEvents` operationId).
 	HeadEvents(ctx context.Context, params *HeadEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetHistory Read the past changes of one key, newest first
 	//
-	// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
-	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
+	// The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
+	// directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
+	// header until a response has none, even if a page is short or empty. Not in etcd.
 	//
 	// Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
 	GetHistory(ctx context.Context, key Key, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadHistory The headers that a GET would have
+	// HeadHistory Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/history/{key} (the `HeadHistory` operationId).
 	HeadHistory(ctx context.Context, key Key, params *HeadHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteRoot Refused, because the root cannot be deleted
+	// DeleteRoot Always fails, because the root directory cannot be deleted
 	//
 	// Corresponds with DELETE /v2/keys (the `DeleteRoot` operationId).
 	DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetRoot List or watch the whole tree
 	//
-	// The same as `GET /v2/keys/{key}`, for the root.
+	// This works like `GET /v2/keys/{key}`, applied to the root directory.
 	//
 	// Corresponds with GET /v2/keys (the `GetRoot` operationId).
 	GetRoot(ctx context.Context, params *GetRootParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadRoot The headers of a listing of the root
+	// HeadRoot Get the headers for a listing of the root
 	//
 	// Corresponds with HEAD /v2/keys (the `HeadRoot` operationId).
 	HeadRoot(ctx context.Context, params *HeadRootParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2381,14 +2414,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithFormdataBody(ctx context.Context, params *CreateInOrderInRootParams, body CreateInOrderInRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRootWithBody Refused, because the root cannot be changed
+	// PutRootWithBody Always fails, because the root directory cannot be changed
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRootWithFormdataBody Refused, because the root cannot be changed
+	// PutRootWithFormdataBody Always fails, because the root directory cannot be changed
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
@@ -2397,43 +2430,45 @@ type ClientInterface interface {
 
 	// DeleteKey Delete a key or a directory
 	//
-	// An empty directory needs `dir=true`, any other `recursive=true`.
+	// To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
 	//
 	// Corresponds with DELETE /v2/keys/{key} (the `DeleteKey` operationId).
 	DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetKey Read a key, list a directory, or watch either
+	// GetKey Read a key, list a directory, or watch for changes
 	//
-	// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
-	// from listings.
+	// If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
+	// are hidden from listings.
 	//
-	// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
-	// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
-	// the response continues, with one JSON document for each change.
+	// To watch, set `wait`, and disable your client's timeout. The server responds with the next change to the key. If you also set
+	// `waitIndex`, it responds with the first change at or after that index, which may already have happened. If you receive 200 OK with
+	// an empty body, send the request again. With `stream`, the response stays open and delivers one JSON document for each change.
 	//
-	// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-	// means that the history does not go back that far: read again.
+	// To avoid missing a change, first read the key, and then watch from the response's `X-Etcd-Index` + 1. After each event, watch from
+	// its `modifiedIndex` + 1. Error code 401 means that the event history no longer contains that index, so you must read the key again.
 	//
-	// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
-	// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+	// To split a listing into pages, set `limit`, `after` or `maxBytes`. Follow the `Link` header until a response has none, even if a
+	// page is short or empty. All pages show the tree at the same index. If a page of a recursive listing starts inside a subdirectory, it
+	// repeats the enclosing directories.
 	//
-	// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
-	// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-	// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
+	// To receive server-sent events, set `wait` and send `Accept: text/event-stream`. In each event, `id` is the index, `event` is the
+	// action, and `data` is the usual JSON. If the event history no longer contains the requested index, you receive a single `cleared`
+	// event. A server that is temporarily unable to serve the stream responds with 200 OK, a `Retry-After` header and no events, because
+	// browsers do not reconnect after any other status.
 	//
 	// Corresponds with GET /v2/keys/{key} (the `GetKey` operationId).
 	GetKey(ctx context.Context, key Key, params *GetKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadKey The headers that a GET would have
+	// HeadKey Get only the headers of the GET response
 	//
-	// It cannot `wait`, and always reads this member's replica.
+	// A HEAD request does not support `wait`, and always reads this member's local replica.
 	//
 	// Corresponds with HEAD /v2/keys/{key} (the `HeadKey` operationId).
 	HeadKey(ctx context.Context, key Key, params *HeadKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateInOrderWithBody Create an in-order key in a directory
 	//
-	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+	// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2442,29 +2477,29 @@ type ClientInterface interface {
 
 	// CreateInOrderWithFormdataBody Create an in-order key in a directory
 	//
-	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+	// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithFormdataBody(ctx context.Context, key Key, params *CreateInOrderParams, body CreateInOrderFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SetKeyWithBody Write a key, optionally on a condition
+	// SetKeyWithBody Write a key, with an optional condition
 	//
-	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+	// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+	// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+	// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithBody(ctx context.Context, key Key, params *SetKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SetKeyWithFormdataBody Write a key, optionally on a condition
+	// SetKeyWithFormdataBody Write a key, with an optional condition
 	//
-	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+	// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+	// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+	// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
@@ -2476,7 +2511,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/machines (the `ListMachines` operationId).
 	ListMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadMachines The headers that a GET would have
+	// HeadMachines Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/machines (the `HeadMachines` operationId).
 	HeadMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2486,19 +2521,19 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/members (the `ListMembers` operationId).
 	ListMembers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadMembers The headers of the list
+	// HeadMembers Get the headers for the list
 	//
 	// Corresponds with HEAD /v2/members (the `HeadMembers` operationId).
 	HeadMembers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AddMemberWithBody Add a member, before it is started
+	// AddMemberWithBody Add a member before you start it
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v2/members (the `AddMember` operationId).
 	AddMemberWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AddMember Add a member, before it is started
+	// AddMember Add a member before you start it
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2510,14 +2545,14 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/members/leader (the `GetLeader` operationId).
 	GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadLeader The headers of the leader
+	// HeadLeader Get the headers for the leader
 	//
 	// Corresponds with HEAD /v2/members/leader (the `HeadLeader` operationId).
 	HeadLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveMember Remove a member
 	//
-	// The member shuts down. Its id is never used again.
+	// The removed member shuts down, and its ID is never reused.
 	//
 	// Corresponds with DELETE /v2/members/{id} (the `RemoveMember` operationId).
 	RemoveMember(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2536,69 +2571,69 @@ type ClientInterface interface {
 	// Corresponds with PUT /v2/members/{id} (the `UpdateMember` operationId).
 	UpdateMember(ctx context.Context, id string, body UpdateMemberJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// Search Find nodes by a text in their key or value
+	// Search Search keys and values for text
 	//
-	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
-	// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+	// The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
+	// matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
 	//
 	// Corresponds with GET /v2/search (the `Search` operationId).
 	Search(ctx context.Context, params *SearchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadSearch The headers of a search
+	// HeadSearch Get the headers for a search
 	//
 	// Corresponds with HEAD /v2/search (the `HeadSearch` operationId).
 	HeadSearch(ctx context.Context, params *HeadSearchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupStats This member's replica of each raft group
+	// GetGroupStats Show the state of each Raft group on this member
 	//
-	// Not in etcd. Replicas of a group that have applied the same `raftIndex` have the same `hash`.
+	// You can use this to compare members: replicas of a group that have applied the same `raftIndex` have the same `hash`. Not in etcd.
 	//
 	// Corresponds with GET /v2/stats/groups (the `GetGroupStats` operationId).
 	GetGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadGroupStats The headers that a GET would have
+	// HeadGroupStats Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 	HeadGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetLeaderStats The leader's statistics of its followers
+	// GetLeaderStats Show the leader's statistics about its followers
 	//
 	// Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 	GetLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadLeaderStats The headers that a GET would have
+	// HeadLeaderStats Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 	HeadLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSelfStats This member's identity, state and leader
+	// GetSelfStats Show this member's identity, state and leader
 	//
 	// Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 	GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadSelfStats The headers that a GET would have
+	// HeadSelfStats Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 	HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetStoreStats Successes and failures of each operation on this member since it started
+	// GetStoreStats Count the successful and failed operations on this member since it started
 	//
 	// Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 	GetStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadStoreStats The headers that a GET would have
+	// HeadStoreStats Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 	HeadStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetVersion The version of etcd whose API is served
+	// GetVersion Show the etcd version that witan reports to clients
 	//
-	// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+	// A cluster that was created without the v3 API reports 2.3.8 and omits `storage`. To report another version, set `--etcd-version`.
 	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadVersion The headers that a GET would have
+	// HeadVersion Get only the headers of the GET response
 	//
 	// Corresponds with HEAD /version (the `HeadVersion` operationId).
 	HeadVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2606,7 +2641,7 @@ type ClientInterface interface {
 
 // SetLogLevelWithBody Change the log level
 //
-// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2625,7 +2660,7 @@ func (c *Client) SetLogLevelWithBody(ctx context.Context, contentType string, bo
 
 // SetLogLevel Change the log level
 //
-// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2642,10 +2677,10 @@ func (c *Client) SetLogLevel(ctx context.Context, body SetLogLevelJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// GetProfile A profile of the process
+// GetProfile Get a Go runtime profile
 //
-// For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
-// while auth is enabled. A gateway forwards the request to a member.
+// For example, run `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. The member must run with `--enable-pprof`. If
+// authentication is enabled, you need the `root` role. A gateway forwards the request to a member.
 //
 // Corresponds with GET /debug/pprof/{profile} (the `GetProfile` operationId).
 func (c *Client) GetProfile(ctx context.Context, profile string, params *GetProfileParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2660,7 +2695,7 @@ func (c *Client) GetProfile(ctx context.Context, profile string, params *GetProf
 	return c.Client.Do(req)
 }
 
-// HeadProfile The status alone
+// HeadProfile Get only the status code
 //
 // Corresponds with HEAD /debug/pprof/{profile} (the `HeadProfile` operationId).
 func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2675,9 +2710,9 @@ func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...
 	return c.Client.Do(req)
 }
 
-// GetHealth Whether a quorum responds
+// GetHealth Check whether the member can reach a quorum
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+// As in etcd, `?serializable=true` skips the quorum check. `?exclude=NOSPACE` ignores the NOSPACE alarm and a full disk.
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2692,7 +2727,7 @@ func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadHealth The status alone
+// HeadHealth Get only the status code
 //
 // Corresponds with HEAD /health (the `HeadHealth` operationId).
 func (c *Client) HeadHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2707,9 +2742,9 @@ func (c *Client) HeadHealth(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// GetLive Whether the process serves requests
+// GetLive Check whether the process is alive
 //
-// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
+// This route responds even while the member is starting, so a supervisor can restart the process if there is no response.
 //
 // Corresponds with GET /livez (the `GetLive` operationId).
 func (c *Client) GetLive(ctx context.Context, params *GetLiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2724,7 +2759,7 @@ func (c *Client) GetLive(ctx context.Context, params *GetLiveParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// HeadLive The status alone
+// HeadLive Get only the status code
 //
 // Corresponds with HEAD /livez (the `HeadLive` operationId).
 func (c *Client) HeadLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2739,9 +2774,9 @@ func (c *Client) HeadLive(ctx context.Context, reqEditors ...RequestEditorFn) (*
 	return c.Client.Do(req)
 }
 
-// GetMetrics Metrics for Prometheus
+// GetMetrics Get Prometheus metrics
 //
-// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
+// The metrics cover only the member or gateway that receives the request. They are listed in `docs/monitoring.md`.
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2756,7 +2791,7 @@ func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// HeadMetrics The status alone
+// HeadMetrics Get only the status code
 //
 // Corresponds with HEAD /metrics (the `HeadMetrics` operationId).
 func (c *Client) HeadMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2771,7 +2806,7 @@ func (c *Client) HeadMetrics(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// GetReady Whether the server is ready for clients
+// GetReady Check whether the server is ready for clients
 //
 // Corresponds with GET /readyz (the `GetReady` operationId).
 func (c *Client) GetReady(ctx context.Context, params *GetReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2786,7 +2821,7 @@ func (c *Client) GetReady(ctx context.Context, params *GetReadyParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// HeadReady The status alone
+// HeadReady Get only the status code
 //
 // Corresponds with HEAD /readyz (the `HeadReady` operationId).
 func (c *Client) HeadReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2801,9 +2836,9 @@ func (c *Client) HeadReady(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// DisableAuth Disable auth
+// DisableAuth Disable authentication
 //
-// Users and roles are kept. Credentials are ignored from then on.
+// Users and roles are kept, but the server ignores credentials from then on.
 //
 // Corresponds with DELETE /v2/auth/enable (the `DisableAuth` operationId).
 func (c *Client) DisableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2818,7 +2853,7 @@ func (c *Client) DisableAuth(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// GetAuthEnabled Whether auth is enabled
+// GetAuthEnabled Check whether authentication is enabled
 //
 // Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 func (c *Client) GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2833,7 +2868,7 @@ func (c *Client) GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// HeadAuthEnabled The headers that a GET would have
+// HeadAuthEnabled Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
 func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2848,9 +2883,18 @@ func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEdito
 	return c.Client.Do(req)
 }
 
-// EnableAuth Enable auth
+// EnableAuth Enable authentication
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
+// default, this lets clients without credentials read and write all keys.
+//
+// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
+// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
+// already enabled, and the response is 200 OK.
+//
+// The request fails with 409 Conflict if there is no `root` user, if authentication was already enabled, or if an existing `guest`
+// role would expose all the v2 keys that v3 authentication protects. You also receive 409 Conflict if the request did enable
+// authentication, but a member has not confirmed the change.
 //
 // Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 func (c *Client) EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2880,7 +2924,7 @@ func (c *Client) ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadRoles The headers that a GET would have
+// HeadRoles Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
 func (c *Client) HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2925,7 +2969,7 @@ func (c *Client) GetRole(ctx context.Context, name string, reqEditors ...Request
 	return c.Client.Do(req)
 }
 
-// HeadRole The headers of a role
+// HeadRole Get the headers for a role
 //
 // Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
 func (c *Client) HeadRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2989,7 +3033,7 @@ func (c *Client) ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadUsers The headers that a GET would have
+// HeadUsers Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
 func (c *Client) HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3021,7 +3065,7 @@ func (c *Client) DeleteUser(ctx context.Context, name string, reqEditors ...Requ
 
 // GetUser Show a user
 //
-// As in etcd, the status is also 404 if one of the user's roles does not exist.
+// As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
 //
 // Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 func (c *Client) GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3036,7 +3080,7 @@ func (c *Client) GetUser(ctx context.Context, name string, reqEditors ...Request
 	return c.Client.Do(req)
 }
 
-// HeadUser The headers of a user
+// HeadUser Get the headers for a user
 //
 // Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
 func (c *Client) HeadUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3085,7 +3129,7 @@ func (c *Client) PutUser(ctx context.Context, name string, body PutUserJSONReque
 	return c.Client.Do(req)
 }
 
-// Whoami Show the caller and its permissions
+// Whoami Show your user and permissions
 //
 // Not in etcd.
 //
@@ -3102,7 +3146,7 @@ func (c *Client) Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*ht
 	return c.Client.Do(req)
 }
 
-// HeadWhoami The headers that a GET would have
+// HeadWhoami Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3119,9 +3163,11 @@ func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetBackup Back up the keys of both APIs, the leases and the users
 //
-// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+// To create a cluster from the backup, run `witan restore --from FILE`. If the connection breaks during the download, the backup is
+// incomplete. Not in etcd.
 //
-// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+// If the member has no quorum, the request fails with 503 Service Unavailable. To back up that member's local data anyway, add
+// `?stale=true`. Such a backup may lack acknowledged writes, and is marked with the header `X-Witan-No-Quorum: true`.
 //
 // Corresponds with GET /v2/backup (the `GetBackup` operationId).
 func (c *Client) GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3136,7 +3182,7 @@ func (c *Client) GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadBackup The headers of a backup
+// HeadBackup Get the headers for a backup
 //
 // Corresponds with HEAD /v2/backup (the `HeadBackup` operationId).
 func (c *Client) HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3153,9 +3199,12 @@ func (c *Client) HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // BatchWithBody Apply several operations atomically
 //
-// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+// in the batch. Not in etcd.
+//
+// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+// must belong to the same group. Keys below the same top-level directory always do.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3174,9 +3223,12 @@ func (c *Client) BatchWithBody(ctx context.Context, params *BatchParams, content
 
 // Batch Apply several operations atomically
 //
-// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+// in the batch. Not in etcd.
+//
+// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+// must belong to the same group. Keys below the same top-level directory always do.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3193,11 +3245,13 @@ func (c *Client) Batch(ctx context.Context, params *BatchParams, body BatchJSONR
 	return c.Client.Do(req)
 }
 
-// GetEvents Read the changes below a prefix, many at a time
+// GetEvents Read many changes below a prefix in one request
 //
-// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
-// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
-// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
+// The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
+// `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
+//
+// If you set `wait`, the server responds at the first change, or after `timeout`. Error code 401 means that the event history no
+// longer reaches back to `since`.
 //
 // Corresponds with GET /v2/events (the `GetEvents` operationId).
 func (c *Client) GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3212,9 +3266,9 @@ func (c *Client) GetEvents(ctx context.Context, params *GetEventsParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// HeadEvents The headers of a page of changes
+// HeadEvents Get the headers for a page of changes
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Corresponds with HEAD /v2/events (the `HeadEvents` operationId).
 func (c *Client) HeadEvents(ctx context.Context, params *HeadEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3231,8 +3285,9 @@ func (c *Client) HeadEvents(ctx context.Context, params *HeadEventsParams, reqEd
 
 // GetHistory Read the past changes of one key, newest first
 //
-// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
-// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
+// The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
+// directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
+// header until a response has none, even if a page is short or empty. Not in etcd.
 //
 // Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
 func (c *Client) GetHistory(ctx context.Context, key Key, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3247,7 +3302,7 @@ func (c *Client) GetHistory(ctx context.Context, key Key, params *GetHistoryPara
 	return c.Client.Do(req)
 }
 
-// HeadHistory The headers that a GET would have
+// HeadHistory Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/history/{key} (the `HeadHistory` operationId).
 func (c *Client) HeadHistory(ctx context.Context, key Key, params *HeadHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3262,7 +3317,7 @@ func (c *Client) HeadHistory(ctx context.Context, key Key, params *HeadHistoryPa
 	return c.Client.Do(req)
 }
 
-// DeleteRoot Refused, because the root cannot be deleted
+// DeleteRoot Always fails, because the root directory cannot be deleted
 //
 // Corresponds with DELETE /v2/keys (the `DeleteRoot` operationId).
 func (c *Client) DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3279,7 +3334,7 @@ func (c *Client) DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetRoot List or watch the whole tree
 //
-// The same as `GET /v2/keys/{key}`, for the root.
+// This works like `GET /v2/keys/{key}`, applied to the root directory.
 //
 // Corresponds with GET /v2/keys (the `GetRoot` operationId).
 func (c *Client) GetRoot(ctx context.Context, params *GetRootParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3294,7 +3349,7 @@ func (c *Client) GetRoot(ctx context.Context, params *GetRootParams, reqEditors 
 	return c.Client.Do(req)
 }
 
-// HeadRoot The headers of a listing of the root
+// HeadRoot Get the headers for a listing of the root
 //
 // Corresponds with HEAD /v2/keys (the `HeadRoot` operationId).
 func (c *Client) HeadRoot(ctx context.Context, params *HeadRootParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3343,7 +3398,7 @@ func (c *Client) CreateInOrderInRootWithFormdataBody(ctx context.Context, params
 	return c.Client.Do(req)
 }
 
-// PutRootWithBody Refused, because the root cannot be changed
+// PutRootWithBody Always fails, because the root directory cannot be changed
 //
 // Takes any type of body and a specified content type.
 //
@@ -3360,7 +3415,7 @@ func (c *Client) PutRootWithBody(ctx context.Context, contentType string, body i
 	return c.Client.Do(req)
 }
 
-// PutRootWithFormdataBody Refused, because the root cannot be changed
+// PutRootWithFormdataBody Always fails, because the root directory cannot be changed
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3379,7 +3434,7 @@ func (c *Client) PutRootWithFormdataBody(ctx context.Context, body PutRootFormda
 
 // DeleteKey Delete a key or a directory
 //
-// An empty directory needs `dir=true`, any other `recursive=true`.
+// To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
 //
 // Corresponds with DELETE /v2/keys/{key} (the `DeleteKey` operationId).
 func (c *Client) DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3394,24 +3449,26 @@ func (c *Client) DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams
 	return c.Client.Do(req)
 }
 
-// GetKey Read a key, list a directory, or watch either
+// GetKey Read a key, list a directory, or watch for changes
 //
-// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
-// from listings.
+// If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
+// are hidden from listings.
 //
-// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
-// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
-// the response continues, with one JSON document for each change.
+// To watch, set `wait`, and disable your client's timeout. The server responds with the next change to the key. If you also set
+// `waitIndex`, it responds with the first change at or after that index, which may already have happened. If you receive 200 OK with
+// an empty body, send the request again. With `stream`, the response stays open and delivers one JSON document for each change.
 //
-// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-// means that the history does not go back that far: read again.
+// To avoid missing a change, first read the key, and then watch from the response's `X-Etcd-Index` + 1. After each event, watch from
+// its `modifiedIndex` + 1. Error code 401 means that the event history no longer contains that index, so you must read the key again.
 //
-// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
-// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+// To split a listing into pages, set `limit`, `after` or `maxBytes`. Follow the `Link` header until a response has none, even if a
+// page is short or empty. All pages show the tree at the same index. If a page of a recursive listing starts inside a subdirectory, it
+// repeats the enclosing directories.
 //
-// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
-// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
+// To receive server-sent events, set `wait` and send `Accept: text/event-stream`. In each event, `id` is the index, `event` is the
+// action, and `data` is the usual JSON. If the event history no longer contains the requested index, you receive a single `cleared`
+// event. A server that is temporarily unable to serve the stream responds with 200 OK, a `Retry-After` header and no events, because
+// browsers do not reconnect after any other status.
 //
 // Corresponds with GET /v2/keys/{key} (the `GetKey` operationId).
 func (c *Client) GetKey(ctx context.Context, key Key, params *GetKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3426,9 +3483,9 @@ func (c *Client) GetKey(ctx context.Context, key Key, params *GetKeyParams, reqE
 	return c.Client.Do(req)
 }
 
-// HeadKey The headers that a GET would have
+// HeadKey Get only the headers of the GET response
 //
-// It cannot `wait`, and always reads this member's replica.
+// A HEAD request does not support `wait`, and always reads this member's local replica.
 //
 // Corresponds with HEAD /v2/keys/{key} (the `HeadKey` operationId).
 func (c *Client) HeadKey(ctx context.Context, key Key, params *HeadKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3445,7 +3502,7 @@ func (c *Client) HeadKey(ctx context.Context, key Key, params *HeadKeyParams, re
 
 // CreateInOrderWithBody Create an in-order key in a directory
 //
-// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3464,7 +3521,7 @@ func (c *Client) CreateInOrderWithBody(ctx context.Context, key Key, params *Cre
 
 // CreateInOrderWithFormdataBody Create an in-order key in a directory
 //
-// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3481,11 +3538,11 @@ func (c *Client) CreateInOrderWithFormdataBody(ctx context.Context, key Key, par
 	return c.Client.Do(req)
 }
 
-// SetKeyWithBody Write a key, optionally on a condition
+// SetKeyWithBody Write a key, with an optional condition
 //
-// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3502,11 +3559,11 @@ func (c *Client) SetKeyWithBody(ctx context.Context, key Key, params *SetKeyPara
 	return c.Client.Do(req)
 }
 
-// SetKeyWithFormdataBody Write a key, optionally on a condition
+// SetKeyWithFormdataBody Write a key, with an optional condition
 //
-// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3538,7 +3595,7 @@ func (c *Client) ListMachines(ctx context.Context, reqEditors ...RequestEditorFn
 	return c.Client.Do(req)
 }
 
-// HeadMachines The headers that a GET would have
+// HeadMachines Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/machines (the `HeadMachines` operationId).
 func (c *Client) HeadMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3568,7 +3625,7 @@ func (c *Client) ListMembers(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// HeadMembers The headers of the list
+// HeadMembers Get the headers for the list
 //
 // Corresponds with HEAD /v2/members (the `HeadMembers` operationId).
 func (c *Client) HeadMembers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3583,7 +3640,7 @@ func (c *Client) HeadMembers(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// AddMemberWithBody Add a member, before it is started
+// AddMemberWithBody Add a member before you start it
 //
 // Takes any type of body and a specified content type.
 //
@@ -3600,7 +3657,7 @@ func (c *Client) AddMemberWithBody(ctx context.Context, contentType string, body
 	return c.Client.Do(req)
 }
 
-// AddMember Add a member, before it is started
+// AddMember Add a member before you start it
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3632,7 +3689,7 @@ func (c *Client) GetLeader(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadLeader The headers of the leader
+// HeadLeader Get the headers for the leader
 //
 // Corresponds with HEAD /v2/members/leader (the `HeadLeader` operationId).
 func (c *Client) HeadLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3649,7 +3706,7 @@ func (c *Client) HeadLeader(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // RemoveMember Remove a member
 //
-// The member shuts down. Its id is never used again.
+// The removed member shuts down, and its ID is never reused.
 //
 // Corresponds with DELETE /v2/members/{id} (the `RemoveMember` operationId).
 func (c *Client) RemoveMember(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3698,10 +3755,10 @@ func (c *Client) UpdateMember(ctx context.Context, id string, body UpdateMemberJ
 	return c.Client.Do(req)
 }
 
-// Search Find nodes by a text in their key or value
+// Search Search keys and values for text
 //
-// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
-// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+// The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
+// matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
 //
 // Corresponds with GET /v2/search (the `Search` operationId).
 func (c *Client) Search(ctx context.Context, params *SearchParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3716,7 +3773,7 @@ func (c *Client) Search(ctx context.Context, params *SearchParams, reqEditors ..
 	return c.Client.Do(req)
 }
 
-// HeadSearch The headers of a search
+// HeadSearch Get the headers for a search
 //
 // Corresponds with HEAD /v2/search (the `HeadSearch` operationId).
 func (c *Client) HeadSearch(ctx context.Context, params *HeadSearchParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3731,9 +3788,9 @@ func (c *Client) HeadSearch(ctx context.Context, params *HeadSearchParams, reqEd
 	return c.Client.Do(req)
 }
 
-// GetGroupStats This member's replica of each raft group
+// GetGroupStats Show the state of each Raft group on this member
 //
-// Not in etcd. Replicas of a group that have applied the same `raftIndex` have the same `hash`.
+// You can use this to compare members: replicas of a group that have applied the same `raftIndex` have the same `hash`. Not in etcd.
 //
 // Corresponds with GET /v2/stats/groups (the `GetGroupStats` operationId).
 func (c *Client) GetGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3748,7 +3805,7 @@ func (c *Client) GetGroupStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// HeadGroupStats The headers that a GET would have
+// HeadGroupStats Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 func (c *Client) HeadGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3763,7 +3820,7 @@ func (c *Client) HeadGroupStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// GetLeaderStats The leader's statistics of its followers
+// GetLeaderStats Show the leader's statistics about its followers
 //
 // Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 func (c *Client) GetLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3778,7 +3835,7 @@ func (c *Client) GetLeaderStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// HeadLeaderStats The headers that a GET would have
+// HeadLeaderStats Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 func (c *Client) HeadLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3793,7 +3850,7 @@ func (c *Client) HeadLeaderStats(ctx context.Context, reqEditors ...RequestEdito
 	return c.Client.Do(req)
 }
 
-// GetSelfStats This member's identity, state and leader
+// GetSelfStats Show this member's identity, state and leader
 //
 // Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 func (c *Client) GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3808,7 +3865,7 @@ func (c *Client) GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn
 	return c.Client.Do(req)
 }
 
-// HeadSelfStats The headers that a GET would have
+// HeadSelfStats Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 func (c *Client) HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3823,7 +3880,7 @@ func (c *Client) HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// GetStoreStats Successes and failures of each operation on this member since it started
+// GetStoreStats Count the successful and failed operations on this member since it started
 //
 // Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 func (c *Client) GetStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3838,7 +3895,7 @@ func (c *Client) GetStoreStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// HeadStoreStats The headers that a GET would have
+// HeadStoreStats Get only the headers of the GET response
 //
 // Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3853,9 +3910,9 @@ func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// GetVersion The version of etcd whose API is served
+// GetVersion Show the etcd version that witan reports to clients
 //
-// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+// A cluster that was created without the v3 API reports 2.3.8 and omits `storage`. To report another version, set `--etcd-version`.
 //
 // Corresponds with GET /version (the `GetVersion` operationId).
 func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3870,7 +3927,7 @@ func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// HeadVersion The headers that a GET would have
+// HeadVersion Get only the headers of the GET response
 //
 // Corresponds with HEAD /version (the `HeadVersion` operationId).
 func (c *Client) HeadVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8731,7 +8788,7 @@ type ClientWithResponsesInterface interface {
 
 	// SetLogLevelWithBodyWithResponse Change the log level
 	//
-	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+	// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8740,118 +8797,127 @@ type ClientWithResponsesInterface interface {
 
 	// SetLogLevelWithResponse Change the log level
 	//
-	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+	// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /config/local/log (the `SetLogLevel` operationId).
 	SetLogLevelWithResponse(ctx context.Context, body SetLogLevelJSONRequestBody, reqEditors ...RequestEditorFn) (*SetLogLevelResponse, error)
 
-	// GetProfileWithResponse A profile of the process
+	// GetProfileWithResponse Get a Go runtime profile
 	//
-	// For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
-	// while auth is enabled. A gateway forwards the request to a member.
+	// For example, run `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. The member must run with `--enable-pprof`. If
+	// authentication is enabled, you need the `root` role. A gateway forwards the request to a member.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /debug/pprof/{profile} (the `GetProfile` operationId).
 	GetProfileWithResponse(ctx context.Context, profile string, params *GetProfileParams, reqEditors ...RequestEditorFn) (*GetProfileResponse, error)
 
-	// HeadProfileWithResponse The status alone
+	// HeadProfileWithResponse Get only the status code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /debug/pprof/{profile} (the `HeadProfile` operationId).
 	HeadProfileWithResponse(ctx context.Context, profile string, reqEditors ...RequestEditorFn) (*HeadProfileResponse, error)
 
-	// GetHealthWithResponse Whether a quorum responds
+	// GetHealthWithResponse Check whether the member can reach a quorum
 	//
-	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	// As in etcd, `?serializable=true` skips the quorum check. `?exclude=NOSPACE` ignores the NOSPACE alarm and a full disk.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetHealthResponse, error)
 
-	// HeadHealthWithResponse The status alone
+	// HeadHealthWithResponse Get only the status code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /health (the `HeadHealth` operationId).
 	HeadHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadHealthResponse, error)
 
-	// GetLiveWithResponse Whether the process serves requests
+	// GetLiveWithResponse Check whether the process is alive
 	//
-	// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
+	// This route responds even while the member is starting, so a supervisor can restart the process if there is no response.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /livez (the `GetLive` operationId).
 	GetLiveWithResponse(ctx context.Context, params *GetLiveParams, reqEditors ...RequestEditorFn) (*GetLiveResponse, error)
 
-	// HeadLiveWithResponse The status alone
+	// HeadLiveWithResponse Get only the status code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /livez (the `HeadLive` operationId).
 	HeadLiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadLiveResponse, error)
 
-	// GetMetricsWithResponse Metrics for Prometheus
+	// GetMetricsWithResponse Get Prometheus metrics
 	//
-	// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
+	// The metrics cover only the member or gateway that receives the request. They are listed in `docs/monitoring.md`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetMetricsResponse, error)
 
-	// HeadMetricsWithResponse The status alone
+	// HeadMetricsWithResponse Get only the status code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /metrics (the `HeadMetrics` operationId).
 	HeadMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadMetricsResponse, error)
 
-	// GetReadyWithResponse Whether the server is ready for clients
+	// GetReadyWithResponse Check whether the server is ready for clients
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReadyWithResponse(ctx context.Context, params *GetReadyParams, reqEditors ...RequestEditorFn) (*GetReadyResponse, error)
 
-	// HeadReadyWithResponse The status alone
+	// HeadReadyWithResponse Get only the status code
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /readyz (the `HeadReady` operationId).
 	HeadReadyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadReadyResponse, error)
 
-	// DisableAuthWithResponse Disable auth
+	// DisableAuthWithResponse Disable authentication
 	//
-	// Users and roles are kept. Credentials are ignored from then on.
+	// Users and roles are kept, but the server ignores credentials from then on.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v2/auth/enable (the `DisableAuth` operationId).
 	DisableAuthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*DisableAuthResponse, error)
 
-	// GetAuthEnabledWithResponse Whether auth is enabled
+	// GetAuthEnabledWithResponse Check whether authentication is enabled
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetAuthEnabledResponse, error)
 
-	// HeadAuthEnabledWithResponse The headers that a GET would have
+	// HeadAuthEnabledWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
 	HeadAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadAuthEnabledResponse, error)
 
-	// EnableAuthWithResponse Enable auth
+	// EnableAuthWithResponse Enable authentication
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
+	// default, this lets clients without credentials read and write all keys.
+	//
+	// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
+	// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
+	// already enabled, and the response is 200 OK.
+	//
+	// The request fails with 409 Conflict if there is no `root` user, if authentication was already enabled, or if an existing `guest`
+	// role would expose all the v2 keys that v3 authentication protects. You also receive 409 Conflict if the request did enable
+	// authentication, but a member has not confirmed the change.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8865,7 +8931,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRolesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListRolesResponse, error)
 
-	// HeadRolesWithResponse The headers that a GET would have
+	// HeadRolesWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8886,7 +8952,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/roles/{name} (the `GetRole` operationId).
 	GetRoleWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*GetRoleResponse, error)
 
-	// HeadRoleWithResponse The headers of a role
+	// HeadRoleWithResponse Get the headers for a role
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8914,7 +8980,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListUsersResponse, error)
 
-	// HeadUsersWithResponse The headers that a GET would have
+	// HeadUsersWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8930,14 +8996,14 @@ type ClientWithResponsesInterface interface {
 
 	// GetUserWithResponse Show a user
 	//
-	// As in etcd, the status is also 404 if one of the user's roles does not exist.
+	// As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 	GetUserWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*GetUserResponse, error)
 
-	// HeadUserWithResponse The headers of a user
+	// HeadUserWithResponse Get the headers for a user
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8958,7 +9024,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v2/auth/users/{name} (the `PutUser` operationId).
 	PutUserWithResponse(ctx context.Context, name string, body PutUserJSONRequestBody, reqEditors ...RequestEditorFn) (*PutUserResponse, error)
 
-	// WhoamiWithResponse Show the caller and its permissions
+	// WhoamiWithResponse Show your user and permissions
 	//
 	// Not in etcd.
 	//
@@ -8967,7 +9033,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	WhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoamiResponse, error)
 
-	// HeadWhoamiWithResponse The headers that a GET would have
+	// HeadWhoamiWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8976,16 +9042,18 @@ type ClientWithResponsesInterface interface {
 
 	// GetBackupWithResponse Back up the keys of both APIs, the leases and the users
 	//
-	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+	// To create a cluster from the backup, run `witan restore --from FILE`. If the connection breaks during the download, the backup is
+	// incomplete. Not in etcd.
 	//
-	// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+	// If the member has no quorum, the request fails with 503 Service Unavailable. To back up that member's local data anyway, add
+	// `?stale=true`. Such a backup may lack acknowledged writes, and is marked with the header `X-Witan-No-Quorum: true`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/backup (the `GetBackup` operationId).
 	GetBackupWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetBackupResponse, error)
 
-	// HeadBackupWithResponse The headers of a backup
+	// HeadBackupWithResponse Get the headers for a backup
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8994,9 +9062,12 @@ type ClientWithResponsesInterface interface {
 
 	// BatchWithBodyWithResponse Apply several operations atomically
 	//
-	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+	// in the batch. Not in etcd.
+	//
+	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+	// must belong to the same group. Keys below the same top-level directory always do.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9005,29 +9076,34 @@ type ClientWithResponsesInterface interface {
 
 	// BatchWithResponse Apply several operations atomically
 	//
-	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+	// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+	// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+	// in the batch. Not in etcd.
+	//
+	// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+	// must belong to the same group. Keys below the same top-level directory always do.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/batch (the `Batch` operationId).
 	BatchWithResponse(ctx context.Context, params *BatchParams, body BatchJSONRequestBody, reqEditors ...RequestEditorFn) (*BatchResponse, error)
 
-	// GetEventsWithResponse Read the changes below a prefix, many at a time
+	// GetEventsWithResponse Read many changes below a prefix in one request
 	//
-	// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
-	// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
-	// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
+	// The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
+	// `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
+	//
+	// If you set `wait`, the server responds at the first change, or after `timeout`. Error code 401 means that the event history no
+	// longer reaches back to `since`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/events (the `GetEvents` operationId).
 	GetEventsWithResponse(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*GetEventsResponse, error)
 
-	// HeadEventsWithResponse The headers of a page of changes
+	// HeadEventsWithResponse Get the headers for a page of changes
 	//
-	// It cannot `wait`.
+	// A HEAD request does not support `wait`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9036,22 +9112,23 @@ type ClientWithResponsesInterface interface {
 
 	// GetHistoryWithResponse Read the past changes of one key, newest first
 	//
-	// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
-	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
+	// The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
+	// directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
+	// header until a response has none, even if a page is short or empty. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
 	GetHistoryWithResponse(ctx context.Context, key Key, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error)
 
-	// HeadHistoryWithResponse The headers that a GET would have
+	// HeadHistoryWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/history/{key} (the `HeadHistory` operationId).
 	HeadHistoryWithResponse(ctx context.Context, key Key, params *HeadHistoryParams, reqEditors ...RequestEditorFn) (*HeadHistoryResponse, error)
 
-	// DeleteRootWithResponse Refused, because the root cannot be deleted
+	// DeleteRootWithResponse Always fails, because the root directory cannot be deleted
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9060,14 +9137,14 @@ type ClientWithResponsesInterface interface {
 
 	// GetRootWithResponse List or watch the whole tree
 	//
-	// The same as `GET /v2/keys/{key}`, for the root.
+	// This works like `GET /v2/keys/{key}`, applied to the root directory.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/keys (the `GetRoot` operationId).
 	GetRootWithResponse(ctx context.Context, params *GetRootParams, reqEditors ...RequestEditorFn) (*GetRootResponse, error)
 
-	// HeadRootWithResponse The headers of a listing of the root
+	// HeadRootWithResponse Get the headers for a listing of the root
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9088,14 +9165,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithFormdataBodyWithResponse(ctx context.Context, params *CreateInOrderInRootParams, body CreateInOrderInRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*CreateInOrderInRootResponse, error)
 
-	// PutRootWithBodyWithResponse Refused, because the root cannot be changed
+	// PutRootWithBodyWithResponse Always fails, because the root directory cannot be changed
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutRootResponse, error)
 
-	// PutRootWithFormdataBodyWithResponse Refused, because the root cannot be changed
+	// PutRootWithFormdataBodyWithResponse Always fails, because the root directory cannot be changed
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9104,40 +9181,42 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteKeyWithResponse Delete a key or a directory
 	//
-	// An empty directory needs `dir=true`, any other `recursive=true`.
+	// To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v2/keys/{key} (the `DeleteKey` operationId).
 	DeleteKeyWithResponse(ctx context.Context, key Key, params *DeleteKeyParams, reqEditors ...RequestEditorFn) (*DeleteKeyResponse, error)
 
-	// GetKeyWithResponse Read a key, list a directory, or watch either
+	// GetKeyWithResponse Read a key, list a directory, or watch for changes
 	//
-	// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
-	// from listings.
+	// If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
+	// are hidden from listings.
 	//
-	// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
-	// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
-	// the response continues, with one JSON document for each change.
+	// To watch, set `wait`, and disable your client's timeout. The server responds with the next change to the key. If you also set
+	// `waitIndex`, it responds with the first change at or after that index, which may already have happened. If you receive 200 OK with
+	// an empty body, send the request again. With `stream`, the response stays open and delivers one JSON document for each change.
 	//
-	// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-	// means that the history does not go back that far: read again.
+	// To avoid missing a change, first read the key, and then watch from the response's `X-Etcd-Index` + 1. After each event, watch from
+	// its `modifiedIndex` + 1. Error code 401 means that the event history no longer contains that index, so you must read the key again.
 	//
-	// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
-	// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+	// To split a listing into pages, set `limit`, `after` or `maxBytes`. Follow the `Link` header until a response has none, even if a
+	// page is short or empty. All pages show the tree at the same index. If a page of a recursive listing starts inside a subdirectory, it
+	// repeats the enclosing directories.
 	//
-	// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
-	// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-	// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
+	// To receive server-sent events, set `wait` and send `Accept: text/event-stream`. In each event, `id` is the index, `event` is the
+	// action, and `data` is the usual JSON. If the event history no longer contains the requested index, you receive a single `cleared`
+	// event. A server that is temporarily unable to serve the stream responds with 200 OK, a `Retry-After` header and no events, because
+	// browsers do not reconnect after any other status.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/keys/{key} (the `GetKey` operationId).
 	GetKeyWithResponse(ctx context.Context, key Key, params *GetKeyParams, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
 
-	// HeadKeyWithResponse The headers that a GET would have
+	// HeadKeyWithResponse Get only the headers of the GET response
 	//
-	// It cannot `wait`, and always reads this member's replica.
+	// A HEAD request does not support `wait`, and always reads this member's local replica.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9146,7 +9225,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateInOrderWithBodyWithResponse Create an in-order key in a directory
 	//
-	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+	// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9155,29 +9234,29 @@ type ClientWithResponsesInterface interface {
 
 	// CreateInOrderWithFormdataBodyWithResponse Create an in-order key in a directory
 	//
-	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+	// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithFormdataBodyWithResponse(ctx context.Context, key Key, params *CreateInOrderParams, body CreateInOrderFormdataRequestBody, reqEditors ...RequestEditorFn) (*CreateInOrderResponse, error)
 
-	// SetKeyWithBodyWithResponse Write a key, optionally on a condition
+	// SetKeyWithBodyWithResponse Write a key, with an optional condition
 	//
-	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+	// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+	// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+	// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithBodyWithResponse(ctx context.Context, key Key, params *SetKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SetKeyResponse, error)
 
-	// SetKeyWithFormdataBodyWithResponse Write a key, optionally on a condition
+	// SetKeyWithFormdataBodyWithResponse Write a key, with an optional condition
 	//
-	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+	// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+	// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+	// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9191,7 +9270,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/machines (the `ListMachines` operationId).
 	ListMachinesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListMachinesResponse, error)
 
-	// HeadMachinesWithResponse The headers that a GET would have
+	// HeadMachinesWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9205,21 +9284,21 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/members (the `ListMembers` operationId).
 	ListMembersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListMembersResponse, error)
 
-	// HeadMembersWithResponse The headers of the list
+	// HeadMembersWithResponse Get the headers for the list
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/members (the `HeadMembers` operationId).
 	HeadMembersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadMembersResponse, error)
 
-	// AddMemberWithBodyWithResponse Add a member, before it is started
+	// AddMemberWithBodyWithResponse Add a member before you start it
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/members (the `AddMember` operationId).
 	AddMemberWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AddMemberResponse, error)
 
-	// AddMemberWithResponse Add a member, before it is started
+	// AddMemberWithResponse Add a member before you start it
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9233,7 +9312,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/members/leader (the `GetLeader` operationId).
 	GetLeaderWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLeaderResponse, error)
 
-	// HeadLeaderWithResponse The headers of the leader
+	// HeadLeaderWithResponse Get the headers for the leader
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9242,7 +9321,7 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveMemberWithResponse Remove a member
 	//
-	// The member shuts down. Its id is never used again.
+	// The removed member shuts down, and its ID is never reused.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9263,91 +9342,91 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v2/members/{id} (the `UpdateMember` operationId).
 	UpdateMemberWithResponse(ctx context.Context, id string, body UpdateMemberJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateMemberResponse, error)
 
-	// SearchWithResponse Find nodes by a text in their key or value
+	// SearchWithResponse Search keys and values for text
 	//
-	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
-	// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+	// The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
+	// matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/search (the `Search` operationId).
 	SearchWithResponse(ctx context.Context, params *SearchParams, reqEditors ...RequestEditorFn) (*SearchResponse, error)
 
-	// HeadSearchWithResponse The headers of a search
+	// HeadSearchWithResponse Get the headers for a search
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/search (the `HeadSearch` operationId).
 	HeadSearchWithResponse(ctx context.Context, params *HeadSearchParams, reqEditors ...RequestEditorFn) (*HeadSearchResponse, error)
 
-	// GetGroupStatsWithResponse This member's replica of each raft group
+	// GetGroupStatsWithResponse Show the state of each Raft group on this member
 	//
-	// Not in etcd. Replicas of a group that have applied the same `raftIndex` have the same `hash`.
+	// You can use this to compare members: replicas of a group that have applied the same `raftIndex` have the same `hash`. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/groups (the `GetGroupStats` operationId).
 	GetGroupStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetGroupStatsResponse, error)
 
-	// HeadGroupStatsWithResponse The headers that a GET would have
+	// HeadGroupStatsWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 	HeadGroupStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadGroupStatsResponse, error)
 
-	// GetLeaderStatsWithResponse The leader's statistics of its followers
+	// GetLeaderStatsWithResponse Show the leader's statistics about its followers
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 	GetLeaderStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLeaderStatsResponse, error)
 
-	// HeadLeaderStatsWithResponse The headers that a GET would have
+	// HeadLeaderStatsWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 	HeadLeaderStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadLeaderStatsResponse, error)
 
-	// GetSelfStatsWithResponse This member's identity, state and leader
+	// GetSelfStatsWithResponse Show this member's identity, state and leader
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 	GetSelfStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetSelfStatsResponse, error)
 
-	// HeadSelfStatsWithResponse The headers that a GET would have
+	// HeadSelfStatsWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 	HeadSelfStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadSelfStatsResponse, error)
 
-	// GetStoreStatsWithResponse Successes and failures of each operation on this member since it started
+	// GetStoreStatsWithResponse Count the successful and failed operations on this member since it started
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 	GetStoreStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStoreStatsResponse, error)
 
-	// HeadStoreStatsWithResponse The headers that a GET would have
+	// HeadStoreStatsWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 	HeadStoreStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadStoreStatsResponse, error)
 
-	// GetVersionWithResponse The version of etcd whose API is served
+	// GetVersionWithResponse Show the etcd version that witan reports to clients
 	//
-	// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+	// A cluster that was created without the v3 API reports 2.3.8 and omits `storage`. To report another version, set `--etcd-version`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersionWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetVersionResponse, error)
 
-	// HeadVersionWithResponse The headers that a GET would have
+	// HeadVersionWithResponse Get only the headers of the GET response
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14823,7 +14902,7 @@ func (r HeadVersionResponse) ContentType() string {
 
 // SetLogLevelWithBodyWithResponse Change the log level
 //
-// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14838,7 +14917,7 @@ func (c *ClientWithResponses) SetLogLevelWithBodyWithResponse(ctx context.Contex
 
 // SetLogLevelWithResponse Change the log level
 //
-// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
+// The new level applies to the member or gateway that receives the request, until it restarts. A gateway accepts this request only from a loopback address.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14851,10 +14930,10 @@ func (c *ClientWithResponses) SetLogLevelWithResponse(ctx context.Context, body 
 	return ParseSetLogLevelResponse(rsp)
 }
 
-// GetProfileWithResponse A profile of the process
+// GetProfileWithResponse Get a Go runtime profile
 //
-// For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
-// while auth is enabled. A gateway forwards the request to a member.
+// For example, run `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. The member must run with `--enable-pprof`. If
+// authentication is enabled, you need the `root` role. A gateway forwards the request to a member.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14867,7 +14946,7 @@ func (c *ClientWithResponses) GetProfileWithResponse(ctx context.Context, profil
 	return ParseGetProfileResponse(rsp)
 }
 
-// HeadProfileWithResponse The status alone
+// HeadProfileWithResponse Get only the status code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14880,9 +14959,9 @@ func (c *ClientWithResponses) HeadProfileWithResponse(ctx context.Context, profi
 	return ParseHeadProfileResponse(rsp)
 }
 
-// GetHealthWithResponse Whether a quorum responds
+// GetHealthWithResponse Check whether the member can reach a quorum
 //
-// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+// As in etcd, `?serializable=true` skips the quorum check. `?exclude=NOSPACE` ignores the NOSPACE alarm and a full disk.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14895,7 +14974,7 @@ func (c *ClientWithResponses) GetHealthWithResponse(ctx context.Context, reqEdit
 	return ParseGetHealthResponse(rsp)
 }
 
-// HeadHealthWithResponse The status alone
+// HeadHealthWithResponse Get only the status code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14908,9 +14987,9 @@ func (c *ClientWithResponses) HeadHealthWithResponse(ctx context.Context, reqEdi
 	return ParseHeadHealthResponse(rsp)
 }
 
-// GetLiveWithResponse Whether the process serves requests
+// GetLiveWithResponse Check whether the process is alive
 //
-// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
+// This route responds even while the member is starting, so a supervisor can restart the process if there is no response.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14923,7 +15002,7 @@ func (c *ClientWithResponses) GetLiveWithResponse(ctx context.Context, params *G
 	return ParseGetLiveResponse(rsp)
 }
 
-// HeadLiveWithResponse The status alone
+// HeadLiveWithResponse Get only the status code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14936,9 +15015,9 @@ func (c *ClientWithResponses) HeadLiveWithResponse(ctx context.Context, reqEdito
 	return ParseHeadLiveResponse(rsp)
 }
 
-// GetMetricsWithResponse Metrics for Prometheus
+// GetMetricsWithResponse Get Prometheus metrics
 //
-// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
+// The metrics cover only the member or gateway that receives the request. They are listed in `docs/monitoring.md`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14951,7 +15030,7 @@ func (c *ClientWithResponses) GetMetricsWithResponse(ctx context.Context, reqEdi
 	return ParseGetMetricsResponse(rsp)
 }
 
-// HeadMetricsWithResponse The status alone
+// HeadMetricsWithResponse Get only the status code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14964,7 +15043,7 @@ func (c *ClientWithResponses) HeadMetricsWithResponse(ctx context.Context, reqEd
 	return ParseHeadMetricsResponse(rsp)
 }
 
-// GetReadyWithResponse Whether the server is ready for clients
+// GetReadyWithResponse Check whether the server is ready for clients
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14977,7 +15056,7 @@ func (c *ClientWithResponses) GetReadyWithResponse(ctx context.Context, params *
 	return ParseGetReadyResponse(rsp)
 }
 
-// HeadReadyWithResponse The status alone
+// HeadReadyWithResponse Get only the status code
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14990,9 +15069,9 @@ func (c *ClientWithResponses) HeadReadyWithResponse(ctx context.Context, reqEdit
 	return ParseHeadReadyResponse(rsp)
 }
 
-// DisableAuthWithResponse Disable auth
+// DisableAuthWithResponse Disable authentication
 //
-// Users and roles are kept. Credentials are ignored from then on.
+// Users and roles are kept, but the server ignores credentials from then on.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15005,7 +15084,7 @@ func (c *ClientWithResponses) DisableAuthWithResponse(ctx context.Context, reqEd
 	return ParseDisableAuthResponse(rsp)
 }
 
-// GetAuthEnabledWithResponse Whether auth is enabled
+// GetAuthEnabledWithResponse Check whether authentication is enabled
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15018,7 +15097,7 @@ func (c *ClientWithResponses) GetAuthEnabledWithResponse(ctx context.Context, re
 	return ParseGetAuthEnabledResponse(rsp)
 }
 
-// HeadAuthEnabledWithResponse The headers that a GET would have
+// HeadAuthEnabledWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15031,9 +15110,18 @@ func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, r
 	return ParseHeadAuthEnabledResponse(rsp)
 }
 
-// EnableAuthWithResponse Enable auth
+// EnableAuthWithResponse Enable authentication
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 guards or refuses v2's keys, the caller must be root of v3, and the role is created empty. Where these routes act on v3's users, auth is enabled already, and the response is 200. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
+// default, this lets clients without credentials read and write all keys.
+//
+// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
+// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
+// already enabled, and the response is 200 OK.
+//
+// The request fails with 409 Conflict if there is no `root` user, if authentication was already enabled, or if an existing `guest`
+// role would expose all the v2 keys that v3 authentication protects. You also receive 409 Conflict if the request did enable
+// authentication, but a member has not confirmed the change.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15059,7 +15147,7 @@ func (c *ClientWithResponses) ListRolesWithResponse(ctx context.Context, reqEdit
 	return ParseListRolesResponse(rsp)
 }
 
-// HeadRolesWithResponse The headers that a GET would have
+// HeadRolesWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15098,7 +15186,7 @@ func (c *ClientWithResponses) GetRoleWithResponse(ctx context.Context, name stri
 	return ParseGetRoleResponse(rsp)
 }
 
-// HeadRoleWithResponse The headers of a role
+// HeadRoleWithResponse Get the headers for a role
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15150,7 +15238,7 @@ func (c *ClientWithResponses) ListUsersWithResponse(ctx context.Context, reqEdit
 	return ParseListUsersResponse(rsp)
 }
 
-// HeadUsersWithResponse The headers that a GET would have
+// HeadUsersWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15178,7 +15266,7 @@ func (c *ClientWithResponses) DeleteUserWithResponse(ctx context.Context, name s
 
 // GetUserWithResponse Show a user
 //
-// As in etcd, the status is also 404 if one of the user's roles does not exist.
+// As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15191,7 +15279,7 @@ func (c *ClientWithResponses) GetUserWithResponse(ctx context.Context, name stri
 	return ParseGetUserResponse(rsp)
 }
 
-// HeadUserWithResponse The headers of a user
+// HeadUserWithResponse Get the headers for a user
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15230,7 +15318,7 @@ func (c *ClientWithResponses) PutUserWithResponse(ctx context.Context, name stri
 	return ParsePutUserResponse(rsp)
 }
 
-// WhoamiWithResponse Show the caller and its permissions
+// WhoamiWithResponse Show your user and permissions
 //
 // Not in etcd.
 //
@@ -15245,7 +15333,7 @@ func (c *ClientWithResponses) WhoamiWithResponse(ctx context.Context, reqEditors
 	return ParseWhoamiResponse(rsp)
 }
 
-// HeadWhoamiWithResponse The headers that a GET would have
+// HeadWhoamiWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15260,9 +15348,11 @@ func (c *ClientWithResponses) HeadWhoamiWithResponse(ctx context.Context, reqEdi
 
 // GetBackupWithResponse Back up the keys of both APIs, the leases and the users
 //
-// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
+// To create a cluster from the backup, run `witan restore --from FILE`. If the connection breaks during the download, the backup is
+// incomplete. Not in etcd.
 //
-// A member without a quorum responds with 503. With `?stale=true` it gives its own copy instead, which may lack acknowledged writes, and sets `X-Witan-No-Quorum: true`.
+// If the member has no quorum, the request fails with 503 Service Unavailable. To back up that member's local data anyway, add
+// `?stale=true`. Such a backup may lack acknowledged writes, and is marked with the header `X-Witan-No-Quorum: true`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15275,7 +15365,7 @@ func (c *ClientWithResponses) GetBackupWithResponse(ctx context.Context, reqEdit
 	return ParseGetBackupResponse(rsp)
 }
 
-// HeadBackupWithResponse The headers of a backup
+// HeadBackupWithResponse Get the headers for a backup
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15290,9 +15380,12 @@ func (c *ClientWithResponses) HeadBackupWithResponse(ctx context.Context, reqEdi
 
 // BatchWithBodyWithResponse Apply several operations atomically
 //
-// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+// in the batch. Not in etcd.
+//
+// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+// must belong to the same group. Keys below the same top-level directory always do.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15307,9 +15400,12 @@ func (c *ClientWithResponses) BatchWithBodyWithResponse(ctx context.Context, par
 
 // BatchWithResponse Apply several operations atomically
 //
-// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
-// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
+// The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
+// operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
+// in the batch. Not in etcd.
+//
+// `--max-batch-bytes` limits the size of the request body. If the v2 keys are split across several Raft groups, all keys in a batch
+// must belong to the same group. Keys below the same top-level directory always do.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15322,11 +15418,13 @@ func (c *ClientWithResponses) BatchWithResponse(ctx context.Context, params *Bat
 	return ParseBatchResponse(rsp)
 }
 
-// GetEventsWithResponse Read the changes below a prefix, many at a time
+// GetEventsWithResponse Read many changes below a prefix in one request
 //
-// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
-// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
-// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
+// The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
+// `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
+//
+// If you set `wait`, the server responds at the first change, or after `timeout`. Error code 401 means that the event history no
+// longer reaches back to `since`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15339,9 +15437,9 @@ func (c *ClientWithResponses) GetEventsWithResponse(ctx context.Context, params 
 	return ParseGetEventsResponse(rsp)
 }
 
-// HeadEventsWithResponse The headers of a page of changes
+// HeadEventsWithResponse Get the headers for a page of changes
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15356,8 +15454,9 @@ func (c *ClientWithResponses) HeadEventsWithResponse(ctx context.Context, params
 
 // GetHistoryWithResponse Read the past changes of one key, newest first
 //
-// The events that a watch of the key has seen, as far as `--event-history` or `--keep-versions` keeps them: also the removal of a directory above it, but no
-// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
+// The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
+// directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
+// header until a response has none, even if a page is short or empty. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15370,7 +15469,7 @@ func (c *ClientWithResponses) GetHistoryWithResponse(ctx context.Context, key Ke
 	return ParseGetHistoryResponse(rsp)
 }
 
-// HeadHistoryWithResponse The headers that a GET would have
+// HeadHistoryWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15383,7 +15482,7 @@ func (c *ClientWithResponses) HeadHistoryWithResponse(ctx context.Context, key K
 	return ParseHeadHistoryResponse(rsp)
 }
 
-// DeleteRootWithResponse Refused, because the root cannot be deleted
+// DeleteRootWithResponse Always fails, because the root directory cannot be deleted
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15398,7 +15497,7 @@ func (c *ClientWithResponses) DeleteRootWithResponse(ctx context.Context, reqEdi
 
 // GetRootWithResponse List or watch the whole tree
 //
-// The same as `GET /v2/keys/{key}`, for the root.
+// This works like `GET /v2/keys/{key}`, applied to the root directory.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15411,7 +15510,7 @@ func (c *ClientWithResponses) GetRootWithResponse(ctx context.Context, params *G
 	return ParseGetRootResponse(rsp)
 }
 
-// HeadRootWithResponse The headers of a listing of the root
+// HeadRootWithResponse Get the headers for a listing of the root
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15450,7 +15549,7 @@ func (c *ClientWithResponses) CreateInOrderInRootWithFormdataBodyWithResponse(ct
 	return ParseCreateInOrderInRootResponse(rsp)
 }
 
-// PutRootWithBodyWithResponse Refused, because the root cannot be changed
+// PutRootWithBodyWithResponse Always fails, because the root directory cannot be changed
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15463,7 +15562,7 @@ func (c *ClientWithResponses) PutRootWithBodyWithResponse(ctx context.Context, c
 	return ParsePutRootResponse(rsp)
 }
 
-// PutRootWithFormdataBodyWithResponse Refused, because the root cannot be changed
+// PutRootWithFormdataBodyWithResponse Always fails, because the root directory cannot be changed
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15478,7 +15577,7 @@ func (c *ClientWithResponses) PutRootWithFormdataBodyWithResponse(ctx context.Co
 
 // DeleteKeyWithResponse Delete a key or a directory
 //
-// An empty directory needs `dir=true`, any other `recursive=true`.
+// To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15491,24 +15590,26 @@ func (c *ClientWithResponses) DeleteKeyWithResponse(ctx context.Context, key Key
 	return ParseDeleteKeyResponse(rsp)
 }
 
-// GetKeyWithResponse Read a key, list a directory, or watch either
+// GetKeyWithResponse Read a key, list a directory, or watch for changes
 //
-// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
-// from listings.
+// If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
+// are hidden from listings.
 //
-// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
-// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
-// the response continues, with one JSON document for each change.
+// To watch, set `wait`, and disable your client's timeout. The server responds with the next change to the key. If you also set
+// `waitIndex`, it responds with the first change at or after that index, which may already have happened. If you receive 200 OK with
+// an empty body, send the request again. With `stream`, the response stays open and delivers one JSON document for each change.
 //
-// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-// means that the history does not go back that far: read again.
+// To avoid missing a change, first read the key, and then watch from the response's `X-Etcd-Index` + 1. After each event, watch from
+// its `modifiedIndex` + 1. Error code 401 means that the event history no longer contains that index, so you must read the key again.
 //
-// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
-// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+// To split a listing into pages, set `limit`, `after` or `maxBytes`. Follow the `Link` header until a response has none, even if a
+// page is short or empty. All pages show the tree at the same index. If a page of a recursive listing starts inside a subdirectory, it
+// repeats the enclosing directories.
 //
-// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
-// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
+// To receive server-sent events, set `wait` and send `Accept: text/event-stream`. In each event, `id` is the index, `event` is the
+// action, and `data` is the usual JSON. If the event history no longer contains the requested index, you receive a single `cleared`
+// event. A server that is temporarily unable to serve the stream responds with 200 OK, a `Retry-After` header and no events, because
+// browsers do not reconnect after any other status.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15521,9 +15622,9 @@ func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key Key, p
 	return ParseGetKeyResponse(rsp)
 }
 
-// HeadKeyWithResponse The headers that a GET would have
+// HeadKeyWithResponse Get only the headers of the GET response
 //
-// It cannot `wait`, and always reads this member's replica.
+// A HEAD request does not support `wait`, and always reads this member's local replica.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15538,7 +15639,7 @@ func (c *ClientWithResponses) HeadKeyWithResponse(ctx context.Context, key Key, 
 
 // CreateInOrderWithBodyWithResponse Create an in-order key in a directory
 //
-// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15553,7 +15654,7 @@ func (c *ClientWithResponses) CreateInOrderWithBodyWithResponse(ctx context.Cont
 
 // CreateInOrderWithFormdataBodyWithResponse Create an in-order key in a directory
 //
-// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+// The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15566,11 +15667,11 @@ func (c *ClientWithResponses) CreateInOrderWithFormdataBodyWithResponse(ctx cont
 	return ParseCreateInOrderResponse(rsp)
 }
 
-// SetKeyWithBodyWithResponse Write a key, optionally on a condition
+// SetKeyWithBodyWithResponse Write a key, with an optional condition
 //
-// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15583,11 +15684,11 @@ func (c *ClientWithResponses) SetKeyWithBodyWithResponse(ctx context.Context, ke
 	return ParseSetKeyResponse(rsp)
 }
 
-// SetKeyWithFormdataBodyWithResponse Write a key, optionally on a condition
+// SetKeyWithFormdataBodyWithResponse Write a key, with an optional condition
 //
-// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
-// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
-// `ttl` sets a new TTL, keeps the value and notifies no watcher.
+// By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
+// `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
+// locks and elections. To renew a TTL without changing the value or notifying watchers, send `refresh=true` with `ttl`.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15613,7 +15714,7 @@ func (c *ClientWithResponses) ListMachinesWithResponse(ctx context.Context, reqE
 	return ParseListMachinesResponse(rsp)
 }
 
-// HeadMachinesWithResponse The headers that a GET would have
+// HeadMachinesWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15639,7 +15740,7 @@ func (c *ClientWithResponses) ListMembersWithResponse(ctx context.Context, reqEd
 	return ParseListMembersResponse(rsp)
 }
 
-// HeadMembersWithResponse The headers of the list
+// HeadMembersWithResponse Get the headers for the list
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15652,7 +15753,7 @@ func (c *ClientWithResponses) HeadMembersWithResponse(ctx context.Context, reqEd
 	return ParseHeadMembersResponse(rsp)
 }
 
-// AddMemberWithBodyWithResponse Add a member, before it is started
+// AddMemberWithBodyWithResponse Add a member before you start it
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15665,7 +15766,7 @@ func (c *ClientWithResponses) AddMemberWithBodyWithResponse(ctx context.Context,
 	return ParseAddMemberResponse(rsp)
 }
 
-// AddMemberWithResponse Add a member, before it is started
+// AddMemberWithResponse Add a member before you start it
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15691,7 +15792,7 @@ func (c *ClientWithResponses) GetLeaderWithResponse(ctx context.Context, reqEdit
 	return ParseGetLeaderResponse(rsp)
 }
 
-// HeadLeaderWithResponse The headers of the leader
+// HeadLeaderWithResponse Get the headers for the leader
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15706,7 +15807,7 @@ func (c *ClientWithResponses) HeadLeaderWithResponse(ctx context.Context, reqEdi
 
 // RemoveMemberWithResponse Remove a member
 //
-// The member shuts down. Its id is never used again.
+// The removed member shuts down, and its ID is never reused.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15745,10 +15846,10 @@ func (c *ClientWithResponses) UpdateMemberWithResponse(ctx context.Context, id s
 	return ParseUpdateMemberResponse(rsp)
 }
 
-// SearchWithResponse Find nodes by a text in their key or value
+// SearchWithResponse Search keys and values for text
 //
-// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
-// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+// The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
+// matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15761,7 +15862,7 @@ func (c *ClientWithResponses) SearchWithResponse(ctx context.Context, params *Se
 	return ParseSearchResponse(rsp)
 }
 
-// HeadSearchWithResponse The headers of a search
+// HeadSearchWithResponse Get the headers for a search
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15774,9 +15875,9 @@ func (c *ClientWithResponses) HeadSearchWithResponse(ctx context.Context, params
 	return ParseHeadSearchResponse(rsp)
 }
 
-// GetGroupStatsWithResponse This member's replica of each raft group
+// GetGroupStatsWithResponse Show the state of each Raft group on this member
 //
-// Not in etcd. Replicas of a group that have applied the same `raftIndex` have the same `hash`.
+// You can use this to compare members: replicas of a group that have applied the same `raftIndex` have the same `hash`. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15789,7 +15890,7 @@ func (c *ClientWithResponses) GetGroupStatsWithResponse(ctx context.Context, req
 	return ParseGetGroupStatsResponse(rsp)
 }
 
-// HeadGroupStatsWithResponse The headers that a GET would have
+// HeadGroupStatsWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15802,7 +15903,7 @@ func (c *ClientWithResponses) HeadGroupStatsWithResponse(ctx context.Context, re
 	return ParseHeadGroupStatsResponse(rsp)
 }
 
-// GetLeaderStatsWithResponse The leader's statistics of its followers
+// GetLeaderStatsWithResponse Show the leader's statistics about its followers
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15815,7 +15916,7 @@ func (c *ClientWithResponses) GetLeaderStatsWithResponse(ctx context.Context, re
 	return ParseGetLeaderStatsResponse(rsp)
 }
 
-// HeadLeaderStatsWithResponse The headers that a GET would have
+// HeadLeaderStatsWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15828,7 +15929,7 @@ func (c *ClientWithResponses) HeadLeaderStatsWithResponse(ctx context.Context, r
 	return ParseHeadLeaderStatsResponse(rsp)
 }
 
-// GetSelfStatsWithResponse This member's identity, state and leader
+// GetSelfStatsWithResponse Show this member's identity, state and leader
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15841,7 +15942,7 @@ func (c *ClientWithResponses) GetSelfStatsWithResponse(ctx context.Context, reqE
 	return ParseGetSelfStatsResponse(rsp)
 }
 
-// HeadSelfStatsWithResponse The headers that a GET would have
+// HeadSelfStatsWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15854,7 +15955,7 @@ func (c *ClientWithResponses) HeadSelfStatsWithResponse(ctx context.Context, req
 	return ParseHeadSelfStatsResponse(rsp)
 }
 
-// GetStoreStatsWithResponse Successes and failures of each operation on this member since it started
+// GetStoreStatsWithResponse Count the successful and failed operations on this member since it started
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15867,7 +15968,7 @@ func (c *ClientWithResponses) GetStoreStatsWithResponse(ctx context.Context, req
 	return ParseGetStoreStatsResponse(rsp)
 }
 
-// HeadStoreStatsWithResponse The headers that a GET would have
+// HeadStoreStatsWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15880,9 +15981,9 @@ func (c *ClientWithResponses) HeadStoreStatsWithResponse(ctx context.Context, re
 	return ParseHeadStoreStatsResponse(rsp)
 }
 
-// GetVersionWithResponse The version of etcd whose API is served
+// GetVersionWithResponse Show the etcd version that witan reports to clients
 //
-// A cluster that began without the v3 API says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+// A cluster that was created without the v3 API reports 2.3.8 and omits `storage`. To report another version, set `--etcd-version`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15895,7 +15996,7 @@ func (c *ClientWithResponses) GetVersionWithResponse(ctx context.Context, reqEdi
 	return ParseGetVersionResponse(rsp)
 }
 
-// HeadVersionWithResponse The headers that a GET would have
+// HeadVersionWithResponse Get only the headers of the GET response
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -215,14 +215,14 @@ type BarrierConflict struct {
 
 	Count int `json:"count"`
 
-	// Left Who was seen waiting, but gave up or died.
+	// Left The participants that were waiting earlier, but gave up or failed.
 	Left    []string `json:"left"`
 	Message string   `json:"message"`
 
-	// Missing Who is in `expect` and was never seen.
+	// Missing The participants in `expect` that were never seen at the barrier.
 	Missing []string `json:"missing"`
 
-	// Present Who was waiting at the end, with the caller.
+	// Present The participants that were waiting when the request ended, including you.
 	Present []string `json:"present"`
 }
 
@@ -234,36 +234,36 @@ type BarrierPassed struct {
 	Passed bool `json:"passed"`
 }
 
-// BatchOp The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
+// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
 type BatchOp struct {
 	_ [0]func()
 
 	Dir *bool `json:"dir,omitempty"`
 
-	// Encoding Of `value` and `prevValue`.
+	// Encoding The encoding of `value` and `prevValue`.
 	Encoding *BatchOpEncoding `json:"encoding,omitempty"`
 	Key      string           `json:"key"`
 	Op       BatchOpOp        `json:"op"`
 
-	// PrevExist For `check`.
+	// PrevExist Applies to `check`.
 	PrevExist *bool `json:"prevExist,omitempty"`
 
-	// PrevIndex For `compareAndSwap`, `compareAndDelete` and `check`.
+	// PrevIndex Applies to `compareAndSwap`, `compareAndDelete` and `check`.
 	PrevIndex *int64 `json:"prevIndex,omitempty"`
 
-	// PrevValue For `compareAndSwap`, `compareAndDelete` and `check`; in a `check` it may be empty.
+	// PrevValue Applies to `compareAndSwap`, `compareAndDelete` and `check`. In a `check`, it can be empty.
 	PrevValue *string `json:"prevValue,omitempty"`
 
-	// Recursive For `delete`.
+	// Recursive Applies to `delete`.
 	Recursive *bool `json:"recursive,omitempty"`
 
-	// Refresh For `set`, `update` and `compareAndSwap`.
+	// Refresh Applies to `set`, `update` and `compareAndSwap`.
 	Refresh *bool   `json:"refresh,omitempty"`
 	TTL     *int64  `json:"ttl,omitempty"`
 	Value   *string `json:"value,omitempty"`
 }
 
-// BatchOpEncoding Of `value` and `prevValue`.
+// BatchOpEncoding The encoding of `value` and `prevValue`.
 type BatchOpEncoding string
 
 // BatchOpOp defines model for BatchOp.Op.
@@ -273,28 +273,28 @@ type BatchOpOp string
 type Claim struct {
 	_ [0]func()
 
-	// Check The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
+	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
 	Check BatchOp `json:"check"`
 	ID    string  `json:"id"`
 
-	// Job The id of the job.
+	// Job The ID of the job.
 	Job string `json:"job"`
 	Key string `json:"key"`
 
 	// Queue The name of the job's queue.
 	Queue *string `json:"queue,omitempty"`
 
-	// Token For fencing. Whoever comes later has a higher token.
+	// Token The fencing token. A client that arrives later has a higher token.
 	Token int64 `json:"token"`
 
-	// Try 1 for the job's first claim.
+	// Try The attempt number, which is 1 for the job's first claim.
 	Try int `json:"try"`
 
-	// TTL The seconds left.
+	// TTL The remaining TTL in seconds.
 	TTL   int64   `json:"ttl"`
 	Value *string `json:"value,omitempty"`
 
-	// ValueBase64 In place of a `value` that is not UTF-8.
+	// ValueBase64 The value in base64. It replaces `value` if the value is not valid UTF-8.
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
@@ -302,7 +302,7 @@ type Claim struct {
 type ClaimIDs struct {
 	_ [0]func()
 
-	// Ids The `id` of each claim, and not that of its job.
+	// Ids The `id` of each claim. Do not pass job IDs.
 	Ids []string `json:"ids"`
 }
 
@@ -313,28 +313,28 @@ type Claims struct {
 	Claims []Claim `json:"claims"`
 }
 
-// Contender A holder of a lock, a waiter for it, or a leader.
+// Contender A client that holds a lock, is waiting for a lock, or is the leader of an election.
 //
 // Example: {"check":{"key":"/locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","op":"check","prevExist":true},"id":"5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","key":"/locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","token":12,"ttl":60,"value":"host-a"}
 type Contender struct {
 	_ [0]func()
 
-	// Check The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
+	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
 	Check BatchOp `json:"check"`
 	ID    string  `json:"id"`
 	Key   string  `json:"key"`
 
-	// Limit How many may hold the lock, if more than one.
+	// Limit How many clients can hold the lock at the same time. Present only if it is more than one.
 	Limit *int `json:"limit,omitempty"`
 
-	// Token For fencing. Whoever comes later has a higher token.
+	// Token The fencing token. A client that arrives later has a higher token.
 	Token int64 `json:"token"`
 
-	// TTL The seconds left.
+	// TTL The remaining TTL in seconds.
 	TTL   int64   `json:"ttl"`
 	Value *string `json:"value,omitempty"`
 
-	// ValueBase64 In place of a `value` that is not UTF-8.
+	// ValueBase64 The value in base64. It replaces `value` if the value is not valid UTF-8.
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
@@ -342,10 +342,10 @@ type Contender struct {
 type Election struct {
 	_ [0]func()
 
-	// Candidates The leader and those who wait.
+	// Candidates The number of candidates, including the leader.
 	Candidates int `json:"candidates"`
 
-	// Leader Null if nobody leads.
+	// Leader The current leader, or null if there is none.
 	Leader *Contender `json:"leader"`
 	Name   string     `json:"name"`
 }
@@ -354,7 +354,7 @@ type Election struct {
 type ElectionConflict struct {
 	_ [0]func()
 
-	// Leader Null if nobody leads.
+	// Leader The current leader, or null if there is none.
 	Leader  *Contender `json:"leader"`
 	Message string     `json:"message"`
 }
@@ -363,7 +363,7 @@ type ElectionConflict struct {
 type ElectionPage struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After     *string    `json:"after,omitempty"`
 	Elections []Election `json:"elections"`
 }
@@ -379,7 +379,7 @@ type Error struct {
 	Index   int64  `json:"index"`
 	Message string `json:"message"`
 
-	// Op Which operation of a batch was refused, counted from 0.
+	// Op The position of the failed operation in a batch, counted from 0.
 	Op *int `json:"op,omitempty"`
 }
 
@@ -389,57 +389,57 @@ type Instance struct {
 
 	Address string `json:"address"`
 
-	// API The API that has its key. Absent unless the cluster is unified.
+	// API The API in which the instance's key is stored. Present only if the cluster is unified.
 	API *InstanceAPI `json:"api,omitempty"`
 
-	// Host Empty if the address has none.
+	// Host The host part of the address, or empty if there is none.
 	Host string `json:"host"`
 
-	// ID Its key after `/services/NAME/`.
+	// ID The part of the instance's key after `/services/NAME/`.
 	ID string `json:"id"`
 
-	// Key Absent in a list.
+	// Key The key that stores the instance. Omitted in listings.
 	Key  *string           `json:"key,omitempty"`
 	Meta map[string]string `json:"meta"`
 
-	// Port 0 if the address has none.
+	// Port The port of the address, or 0 if there is none.
 	Port int      `json:"port"`
 	Tags []string `json:"tags"`
 
-	// TTL The seconds left. Absent if the key does not expire.
+	// TTL The remaining TTL in seconds. Omitted if the key does not expire.
 	TTL *int64 `json:"ttl,omitempty"`
 
-	// Warning After a PUT or PATCH, why lists leave the instance out. Absent if they show it.
+	// Warning If the instance will not appear in listings, the response to a PUT or PATCH gives the reason here. Otherwise, this field is omitted.
 	Warning *string `json:"warning,omitempty"`
 
-	// Weight 0 means that it is draining.
+	// Weight The instance's share of the traffic. 0 means that it is being drained.
 	Weight int `json:"weight"`
 }
 
-// InstanceAPI The API that has its key. Absent unless the cluster is unified.
+// InstanceAPI The API in which the instance's key is stored. Present only if the cluster is unified.
 type InstanceAPI string
 
 // InstanceFields Example: {"address":"10.0.0.5:8080","meta":{"zone":"eu"},"tags":["canary"],"weight":3}
 type InstanceFields struct {
 	_ [0]func()
 
-	// Address By default the ID.
+	// Address The address of the instance. The default is its ID.
 	Address *string             `json:"address,omitempty"`
 	Meta    *map[string]*string `json:"meta,omitempty"`
 	Tags    *[]string           `json:"tags,omitempty"`
 
-	// Weight The share of the traffic, by default 1. 0 drains the instance.
+	// Weight The instance's share of the traffic. The default is 1. Set it to 0 to drain the instance.
 	Weight *int `json:"weight,omitempty"`
 }
 
-// Item A message.
+// Item A message in a topic.
 type Item struct {
 	_ [0]func()
 
 	ID    string  `json:"id"`
 	Value *string `json:"value,omitempty"`
 
-	// ValueBase64 In place of a `value` that is not UTF-8.
+	// ValueBase64 The value in base64. It replaces `value` if the value is not valid UTF-8.
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
@@ -447,24 +447,24 @@ type Item struct {
 type Job struct {
 	_ [0]func()
 
-	// Age Seconds since the job was added, was delayed, became due or failed. It is missing if that is older than the history of events.
+	// Age The number of seconds since the job was added, was delayed, became due or failed. Omitted if that event is no longer in the event history.
 	Age *int64 `json:"age,omitempty"`
 
 	// Due When a delayed job is due.
 	Due *time.Time `json:"due,omitempty"`
 	ID  string     `json:"id"`
 
-	// Reason The `fail` with which a worker has made the job a dead letter.
+	// Reason The reason that the worker gave in `fail` when it marked the job as failed.
 	Reason *string `json:"reason,omitempty"`
 
 	// State `ready`, `claimed`, `delayed` or `failed`.
 	State *string `json:"state,omitempty"`
 
-	// Tries How often the job was claimed.
+	// Tries How many times the job has been claimed.
 	Tries *int    `json:"tries,omitempty"`
 	Value *string `json:"value,omitempty"`
 
-	// ValueBase64 In place of a `value` that is not UTF-8.
+	// ValueBase64 The value in base64. It replaces `value` if the value is not valid UTF-8.
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
@@ -472,7 +472,7 @@ type Job struct {
 type JobPage struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After *string `json:"after,omitempty"`
 	Jobs  []Job   `json:"jobs"`
 }
@@ -484,7 +484,7 @@ type JobState struct {
 	Job   string        `json:"job"`
 	State JobStateState `json:"state"`
 
-	// Was After a cancel, the state that the job had. If it is `claimed`, the work may have happened.
+	// Was The state of the job before you cancelled it. If it was `claimed`, a worker may already have done the work.
 	Was *string `json:"was,omitempty"`
 }
 
@@ -514,7 +514,7 @@ type LockConflict struct {
 type LockPage struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After *string          `json:"after,omitempty"`
 	Locks []LockPage_Locks `json:"locks"`
 }
@@ -532,7 +532,7 @@ type LockPage_Locks struct {
 type LostClaims struct {
 	_ [0]func()
 
-	// Lost The ids of the claims that had expired or ended.
+	// Lost The IDs of the claims that had already expired or been released.
 	Lost []string `json:"lost"`
 }
 
@@ -542,23 +542,23 @@ type MessagePage struct {
 
 	Messages []Item `json:"messages"`
 
-	// Missed How many messages before and among these have expired or were deleted.
+	// Missed The number of messages before or between the returned messages that have expired or been deleted.
 	Missed int `json:"missed"`
 
-	// Position The `after` of the next request.
+	// Position Pass this as `after` in your next request.
 	Position string `json:"position"`
 
-	// Unverified More messages may be gone than `missed` says.
+	// Unverified True if more messages may be missing than `missed` reports.
 	Unverified *bool `json:"unverified,omitempty"`
 }
 
-// NewJob A job has either `value` or `valueBase64`.
+// NewJob A job to add. Set either `value` or `valueBase64`.
 type NewJob struct {
 	_ [0]func()
 
 	Value *string `json:"value,omitempty"`
 
-	// ValueBase64 In place of a `value` that is not UTF-8.
+	// ValueBase64 The value in base64. It replaces `value` if the value is not valid UTF-8.
 	ValueBase64 *[]byte `json:"valueBase64,omitempty"`
 }
 
@@ -579,15 +579,15 @@ type Node struct {
 	// Encoding `base64` if the value is in base64.
 	Encoding *string `json:"encoding,omitempty"`
 
-	// Expiration When it expires, by the clock of the member that set the TTL.
+	// Expiration When the node expires, according to the clock of the member that set the TTL.
 	Expiration *time.Time `json:"expiration,omitempty"`
 
-	// Key Absent for the root.
+	// Key The full path of the node. Omitted for the root directory.
 	Key           *string `json:"key,omitempty"`
 	ModifiedIndex *int64  `json:"modifiedIndex,omitempty"`
 	Nodes         *[]Node `json:"nodes,omitempty"`
 
-	// TTL The seconds left.
+	// TTL The remaining TTL in seconds.
 	TTL   *int64  `json:"ttl,omitempty"`
 	Value *string `json:"value,omitempty"`
 }
@@ -596,7 +596,7 @@ type Node struct {
 type Queue struct {
 	_ [0]func()
 
-	// AtLeast A count has stopped at `maxCount`.
+	// AtLeast True if counting stopped at `maxCount`, so the real number may be higher.
 	AtLeast *bool  `json:"atLeast,omitempty"`
 	Claimed int    `json:"claimed"`
 	Delayed int    `json:"delayed"`
@@ -609,7 +609,7 @@ type Queue struct {
 type QueuePage struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After  *string `json:"after,omitempty"`
 	Queues []Queue `json:"queues"`
 }
@@ -629,14 +629,14 @@ type Service struct {
 	Name      string     `json:"name"`
 }
 
-// ServiceAPIs The APIs whose keys all count as instances, if the caller may read them. Absent unless the cluster is unified.
+// ServiceAPIs The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
 type ServiceAPIs = []string
 
 // ServiceInstances defines model for ServiceInstances.
 type ServiceInstances struct {
 	_ [0]func()
 
-	// Apis The APIs whose keys all count as instances, if the caller may read them. Absent unless the cluster is unified.
+	// Apis The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
 	Apis *ServiceAPIs `json:"apis,omitempty"`
 
 	// Index The index at which the keys were read.
@@ -645,7 +645,7 @@ type ServiceInstances struct {
 	Name      string       `json:"name"`
 	Skipped   []SkippedKey `json:"skipped"`
 
-	// View Stands for the caller's permissions, and for the revision at which v3's keys were read.
+	// View An opaque value that identifies your permissions and the revision at which the v3 keys were read.
 	View string `json:"view"`
 }
 
@@ -653,45 +653,45 @@ type ServiceInstances struct {
 type ServiceList struct {
 	_ [0]func()
 
-	// Apis The APIs whose keys all count as instances, if the caller may read them. Absent unless the cluster is unified.
+	// Apis The APIs whose instances are all included, as far as you have permission to read them. Present only if the cluster is unified.
 	Apis *ServiceAPIs `json:"apis,omitempty"`
 
 	// Index The index at which the keys were read.
 	Index int64 `json:"index"`
 
-	// Partial If true, `services` has only those that may have changed. One that is gone has no instances, and `skipped` is empty.
+	// Partial If true, `services` contains only the services that may have changed, and `skipped` is empty. A service that was removed is listed without instances.
 	Partial  *bool        `json:"partial,omitempty"`
 	Services []Service    `json:"services"`
 	Skipped  []SkippedKey `json:"skipped"`
 
-	// View Stands for the caller's permissions, and for the revision at which v3's keys were read.
+	// View An opaque value that identifies your permissions and the revision at which the v3 keys were read.
 	View string `json:"view"`
 }
 
-// SkippedKey A key below `/services` that is no instance.
+// SkippedKey A key below `/services` that is not treated as an instance.
 type SkippedKey struct {
 	_ [0]func()
 
-	// API The API that has the key. Absent unless the cluster is unified.
+	// API The API in which the key is stored. Present only if the cluster is unified.
 	API *SkippedKeyAPI `json:"api,omitempty"`
 
-	// Cause For the keys of an open API: why the cluster keeps services in the other API, and how to undo that.
+	// Cause Present if the key was skipped because its API accepts writes without authentication. The text explains why the cluster uses only the other API's instances, and how to change that.
 	Cause  *string `json:"cause,omitempty"`
 	Key    string  `json:"key"`
 	Reason string  `json:"reason"`
 }
 
-// SkippedKeyAPI The API that has the key. Absent unless the cluster is unified.
+// SkippedKeyAPI The API in which the key is stored. Present only if the cluster is unified.
 type SkippedKeyAPI string
 
 // Subscriber Example: {"lag":3,"name":"audit","position":"00000000000000000012"}
 type Subscriber struct {
 	_ [0]func()
 
-	// AtLeast A count has stopped at `maxCount`.
+	// AtLeast True if counting stopped at `maxCount`, so the real number may be higher.
 	AtLeast *bool `json:"atLeast,omitempty"`
 
-	// Lag The number of kept messages after the position. Absent in the response to a PUT.
+	// Lag The number of stored messages after the subscriber's position. Omitted in the response to a PUT.
 	Lag      *int   `json:"lag,omitempty"`
 	Name     string `json:"name"`
 	Position string `json:"position"`
@@ -701,31 +701,31 @@ type Subscriber struct {
 type TargetGroup struct {
 	_ [0]func()
 
-	// Labels Their names begin with `__meta_witan_`.
+	// Labels The target's labels, whose names begin with `__meta_witan_`.
 	Labels  map[string]string `json:"labels"`
 	Targets []string          `json:"targets"`
 }
 
-// TargetGroups One group for each instance that has a host.
+// TargetGroups One Prometheus target group for each instance that has a host.
 type TargetGroups = []TargetGroup
 
 // Topic Example: {"lag":3,"messageCount":20,"name":"deploys","subscriberCount":1,"subscribers":[{"lag":3,"name":"audit","position":"00000000000000000012"}]}
 type Topic struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After *string `json:"after,omitempty"`
 
-	// AtLeast A count has stopped at `maxCount`.
+	// AtLeast True if counting stopped at `maxCount`, so the real number may be higher.
 	AtLeast *bool `json:"atLeast,omitempty"`
 
-	// Lag That of the subscriber that is furthest behind.
+	// Lag The lag of the subscriber that is furthest behind.
 	Lag             int    `json:"lag"`
 	MessageCount    int    `json:"messageCount"`
 	Name            string `json:"name"`
 	SubscriberCount int    `json:"subscriberCount"`
 
-	// Subscribers Absent in a list of topics.
+	// Subscribers The topic's subscribers. Omitted in a list of topics.
 	Subscribers *[]Subscriber `json:"subscribers,omitempty"`
 }
 
@@ -733,7 +733,7 @@ type Topic struct {
 type TopicPage struct {
 	_ [0]func()
 
-	// After Where the next page begins, also after a short or empty page. Absent on the last.
+	// After Pass this as `after` to read the next page, even if this page is short or empty. Omitted on the last page.
 	After  *string `json:"after,omitempty"`
 	Topics []Topic `json:"topics"`
 }
@@ -780,7 +780,7 @@ type WaitIndex = int64
 // WaitTimeout defines model for waitTimeout.
 type WaitTimeout = string
 
-// Acquired A holder of a lock, a waiter for it, or a leader.
+// Acquired A client that holds a lock, is waiting for a lock, or is the leader of an election.
 //
 // Example: {"check":{"key":"/locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","op":"check","prevExist":true},"id":"5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","key":"/locks/nightly/5GQ7ZJ2MXH4TKD3VBN6RWCYLPA-60s","token":12,"ttl":60,"value":"host-a"}
 type Acquired = Contender
@@ -807,25 +807,25 @@ type Unavailable = Error
 type AwaitBarrierParams struct {
 	_ [0]func()
 
-	// Count How many must wait at the same time.
+	// Count The number of participants that must be waiting at the same time.
 	Count int `form:"count" json:"count"`
 
-	// Name The name of the waiter. Waiters with the same name count as one.
+	// Name The name of this participant. Participants with the same name count as one.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Expect Only the waiters with these names count.
+	// Expect Count only the participants with these names.
 	Expect *[]string `form:"expect,omitempty" json:"expect,omitempty"`
 
-	// TTL How long a waiter still counts after its member has died, by default 15 seconds.
+	// TTL How long a participant is still counted if the member that serves its request fails. The default is 15 seconds.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Wait A barrier waits unless this is false.
+	// Wait The request waits unless you set this to `false`.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -836,13 +836,13 @@ type AwaitBarrierParams struct {
 type ListElectionsParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -853,13 +853,13 @@ type ListElectionsParams struct {
 type HeadElectionsParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -870,19 +870,19 @@ type HeadElectionsParams struct {
 type GetElectionParams struct {
 	_ [0]func()
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Token With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
+	// Token When you set `wait`, pass the token of the last leader that you saw, or 0 if there was none. The default is the current leader's token.
 	Token *int64 `form:"token,omitempty" json:"token,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
+	// WaitIndex The index at which a topic's stream resumes. Elections and topics accept this parameter only with server-sent events.
 	WaitIndex *ResumeIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// LastEventID A topic's stream resumes after this id. An election's stream always begins with the current leader.
+	// LastEventID A topic's stream resumes after this ID. An election's stream always begins with the current leader.
 	LastEventID *ResumeID `json:"Last-Event-ID,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -893,19 +893,19 @@ type GetElectionParams struct {
 type HeadElectionParams struct {
 	_ [0]func()
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Token With `wait`, the token of the leader that the client knows, or 0 for no leader. By default it is that of the current leader.
+	// Token When you set `wait`, pass the token of the last leader that you saw, or 0 if there was none. The default is the current leader's token.
 	Token *int64 `form:"token,omitempty" json:"token,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
+	// WaitIndex The index at which a topic's stream resumes. Elections and topics accept this parameter only with server-sent events.
 	WaitIndex *ResumeIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// LastEventID A topic's stream resumes after this id. An election's stream always begins with the current leader.
+	// LastEventID A topic's stream resumes after this ID. An election's stream always begins with the current leader.
 	LastEventID *ResumeID `json:"Last-Event-ID,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -919,16 +919,16 @@ type CampaignTextBody = string
 type CampaignParams struct {
 	_ [0]func()
 
-	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -963,7 +963,7 @@ type HeadCandidateParams struct {
 type RenewLeadershipParams struct {
 	_ [0]func()
 
-	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The new TTL, counted from now, as a duration or in seconds. The default is the `ttl` with which you acquired the lock, leadership or claim.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -974,13 +974,13 @@ type RenewLeadershipParams struct {
 type ListLocksParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -991,13 +991,13 @@ type ListLocksParams struct {
 type HeadLocksParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1008,7 +1008,7 @@ type HeadLocksParams struct {
 type GetLockParams struct {
 	_ [0]func()
 
-	// Limit How many holders and how many waiters to show, by default 100.
+	// Limit The maximum number of entries in each of the lists `holders` and `waiters`. The default is 100.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1019,7 +1019,7 @@ type GetLockParams struct {
 type HeadLockParams struct {
 	_ [0]func()
 
-	// Limit How many holders and how many waiters to show, by default 100.
+	// Limit The maximum number of entries in each of the lists `holders` and `waiters`. The default is 100.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1033,19 +1033,19 @@ type AcquireLockTextBody = string
 type AcquireLockParams struct {
 	_ [0]func()
 
-	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Limit How many may hold the lock at the same time, by default 1.
+	// Limit How many clients can hold the lock at the same time. The default is 1.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1080,7 +1080,7 @@ type HeadLockHolderParams struct {
 type RenewLockParams struct {
 	_ [0]func()
 
-	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The new TTL, counted from now, as a duration or in seconds. The default is the `ttl` with which you acquired the lock, leadership or claim.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1091,16 +1091,16 @@ type RenewLockParams struct {
 type ListQueuesParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1111,16 +1111,16 @@ type ListQueuesParams struct {
 type HeadQueuesParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1131,10 +1131,10 @@ type HeadQueuesParams struct {
 type PurgeQueueParams struct {
 	_ [0]func()
 
-	// All `true` confirms that jobs in every state are removed.
+	// All Set this to `true` to confirm that you want to remove all jobs, in every state.
 	All bool `form:"all" json:"all"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1145,7 +1145,7 @@ type PurgeQueueParams struct {
 type GetQueueParams struct {
 	_ [0]func()
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1156,7 +1156,7 @@ type GetQueueParams struct {
 type HeadQueueParams struct {
 	_ [0]func()
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1167,25 +1167,25 @@ type HeadQueueParams struct {
 type ClaimJobsParams struct {
 	_ [0]func()
 
-	// Count The most jobs to claim.
+	// Count The maximum number of jobs to claim.
 	Count *int `form:"count,omitempty" json:"count,omitempty"`
 
-	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
+	// Also An additional queue to claim from. Repeat the parameter for up to 9 queues. The job comes from the first queue that has one, and a waiting request waits on all of them.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
-	// MaxTries A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
+	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
-	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1196,7 +1196,7 @@ type ClaimJobsParams struct {
 type FinishJobsParams struct {
 	_ [0]func()
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1207,13 +1207,13 @@ type FinishJobsParams struct {
 type AddJobsParams struct {
 	_ [0]func()
 
-	// Delay The job is due only after this time, as a duration or in seconds.
+	// Delay How long to delay the job before workers can claim it, as a duration or in seconds.
 	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
 
-	// MaxDepth Add nothing, with status 409, if more than this many jobs would then be ready, claimed or delayed. Requests that other members serve at the same moment are not counted.
+	// MaxDepth The maximum total of ready, claimed and delayed jobs. If the request would exceed it, nothing is added and the request fails with 409 Conflict. Jobs that are being added through other members at the same moment are not counted.
 	MaxDepth *int `form:"maxDepth,omitempty" json:"maxDepth,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1224,7 +1224,7 @@ type AddJobsParams struct {
 type RenewClaimsParams struct {
 	_ [0]func()
 
-	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The new TTL, counted from now, as a duration or in seconds. The default is the `ttl` with which you acquired the lock, leadership or claim.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1235,25 +1235,25 @@ type RenewClaimsParams struct {
 type ClaimJobParams struct {
 	_ [0]func()
 
-	// TTL How long a lock, a lead or a claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the least is 1.
+	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Raw Respond with the job's bytes as the body, and with the claim in headers.
+	// Raw Return the job's value as the response body, and the details of the claim in headers.
 	Raw *bool `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Also Up to 9 more queues, each in a parameter of its own. A claim takes from the first queue that has a job, and waits on all.
+	// Also An additional queue to claim from. Repeat the parameter for up to 9 queues. The job comes from the first queue that has one, and a waiting request waits on all of them.
 	Also *[]string `form:"also,omitempty" json:"also,omitempty"`
 
-	// MaxTries A job that is not done after this many claims becomes a dead letter in `failed`. By default it is tried for ever.
+	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1264,13 +1264,13 @@ type ClaimJobParams struct {
 type FinishJobParams struct {
 	_ [0]func()
 
-	// Retry The job is not done, and is due again after this time, which may be 0. After the last of `maxTries` it becomes a dead letter.
+	// Retry Return the job to the queue, to be retried after this delay, which can be 0. If the job has reached `maxTries`, it moves to the list of failed jobs instead.
 	Retry *string `form:"retry,omitempty" json:"retry,omitempty"`
 
-	// Fail Make the job a dead letter at once, for this reason of up to 1,024 bytes.
+	// Fail Move the job to the list of failed jobs immediately, and record this text as the reason. The text can be up to 1,024 bytes.
 	Fail *string `form:"fail,omitempty" json:"fail,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1297,7 +1297,7 @@ type HeadClaimParams struct {
 type RenewClaimParams struct {
 	_ [0]func()
 
-	// TTL The time from now, as a duration or in seconds. By default it is the `ttl` of the request that took the lock, the lead or the job.
+	// TTL The new TTL, counted from now, as a duration or in seconds. The default is the `ttl` with which you acquired the lock, leadership or claim.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1308,10 +1308,10 @@ type RenewClaimParams struct {
 type ListFailedJobsParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1322,10 +1322,10 @@ type ListFailedJobsParams struct {
 type HeadFailedJobsParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1344,7 +1344,7 @@ type DropFailedJobParams struct {
 type RetryFailedJobParams struct {
 	_ [0]func()
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1355,10 +1355,10 @@ type RetryFailedJobParams struct {
 type ListJobsParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1369,10 +1369,10 @@ type ListJobsParams struct {
 type HeadJobsParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1386,13 +1386,13 @@ type AddJobTextBody = string
 type AddJobParams struct {
 	_ [0]func()
 
-	// Delay The job is due only after this time, as a duration or in seconds.
+	// Delay How long to delay the job before workers can claim it, as a duration or in seconds.
 	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
 
-	// MaxDepth Add nothing, with status 409, if more than this many jobs would then be ready, claimed or delayed. Requests that other members serve at the same moment are not counted.
+	// MaxDepth The maximum total of ready, claimed and delayed jobs. If the request would exceed it, nothing is added and the request fails with 409 Conflict. Jobs that are being added through other members at the same moment are not counted.
 	MaxDepth *int `form:"maxDepth,omitempty" json:"maxDepth,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1403,7 +1403,7 @@ type AddJobParams struct {
 type CancelJobParams struct {
 	_ [0]func()
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1430,31 +1430,31 @@ type HeadJobParams struct {
 type ListServicesParams struct {
 	_ [0]func()
 
-	// Tag Only the instances that have all these tags, in any case.
+	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
-	// Format With `prometheus` the response is that of Prometheus's HTTP service discovery.
+	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *ListServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Respond with 503 unless a quorum has confirmed the member's copy within this time, such as `30s`. 0, the default, means any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// View With `wait`, the `view` of the last response. If the caller's permissions or the instances in v3 have changed since, the response comes at once.
+	// View When you set `wait`, pass the `view` from your previous response. If your permissions or the v3 instances have changed since then, the server responds immediately.
 	View *string `form:"view,omitempty" json:"view,omitempty"`
 
 	// Timeout How long to wait, as `30s`, `1m30s` or a number of seconds.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Partial With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+	// Partial Allow the server to return only the services that have changed, in which case it sets `partial` in the response. This applies to the JSON list of all services, and requires `wait`, `waitIndex` and `view`.
 	Partial *bool `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1475,31 +1475,31 @@ type ListServices200JSONResponseBody struct {
 type HeadServicesParams struct {
 	_ [0]func()
 
-	// Tag Only the instances that have all these tags, in any case.
+	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
-	// Format With `prometheus` the response is that of Prometheus's HTTP service discovery.
+	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Respond with 503 unless a quorum has confirmed the member's copy within this time, such as `30s`. 0, the default, means any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// View With `wait`, the `view` of the last response. If the caller's permissions or the instances in v3 have changed since, the response comes at once.
+	// View When you set `wait`, pass the `view` from your previous response. If your permissions or the v3 instances have changed since then, the server responds immediately.
 	View *string `form:"view,omitempty" json:"view,omitempty"`
 
 	// Timeout How long to wait, as `30s`, `1m30s` or a number of seconds.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Partial With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+	// Partial Allow the server to return only the services that have changed, in which case it sets `partial` in the response. This applies to the JSON list of all services, and requires `wait`, `waitIndex` and `view`.
 	Partial *bool `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1513,31 +1513,31 @@ type HeadServicesParamsFormat string
 type GetServiceParams struct {
 	_ [0]func()
 
-	// Tag Only the instances that have all these tags, in any case.
+	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
-	// Format With `prometheus` the response is that of Prometheus's HTTP service discovery.
+	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *GetServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Respond with 503 unless a quorum has confirmed the member's copy within this time, such as `30s`. 0, the default, means any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// View With `wait`, the `view` of the last response. If the caller's permissions or the instances in v3 have changed since, the response comes at once.
+	// View When you set `wait`, pass the `view` from your previous response. If your permissions or the v3 instances have changed since then, the server responds immediately.
 	View *string `form:"view,omitempty" json:"view,omitempty"`
 
 	// Timeout How long to wait, as `30s`, `1m30s` or a number of seconds.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Partial With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+	// Partial Allow the server to return only the services that have changed, in which case it sets `partial` in the response. This applies to the JSON list of all services, and requires `wait`, `waitIndex` and `view`.
 	Partial *bool `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1558,31 +1558,31 @@ type GetService200JSONResponseBody struct {
 type HeadServiceParams struct {
 	_ [0]func()
 
-	// Tag Only the instances that have all these tags, in any case.
+	// Tag Return only instances that have all of these tags. The comparison is case-insensitive.
 	Tag *[]string `form:"tag,omitempty" json:"tag,omitempty"`
 
-	// Format With `prometheus` the response is that of Prometheus's HTTP service discovery.
+	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Respond with 503 unless a quorum has confirmed the member's copy within this time, such as `30s`. 0, the default, means any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
+	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Watch, that is, respond at the next change.
+	// Wait Wait for the next change before responding (a watch).
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, the first index to watch.
+	// WaitIndex The index at which the watch starts. Use it with `wait`.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// View With `wait`, the `view` of the last response. If the caller's permissions or the instances in v3 have changed since, the response comes at once.
+	// View When you set `wait`, pass the `view` from your previous response. If your permissions or the v3 instances have changed since then, the server responds immediately.
 	View *string `form:"view,omitempty" json:"view,omitempty"`
 
 	// Timeout How long to wait, as `30s`, `1m30s` or a number of seconds.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Partial With `wait`, `waitIndex` and `view`, the JSON list of all services may have only those that have changed. It then has `partial`.
+	// Partial Allow the server to return only the services that have changed, in which case it sets `partial` in the response. This applies to the JSON list of all services, and requires `wait`, `waitIndex` and `view`.
 	Partial *bool `form:"partial,omitempty" json:"partial,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1631,7 +1631,7 @@ type RegisterInstanceTextBody = string
 type RegisterInstanceParams struct {
 	_ [0]func()
 
-	// TTL How long an instance stays without a renewal, as a duration or in seconds. The default is 15 seconds.
+	// TTL How long the instance stays registered without a renewal, as a duration or in seconds. The default is 15 seconds.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1642,16 +1642,16 @@ type RegisterInstanceParams struct {
 type ListTopicsParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1662,16 +1662,16 @@ type ListTopicsParams struct {
 type HeadTopicsParams struct {
 	_ [0]func()
 
-	// Q Only the names that contain this text.
+	// Q List only the names that contain this text.
 	Q *NameFilter `form:"q,omitempty" json:"q,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1682,13 +1682,13 @@ type HeadTopicsParams struct {
 type GetTopicParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1699,13 +1699,13 @@ type GetTopicParams struct {
 type HeadTopicParams struct {
 	_ [0]func()
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After For a page of names, jobs or subscribers, the `after` of the page before.
+	// After To read the next page, pass the `after` value from the previous page.
 	After *PageAfter `form:"after,omitempty" json:"after,omitempty"`
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1716,25 +1716,25 @@ type HeadTopicParams struct {
 type ReadMessagesParams struct {
 	_ [0]func()
 
-	// After A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+	// After Start after this point, which is a `position`, the `id` of a message, or `now`. If you set neither `after` nor `subscriber`, reading starts at the oldest message.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// Subscriber Begin after this subscriber's position. The status is 404 if it does not exist.
+	// Subscriber Start after this subscriber's saved position. If the subscriber does not exist, the request fails with 404 Not Found.
 	Subscriber *string `form:"subscriber,omitempty" json:"subscriber,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
+	// WaitIndex The index at which a topic's stream resumes. Elections and topics accept this parameter only with server-sent events.
 	WaitIndex *ResumeIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// LastEventID A topic's stream resumes after this id. An election's stream always begins with the current leader.
+	// LastEventID A topic's stream resumes after this ID. An election's stream always begins with the current leader.
 	LastEventID *ResumeID `json:"Last-Event-ID,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1745,25 +1745,25 @@ type ReadMessagesParams struct {
 type HeadMessagesParams struct {
 	_ [0]func()
 
-	// After A `position`, the `id` of a message, or `now`. Without it and `subscriber`, reading begins at the oldest message.
+	// After Start after this point, which is a `position`, the `id` of a message, or `now`. If you set neither `after` nor `subscriber`, reading starts at the oldest message.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// Subscriber Begin after this subscriber's position. The status is 404 if it does not exist.
+	// Subscriber Start after this subscriber's saved position. If the subscriber does not exist, the request fails with 404 Not Found.
 	Subscriber *string `form:"subscriber,omitempty" json:"subscriber,omitempty"`
 
-	// Limit A page of names, jobs, messages or subscribers has 100 by default, and at most 1,000.
+	// Limit The maximum number of entries in a page. The default is 100, and the upper limit is 1,000.
 	Limit *PageLimit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Wait Wait for the lock, the lead, a new leader, a job or a message. A HEAD cannot wait.
+	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout The longest wait. By default there is no limit.
+	// Timeout The maximum time to wait. By default, there is no limit.
 	Timeout *WaitTimeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// WaitIndex Elections and topics take it only with server-sent events, where a topic resumes at this index.
+	// WaitIndex The index at which a topic's stream resumes. Elections and topics accept this parameter only with server-sent events.
 	WaitIndex *ResumeIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// LastEventID A topic's stream resumes after this id. An election's stream always begins with the current leader.
+	// LastEventID A topic's stream resumes after this ID. An election's stream always begins with the current leader.
 	LastEventID *ResumeID `json:"Last-Event-ID,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1780,7 +1780,7 @@ type PublishMessageParams struct {
 	// Keep How long the message is kept, as a duration or in seconds. The default is `24h`.
 	Keep *string `form:"keep,omitempty" json:"keep,omitempty"`
 
-	// IdempotencyKey Any text of up to 255 bytes, such as a UUID. For ten minutes, the same request with the same key takes effect only once, on any member.
+	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1806,7 +1806,7 @@ type DeleteSubscriber200JSONResponseBody struct {
 type GetSubscriberParams struct {
 	_ [0]func()
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1817,7 +1817,7 @@ type GetSubscriberParams struct {
 type HeadSubscriberParams struct {
 	_ [0]func()
 
-	// MaxCount Stop each count of jobs or messages at this number, and set `atLeast`.
+	// MaxCount Stop counting jobs or messages at this number. If a count stops early, the response sets `atLeast`.
 	MaxCount *MaxCount `form:"maxCount,omitempty" json:"maxCount,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -1828,7 +1828,7 @@ type HeadSubscriberParams struct {
 type SetSubscriberParams struct {
 	_ [0]func()
 
-	// Position The `id` of the last message that the subscriber has handled, or the `position` of a page. Without it a new subscriber begins with the next message, and with 0 at the oldest.
+	// Position The `id` of the last message that the subscriber has processed, or the `position` from a page of messages. If you omit it, a new subscriber starts with the next message that is published. If you pass 0, it starts with the oldest message.
 	Position *string `form:"position,omitempty" json:"position,omitempty"`
 
 	// Traceparent The caller's W3C trace context.
@@ -2062,9 +2062,9 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 	}
 }
 
-// AwaitBarrier Wait for the others
+// AwaitBarrier Wait at a barrier for the other participants
 //
-// The barrier opens when `count` requests wait at the same time. It lets those through, and closes again.
+// The barrier opens when `count` requests are waiting at the same time. Those requests return, and the barrier closes again for the next round.
 //
 // Corresponds with POST /v2/barriers/{barrier} (the `AwaitBarrier` operationId).
 func (c *Client) AwaitBarrier(ctx context.Context, barrier string, params *AwaitBarrierParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2094,7 +2094,7 @@ func (c *Client) ListElections(ctx context.Context, params *ListElectionsParams,
 	return c.Client.Do(req)
 }
 
-// HeadElections The headers of the list of elections
+// HeadElections Get the headers for the list of elections
 //
 // Corresponds with HEAD /v2/elections (the `HeadElections` operationId).
 func (c *Client) HeadElections(ctx context.Context, params *HeadElectionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2109,10 +2109,12 @@ func (c *Client) HeadElections(ctx context.Context, params *HeadElectionsParams,
 	return c.Client.Do(req)
 }
 
-// GetElection Show the leader, or wait for the next
+// GetElection Show the leader, or wait for the leader to change
 //
-// With `wait` the response comes when the leader's token is no longer `token`, or after `timeout`. A request that accepts
-// `text/event-stream` and not JSON gets server-sent events: the election as it is now, and again for each new leader.
+// If you set `wait`, the server responds when the leader's token differs from `token`, or after `timeout`.
+//
+// To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. The first event shows the
+// current state of the election, and another event follows for each new leader.
 //
 // Corresponds with GET /v2/elections/{name} (the `GetElection` operationId).
 func (c *Client) GetElection(ctx context.Context, name string, params *GetElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2127,7 +2129,7 @@ func (c *Client) GetElection(ctx context.Context, name string, params *GetElecti
 	return c.Client.Do(req)
 }
 
-// HeadElection The headers of an election
+// HeadElection Get the headers for an election
 //
 // Corresponds with HEAD /v2/elections/{name} (the `HeadElection` operationId).
 func (c *Client) HeadElection(ctx context.Context, name string, params *HeadElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2144,7 +2146,7 @@ func (c *Client) HeadElection(ctx context.Context, name string, params *HeadElec
 
 // CampaignWithBody Become the leader
 //
-// Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+// Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as its address. Renew your leadership before `ttl` expires.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2163,7 +2165,7 @@ func (c *Client) CampaignWithBody(ctx context.Context, name string, params *Camp
 
 // CampaignWithTextBody Become the leader
 //
-// Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+// Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as its address. Renew your leadership before `ttl` expires.
 //
 // Takes a body of the `text/plain` content type.
 //
@@ -2180,7 +2182,7 @@ func (c *Client) CampaignWithTextBody(ctx context.Context, name string, params *
 	return c.Client.Do(req)
 }
 
-// Resign Resign
+// Resign Resign from an election
 //
 // Corresponds with DELETE /v2/elections/{name}/{id} (the `Resign` operationId).
 func (c *Client) Resign(ctx context.Context, name string, id string, params *ResignParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2195,7 +2197,7 @@ func (c *Client) Resign(ctx context.Context, name string, id string, params *Res
 	return c.Client.Do(req)
 }
 
-// GetCandidate Show the time that a candidate has left
+// GetCandidate Show the remaining TTL of a candidate
 //
 // Corresponds with GET /v2/elections/{name}/{id} (the `GetCandidate` operationId).
 func (c *Client) GetCandidate(ctx context.Context, name string, id string, params *GetCandidateParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2210,7 +2212,7 @@ func (c *Client) GetCandidate(ctx context.Context, name string, id string, param
 	return c.Client.Do(req)
 }
 
-// HeadCandidate The headers of a candidate
+// HeadCandidate Get the headers for a candidate
 //
 // Corresponds with HEAD /v2/elections/{name}/{id} (the `HeadCandidate` operationId).
 func (c *Client) HeadCandidate(ctx context.Context, name string, id string, params *HeadCandidateParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2225,9 +2227,9 @@ func (c *Client) HeadCandidate(ctx context.Context, name string, id string, para
 	return c.Client.Do(req)
 }
 
-// RenewLeadership Stay the leader
+// RenewLeadership Renew your leadership
 //
-// After 404, stop acting as the leader.
+// If the request fails with 404 Not Found, you have lost the leadership and must stop acting as the leader.
 //
 // Corresponds with PUT /v2/elections/{name}/{id} (the `RenewLeadership` operationId).
 func (c *Client) RenewLeadership(ctx context.Context, name string, id string, params *RenewLeadershipParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2257,7 +2259,7 @@ func (c *Client) ListLocks(ctx context.Context, params *ListLocksParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// HeadLocks The headers of the list of locks
+// HeadLocks Get the headers for the list of locks
 //
 // Corresponds with HEAD /v2/locks (the `HeadLocks` operationId).
 func (c *Client) HeadLocks(ctx context.Context, params *HeadLocksParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2272,7 +2274,7 @@ func (c *Client) HeadLocks(ctx context.Context, params *HeadLocksParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// GetLock Show who holds a lock and who waits
+// GetLock Show who holds a lock and who is waiting for it
 //
 // Corresponds with GET /v2/locks/{name} (the `GetLock` operationId).
 func (c *Client) GetLock(ctx context.Context, name string, params *GetLockParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2287,7 +2289,7 @@ func (c *Client) GetLock(ctx context.Context, name string, params *GetLockParams
 	return c.Client.Do(req)
 }
 
-// HeadLock The headers of a lock
+// HeadLock Get the headers for a lock
 //
 // Corresponds with HEAD /v2/locks/{name} (the `HeadLock` operationId).
 func (c *Client) HeadLock(ctx context.Context, name string, params *HeadLockParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2302,9 +2304,9 @@ func (c *Client) HeadLock(ctx context.Context, name string, params *HeadLockPara
 	return c.Client.Do(req)
 }
 
-// AcquireLockWithBody Take a lock
+// AcquireLockWithBody Acquire a lock
 //
-// Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+// Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with its host name. Renew the lock before `ttl` expires.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2321,9 +2323,9 @@ func (c *Client) AcquireLockWithBody(ctx context.Context, name string, params *A
 	return c.Client.Do(req)
 }
 
-// AcquireLockWithTextBody Take a lock
+// AcquireLockWithTextBody Acquire a lock
 //
-// Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+// Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with its host name. Renew the lock before `ttl` expires.
 //
 // Takes a body of the `text/plain` content type.
 //
@@ -2342,7 +2344,7 @@ func (c *Client) AcquireLockWithTextBody(ctx context.Context, name string, param
 
 // ReleaseLock Release a lock
 //
-// With the `id` of another holder, this breaks its lock.
+// To force the release of another client's lock, pass that holder's `id`.
 //
 // Corresponds with DELETE /v2/locks/{name}/{id} (the `ReleaseLock` operationId).
 func (c *Client) ReleaseLock(ctx context.Context, name string, id string, params *ReleaseLockParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2357,7 +2359,7 @@ func (c *Client) ReleaseLock(ctx context.Context, name string, id string, params
 	return c.Client.Do(req)
 }
 
-// GetLockHolder Show the time that a holder or a waiter has left
+// GetLockHolder Show the remaining TTL of a holder or waiter
 //
 // Corresponds with GET /v2/locks/{name}/{id} (the `GetLockHolder` operationId).
 func (c *Client) GetLockHolder(ctx context.Context, name string, id string, params *GetLockHolderParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2372,7 +2374,7 @@ func (c *Client) GetLockHolder(ctx context.Context, name string, id string, para
 	return c.Client.Do(req)
 }
 
-// HeadLockHolder The headers of a holder
+// HeadLockHolder Get the headers for a holder
 //
 // Corresponds with HEAD /v2/locks/{name}/{id} (the `HeadLockHolder` operationId).
 func (c *Client) HeadLockHolder(ctx context.Context, name string, id string, params *HeadLockHolderParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2389,7 +2391,7 @@ func (c *Client) HeadLockHolder(ctx context.Context, name string, id string, par
 
 // RenewLock Renew a lock
 //
-// After 404, stop the work that the lock guards.
+// If the request fails with 404 Not Found, you have lost the lock and must stop the work that it protects.
 //
 // Corresponds with PUT /v2/locks/{name}/{id} (the `RenewLock` operationId).
 func (c *Client) RenewLock(ctx context.Context, name string, id string, params *RenewLockParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2419,7 +2421,7 @@ func (c *Client) ListQueues(ctx context.Context, params *ListQueuesParams, reqEd
 	return c.Client.Do(req)
 }
 
-// HeadQueues The headers of the list of queues
+// HeadQueues Get the headers for the list of queues
 //
 // Corresponds with HEAD /v2/queues (the `HeadQueues` operationId).
 func (c *Client) HeadQueues(ctx context.Context, params *HeadQueuesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2434,7 +2436,7 @@ func (c *Client) HeadQueues(ctx context.Context, params *HeadQueuesParams, reqEd
 	return c.Client.Do(req)
 }
 
-// PurgeQueue Remove all jobs of a queue
+// PurgeQueue Remove all jobs from a queue
 //
 // Corresponds with DELETE /v2/queues/{name} (the `PurgeQueue` operationId).
 func (c *Client) PurgeQueue(ctx context.Context, name string, params *PurgeQueueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2449,7 +2451,7 @@ func (c *Client) PurgeQueue(ctx context.Context, name string, params *PurgeQueue
 	return c.Client.Do(req)
 }
 
-// GetQueue Count the jobs of a queue
+// GetQueue Count the jobs in a queue
 //
 // Corresponds with GET /v2/queues/{name} (the `GetQueue` operationId).
 func (c *Client) GetQueue(ctx context.Context, name string, params *GetQueueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2464,7 +2466,7 @@ func (c *Client) GetQueue(ctx context.Context, name string, params *GetQueuePara
 	return c.Client.Do(req)
 }
 
-// HeadQueue The headers of a queue
+// HeadQueue Get the headers for a queue
 //
 // Corresponds with HEAD /v2/queues/{name} (the `HeadQueue` operationId).
 func (c *Client) HeadQueue(ctx context.Context, name string, params *HeadQueueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2481,7 +2483,7 @@ func (c *Client) HeadQueue(ctx context.Context, name string, params *HeadQueuePa
 
 // ClaimJobs Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
+// A waiting request returns as soon as one job is ready. All returned jobs come from the same queue. Their values total at most 4 MiB, unless the response contains only one job. If `maxTries` is greater than 1, a job on its last attempt is never returned together with other jobs.
 //
 // Corresponds with POST /v2/queues/{name}/batch/claims (the `ClaimJobs` operationId).
 func (c *Client) ClaimJobs(ctx context.Context, name string, params *ClaimJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2532,7 +2534,7 @@ func (c *Client) FinishJobs(ctx context.Context, name string, params *FinishJobs
 
 // AddJobsWithBody Add up to 100 jobs
 //
-// All jobs are added, in their order, or none.
+// The request is atomic: either all jobs are added, in the given order, or none are.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2551,7 +2553,7 @@ func (c *Client) AddJobsWithBody(ctx context.Context, name string, params *AddJo
 
 // AddJobs Add up to 100 jobs
 //
-// All jobs are added, in their order, or none.
+// The request is atomic: either all jobs are added, in the given order, or none are.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2604,7 +2606,7 @@ func (c *Client) RenewClaims(ctx context.Context, name string, params *RenewClai
 
 // ClaimJob Claim the oldest job that is due
 //
-// No other worker gets the job while the claim lasts. If the claim expires, the job is handed out again.
+// While you hold the claim, no other worker receives the job. If the claim expires, the job can be claimed again.
 //
 // Corresponds with POST /v2/queues/{name}/claims (the `ClaimJob` operationId).
 func (c *Client) ClaimJob(ctx context.Context, name string, params *ClaimJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2619,9 +2621,9 @@ func (c *Client) ClaimJob(ctx context.Context, name string, params *ClaimJobPara
 	return c.Client.Do(req)
 }
 
-// FinishJob Finish a job, give it back, or make it a dead letter
+// FinishJob Finish a job, return it to the queue, or mark it as failed
 //
-// Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
+// If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
 //
 // Corresponds with DELETE /v2/queues/{name}/claims/{id} (the `FinishJob` operationId).
 func (c *Client) FinishJob(ctx context.Context, name string, id string, params *FinishJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2636,7 +2638,7 @@ func (c *Client) FinishJob(ctx context.Context, name string, id string, params *
 	return c.Client.Do(req)
 }
 
-// GetClaim Show the time that a claim has left
+// GetClaim Show the remaining TTL of a claim
 //
 // Corresponds with GET /v2/queues/{name}/claims/{id} (the `GetClaim` operationId).
 func (c *Client) GetClaim(ctx context.Context, name string, id string, params *GetClaimParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2651,7 +2653,7 @@ func (c *Client) GetClaim(ctx context.Context, name string, id string, params *G
 	return c.Client.Do(req)
 }
 
-// HeadClaim The headers of a claim
+// HeadClaim Get the headers for a claim
 //
 // Corresponds with HEAD /v2/queues/{name}/claims/{id} (the `HeadClaim` operationId).
 func (c *Client) HeadClaim(ctx context.Context, name string, id string, params *HeadClaimParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2696,7 +2698,7 @@ func (c *Client) ListFailedJobs(ctx context.Context, name string, params *ListFa
 	return c.Client.Do(req)
 }
 
-// HeadFailedJobs The headers of the list of failed jobs
+// HeadFailedJobs Get the headers for the list of failed jobs
 //
 // Corresponds with HEAD /v2/queues/{name}/failed (the `HeadFailedJobs` operationId).
 func (c *Client) HeadFailedJobs(ctx context.Context, name string, params *HeadFailedJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2711,7 +2713,7 @@ func (c *Client) HeadFailedJobs(ctx context.Context, name string, params *HeadFa
 	return c.Client.Do(req)
 }
 
-// DropFailedJob Drop a failed job
+// DropFailedJob Delete a failed job
 //
 // Corresponds with DELETE /v2/queues/{name}/failed/{id} (the `DropFailedJob` operationId).
 func (c *Client) DropFailedJob(ctx context.Context, name string, id string, params *DropFailedJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2743,7 +2745,7 @@ func (c *Client) RetryFailedJob(ctx context.Context, name string, id string, par
 
 // ListJobs List the jobs
 //
-// Ready and claimed jobs come first, then delayed jobs, then failed jobs. A page ends early at 4 MiB of values.
+// Ready and claimed jobs are listed first, followed by delayed jobs and then failed jobs. A page ends early if its values reach 4 MiB.
 //
 // Corresponds with GET /v2/queues/{name}/jobs (the `ListJobs` operationId).
 func (c *Client) ListJobs(ctx context.Context, name string, params *ListJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2758,7 +2760,7 @@ func (c *Client) ListJobs(ctx context.Context, name string, params *ListJobsPara
 	return c.Client.Do(req)
 }
 
-// HeadJobs The headers of the list of jobs
+// HeadJobs Get the headers for the list of jobs
 //
 // Corresponds with HEAD /v2/queues/{name}/jobs (the `HeadJobs` operationId).
 func (c *Client) HeadJobs(ctx context.Context, name string, params *HeadJobsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2809,7 +2811,7 @@ func (c *Client) AddJobWithTextBody(ctx context.Context, name string, params *Ad
 
 // CancelJob Cancel a job in any state
 //
-// If a worker has the job, its next renewal gets 404.
+// If a worker has claimed the job, the worker's next renewal fails with 404 Not Found.
 //
 // Corresponds with DELETE /v2/queues/{name}/jobs/{id} (the `CancelJob` operationId).
 func (c *Client) CancelJob(ctx context.Context, name string, id string, params *CancelJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2839,7 +2841,7 @@ func (c *Client) GetJob(ctx context.Context, name string, id string, params *Get
 	return c.Client.Do(req)
 }
 
-// HeadJob The headers of a job
+// HeadJob Get the headers for a job
 //
 // Corresponds with HEAD /v2/queues/{name}/jobs/{id} (the `HeadJob` operationId).
 func (c *Client) HeadJob(ctx context.Context, name string, id string, params *HeadJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2856,10 +2858,14 @@ func (c *Client) HeadJob(ctx context.Context, name string, id string, params *He
 
 // ListServices List the services and their instances
 //
-// An instance is the key `/services/NAME/ID`. Its value is an address, or a JSON object with `address`, `weight`, `tags` and `meta`.
-// In a unified cluster the keys of v3 count too, also with the JSON of etcd's `naming/endpoints`.
-// A long poll responds with the whole list, unless it asks for `partial`: after a change, after a change of the caller's permissions, after `timeout`, or when
-// the member stops. Continue with `waitIndex` = `index` + 1 and `view` to miss no change. A caller who may list no service gets 401.
+// Each instance is stored in the key `/services/NAME/ID`. The value is either an address, or a JSON object with `address`, `weight`,
+// `tags` and `meta`. A unified cluster (see `/v2/auth/unified`) also lists instances that are stored in v3 keys, including those in
+// the JSON format of etcd's `naming/endpoints` package. If you do not have permission to list any service, the request fails with 401
+// Unauthorized.
+//
+// If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
+// down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
+// request, and set `waitIndex` to its `index` + 1.
 //
 // Corresponds with GET /v2/services (the `ListServices` operationId).
 func (c *Client) ListServices(ctx context.Context, params *ListServicesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2874,9 +2880,9 @@ func (c *Client) ListServices(ctx context.Context, params *ListServicesParams, r
 	return c.Client.Do(req)
 }
 
-// HeadServices The headers of the list of services
+// HeadServices Get the headers for the list of services
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Corresponds with HEAD /v2/services (the `HeadServices` operationId).
 func (c *Client) HeadServices(ctx context.Context, params *HeadServicesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2893,7 +2899,7 @@ func (c *Client) HeadServices(ctx context.Context, params *HeadServicesParams, r
 
 // GetService List the instances of one service
 //
-// The parameters are those of `/v2/services`. A service that does not exist has no instances.
+// The parameters are the same as for `/v2/services`. If the service does not exist, the list is empty.
 //
 // Corresponds with GET /v2/services/{name} (the `GetService` operationId).
 func (c *Client) GetService(ctx context.Context, name string, params *GetServiceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2908,9 +2914,9 @@ func (c *Client) GetService(ctx context.Context, name string, params *GetService
 	return c.Client.Do(req)
 }
 
-// HeadService The headers of one service
+// HeadService Get the headers for one service
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Corresponds with HEAD /v2/services/{name} (the `HeadService` operationId).
 func (c *Client) HeadService(ctx context.Context, name string, params *HeadServiceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2955,7 +2961,7 @@ func (c *Client) GetInstance(ctx context.Context, name string, id string, params
 	return c.Client.Do(req)
 }
 
-// HeadInstance The headers of one instance
+// HeadInstance Get the headers for one instance
 //
 // Corresponds with HEAD /v2/services/{name}/{id} (the `HeadInstance` operationId).
 func (c *Client) HeadInstance(ctx context.Context, name string, id string, params *HeadInstanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3010,8 +3016,9 @@ func (c *Client) UpdateInstance(ctx context.Context, name string, id string, par
 
 // RegisterInstanceWithBody Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3030,8 +3037,9 @@ func (c *Client) RegisterInstanceWithBody(ctx context.Context, name string, id s
 
 // RegisterInstance Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3050,8 +3058,9 @@ func (c *Client) RegisterInstance(ctx context.Context, name string, id string, p
 
 // RegisterInstanceWithTextBody Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes a body of the `text/plain` content type.
 //
@@ -3083,7 +3092,7 @@ func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEd
 	return c.Client.Do(req)
 }
 
-// HeadTopics The headers of the list of topics
+// HeadTopics Get the headers for the list of topics
 //
 // Corresponds with HEAD /v2/topics (the `HeadTopics` operationId).
 func (c *Client) HeadTopics(ctx context.Context, params *HeadTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3113,7 +3122,7 @@ func (c *Client) GetTopic(ctx context.Context, name string, params *GetTopicPara
 	return c.Client.Do(req)
 }
 
-// HeadTopic The headers of a topic
+// HeadTopic Get the headers for a topic
 //
 // Corresponds with HEAD /v2/topics/{name} (the `HeadTopic` operationId).
 func (c *Client) HeadTopic(ctx context.Context, name string, params *HeadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3130,8 +3139,11 @@ func (c *Client) HeadTopic(ctx context.Context, name string, params *HeadTopicPa
 
 // ReadMessages Read messages, or wait for them
 //
-// Reading moves no position. Pass the `position` of the response as the next `after`, or save it in a subscriber.
-// A request that accepts `text/event-stream` and not JSON gets server-sent events: each message, and an event `missed` where messages are gone.
+// Reading does not advance any saved position. To continue, pass the response's `position` as `after` in your next request, or save it
+// in a subscriber.
+//
+// To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. Each message is one event. If
+// messages have expired or been deleted, a `missed` event marks the gap.
 //
 // Corresponds with GET /v2/topics/{name}/messages (the `ReadMessages` operationId).
 func (c *Client) ReadMessages(ctx context.Context, name string, params *ReadMessagesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3146,7 +3158,7 @@ func (c *Client) ReadMessages(ctx context.Context, name string, params *ReadMess
 	return c.Client.Do(req)
 }
 
-// HeadMessages The headers of a page of messages
+// HeadMessages Get the headers for a page of messages
 //
 // Corresponds with HEAD /v2/topics/{name}/messages (the `HeadMessages` operationId).
 func (c *Client) HeadMessages(ctx context.Context, name string, params *HeadMessagesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3225,7 +3237,7 @@ func (c *Client) GetSubscriber(ctx context.Context, name string, subscriber stri
 	return c.Client.Do(req)
 }
 
-// HeadSubscriber The headers of a subscriber
+// HeadSubscriber Get the headers for a subscriber
 //
 // Corresponds with HEAD /v2/topics/{name}/subscribers/{subscriber} (the `HeadSubscriber` operationId).
 func (c *Client) HeadSubscriber(ctx context.Context, name string, subscriber string, params *HeadSubscriberParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3242,7 +3254,7 @@ func (c *Client) HeadSubscriber(ctx context.Context, name string, subscriber str
 
 // SetSubscriber Create a subscriber, or move its position forward
 //
-// A position never moves back.
+// A subscriber is a named, saved position in a topic. The position never moves backward.
 //
 // Corresponds with PUT /v2/topics/{name}/subscribers/{subscriber} (the `SetSubscriber` operationId).
 func (c *Client) SetSubscriber(ctx context.Context, name string, subscriber string, params *SetSubscriberParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13446,9 +13458,9 @@ func (r SetSubscriberResponse) ContentType() string {
 	return ""
 }
 
-// AwaitBarrierWithResponse Wait for the others
+// AwaitBarrierWithResponse Wait at a barrier for the other participants
 //
-// The barrier opens when `count` requests wait at the same time. It lets those through, and closes again.
+// The barrier opens when `count` requests are waiting at the same time. Those requests return, and the barrier closes again for the next round.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13474,7 +13486,7 @@ func (c *ClientWithResponses) ListElectionsWithResponse(ctx context.Context, par
 	return ParseListElectionsResponse(rsp)
 }
 
-// HeadElectionsWithResponse The headers of the list of elections
+// HeadElectionsWithResponse Get the headers for the list of elections
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13487,10 +13499,12 @@ func (c *ClientWithResponses) HeadElectionsWithResponse(ctx context.Context, par
 	return ParseHeadElectionsResponse(rsp)
 }
 
-// GetElectionWithResponse Show the leader, or wait for the next
+// GetElectionWithResponse Show the leader, or wait for the leader to change
 //
-// With `wait` the response comes when the leader's token is no longer `token`, or after `timeout`. A request that accepts
-// `text/event-stream` and not JSON gets server-sent events: the election as it is now, and again for each new leader.
+// If you set `wait`, the server responds when the leader's token differs from `token`, or after `timeout`.
+//
+// To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. The first event shows the
+// current state of the election, and another event follows for each new leader.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13503,7 +13517,7 @@ func (c *ClientWithResponses) GetElectionWithResponse(ctx context.Context, name 
 	return ParseGetElectionResponse(rsp)
 }
 
-// HeadElectionWithResponse The headers of an election
+// HeadElectionWithResponse Get the headers for an election
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13518,7 +13532,7 @@ func (c *ClientWithResponses) HeadElectionWithResponse(ctx context.Context, name
 
 // CampaignWithBodyWithResponse Become the leader
 //
-// Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+// Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as its address. Renew your leadership before `ttl` expires.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13533,7 +13547,7 @@ func (c *ClientWithResponses) CampaignWithBodyWithResponse(ctx context.Context, 
 
 // CampaignWithTextBodyWithResponse Become the leader
 //
-// Candidates lead in the order of their arrival. The body is the leader's value, such as its address. Renew the lead before `ttl` is over.
+// Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as its address. Renew your leadership before `ttl` expires.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13546,7 +13560,7 @@ func (c *ClientWithResponses) CampaignWithTextBodyWithResponse(ctx context.Conte
 	return ParseCampaignResponse(rsp)
 }
 
-// ResignWithResponse Resign
+// ResignWithResponse Resign from an election
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13559,7 +13573,7 @@ func (c *ClientWithResponses) ResignWithResponse(ctx context.Context, name strin
 	return ParseResignResponse(rsp)
 }
 
-// GetCandidateWithResponse Show the time that a candidate has left
+// GetCandidateWithResponse Show the remaining TTL of a candidate
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13572,7 +13586,7 @@ func (c *ClientWithResponses) GetCandidateWithResponse(ctx context.Context, name
 	return ParseGetCandidateResponse(rsp)
 }
 
-// HeadCandidateWithResponse The headers of a candidate
+// HeadCandidateWithResponse Get the headers for a candidate
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13585,9 +13599,9 @@ func (c *ClientWithResponses) HeadCandidateWithResponse(ctx context.Context, nam
 	return ParseHeadCandidateResponse(rsp)
 }
 
-// RenewLeadershipWithResponse Stay the leader
+// RenewLeadershipWithResponse Renew your leadership
 //
-// After 404, stop acting as the leader.
+// If the request fails with 404 Not Found, you have lost the leadership and must stop acting as the leader.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13613,7 +13627,7 @@ func (c *ClientWithResponses) ListLocksWithResponse(ctx context.Context, params 
 	return ParseListLocksResponse(rsp)
 }
 
-// HeadLocksWithResponse The headers of the list of locks
+// HeadLocksWithResponse Get the headers for the list of locks
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13626,7 +13640,7 @@ func (c *ClientWithResponses) HeadLocksWithResponse(ctx context.Context, params 
 	return ParseHeadLocksResponse(rsp)
 }
 
-// GetLockWithResponse Show who holds a lock and who waits
+// GetLockWithResponse Show who holds a lock and who is waiting for it
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13639,7 +13653,7 @@ func (c *ClientWithResponses) GetLockWithResponse(ctx context.Context, name stri
 	return ParseGetLockResponse(rsp)
 }
 
-// HeadLockWithResponse The headers of a lock
+// HeadLockWithResponse Get the headers for a lock
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13652,9 +13666,9 @@ func (c *ClientWithResponses) HeadLockWithResponse(ctx context.Context, name str
 	return ParseHeadLockResponse(rsp)
 }
 
-// AcquireLockWithBodyWithResponse Take a lock
+// AcquireLockWithBodyWithResponse Acquire a lock
 //
-// Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+// Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with its host name. Renew the lock before `ttl` expires.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13667,9 +13681,9 @@ func (c *ClientWithResponses) AcquireLockWithBodyWithResponse(ctx context.Contex
 	return ParseAcquireLockResponse(rsp)
 }
 
-// AcquireLockWithTextBodyWithResponse Take a lock
+// AcquireLockWithTextBodyWithResponse Acquire a lock
 //
-// Waiters get the lock in the order of their arrival. The body describes the holder. Renew the lock before `ttl` is over.
+// Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with its host name. Renew the lock before `ttl` expires.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13684,7 +13698,7 @@ func (c *ClientWithResponses) AcquireLockWithTextBodyWithResponse(ctx context.Co
 
 // ReleaseLockWithResponse Release a lock
 //
-// With the `id` of another holder, this breaks its lock.
+// To force the release of another client's lock, pass that holder's `id`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13697,7 +13711,7 @@ func (c *ClientWithResponses) ReleaseLockWithResponse(ctx context.Context, name 
 	return ParseReleaseLockResponse(rsp)
 }
 
-// GetLockHolderWithResponse Show the time that a holder or a waiter has left
+// GetLockHolderWithResponse Show the remaining TTL of a holder or waiter
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13710,7 +13724,7 @@ func (c *ClientWithResponses) GetLockHolderWithResponse(ctx context.Context, nam
 	return ParseGetLockHolderResponse(rsp)
 }
 
-// HeadLockHolderWithResponse The headers of a holder
+// HeadLockHolderWithResponse Get the headers for a holder
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13725,7 +13739,7 @@ func (c *ClientWithResponses) HeadLockHolderWithResponse(ctx context.Context, na
 
 // RenewLockWithResponse Renew a lock
 //
-// After 404, stop the work that the lock guards.
+// If the request fails with 404 Not Found, you have lost the lock and must stop the work that it protects.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13751,7 +13765,7 @@ func (c *ClientWithResponses) ListQueuesWithResponse(ctx context.Context, params
 	return ParseListQueuesResponse(rsp)
 }
 
-// HeadQueuesWithResponse The headers of the list of queues
+// HeadQueuesWithResponse Get the headers for the list of queues
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13764,7 +13778,7 @@ func (c *ClientWithResponses) HeadQueuesWithResponse(ctx context.Context, params
 	return ParseHeadQueuesResponse(rsp)
 }
 
-// PurgeQueueWithResponse Remove all jobs of a queue
+// PurgeQueueWithResponse Remove all jobs from a queue
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13777,7 +13791,7 @@ func (c *ClientWithResponses) PurgeQueueWithResponse(ctx context.Context, name s
 	return ParsePurgeQueueResponse(rsp)
 }
 
-// GetQueueWithResponse Count the jobs of a queue
+// GetQueueWithResponse Count the jobs in a queue
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13790,7 +13804,7 @@ func (c *ClientWithResponses) GetQueueWithResponse(ctx context.Context, name str
 	return ParseGetQueueResponse(rsp)
 }
 
-// HeadQueueWithResponse The headers of a queue
+// HeadQueueWithResponse Get the headers for a queue
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13805,7 +13819,7 @@ func (c *ClientWithResponses) HeadQueueWithResponse(ctx context.Context, name st
 
 // ClaimJobsWithResponse Claim up to 100 jobs
 //
-// The request does not wait for more than one job. All jobs are from one queue, and their values have at most 4 MiB together, unless there is only one. With `maxTries` above 1, a job's last attempt is never part of a batch.
+// A waiting request returns as soon as one job is ready. All returned jobs come from the same queue. Their values total at most 4 MiB, unless the response contains only one job. If `maxTries` is greater than 1, a job on its last attempt is never returned together with other jobs.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13846,7 +13860,7 @@ func (c *ClientWithResponses) FinishJobsWithResponse(ctx context.Context, name s
 
 // AddJobsWithBodyWithResponse Add up to 100 jobs
 //
-// All jobs are added, in their order, or none.
+// The request is atomic: either all jobs are added, in the given order, or none are.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13861,7 +13875,7 @@ func (c *ClientWithResponses) AddJobsWithBodyWithResponse(ctx context.Context, n
 
 // AddJobsWithResponse Add up to 100 jobs
 //
-// All jobs are added, in their order, or none.
+// The request is atomic: either all jobs are added, in the given order, or none are.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13902,7 +13916,7 @@ func (c *ClientWithResponses) RenewClaimsWithResponse(ctx context.Context, name 
 
 // ClaimJobWithResponse Claim the oldest job that is due
 //
-// No other worker gets the job while the claim lasts. If the claim expires, the job is handed out again.
+// While you hold the claim, no other worker receives the job. If the claim expires, the job can be claimed again.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13915,9 +13929,9 @@ func (c *ClientWithResponses) ClaimJobWithResponse(ctx context.Context, name str
 	return ParseClaimJobResponse(rsp)
 }
 
-// FinishJobWithResponse Finish a job, give it back, or make it a dead letter
+// FinishJobWithResponse Finish a job, return it to the queue, or mark it as failed
 //
-// Without `retry` and `fail` the job is done, and leaves the queue. After 404 this request has not changed the job.
+// If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13930,7 +13944,7 @@ func (c *ClientWithResponses) FinishJobWithResponse(ctx context.Context, name st
 	return ParseFinishJobResponse(rsp)
 }
 
-// GetClaimWithResponse Show the time that a claim has left
+// GetClaimWithResponse Show the remaining TTL of a claim
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13943,7 +13957,7 @@ func (c *ClientWithResponses) GetClaimWithResponse(ctx context.Context, name str
 	return ParseGetClaimResponse(rsp)
 }
 
-// HeadClaimWithResponse The headers of a claim
+// HeadClaimWithResponse Get the headers for a claim
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13982,7 +13996,7 @@ func (c *ClientWithResponses) ListFailedJobsWithResponse(ctx context.Context, na
 	return ParseListFailedJobsResponse(rsp)
 }
 
-// HeadFailedJobsWithResponse The headers of the list of failed jobs
+// HeadFailedJobsWithResponse Get the headers for the list of failed jobs
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13995,7 +14009,7 @@ func (c *ClientWithResponses) HeadFailedJobsWithResponse(ctx context.Context, na
 	return ParseHeadFailedJobsResponse(rsp)
 }
 
-// DropFailedJobWithResponse Drop a failed job
+// DropFailedJobWithResponse Delete a failed job
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14023,7 +14037,7 @@ func (c *ClientWithResponses) RetryFailedJobWithResponse(ctx context.Context, na
 
 // ListJobsWithResponse List the jobs
 //
-// Ready and claimed jobs come first, then delayed jobs, then failed jobs. A page ends early at 4 MiB of values.
+// Ready and claimed jobs are listed first, followed by delayed jobs and then failed jobs. A page ends early if its values reach 4 MiB.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14036,7 +14050,7 @@ func (c *ClientWithResponses) ListJobsWithResponse(ctx context.Context, name str
 	return ParseListJobsResponse(rsp)
 }
 
-// HeadJobsWithResponse The headers of the list of jobs
+// HeadJobsWithResponse Get the headers for the list of jobs
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14077,7 +14091,7 @@ func (c *ClientWithResponses) AddJobWithTextBodyWithResponse(ctx context.Context
 
 // CancelJobWithResponse Cancel a job in any state
 //
-// If a worker has the job, its next renewal gets 404.
+// If a worker has claimed the job, the worker's next renewal fails with 404 Not Found.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14103,7 +14117,7 @@ func (c *ClientWithResponses) GetJobWithResponse(ctx context.Context, name strin
 	return ParseGetJobResponse(rsp)
 }
 
-// HeadJobWithResponse The headers of a job
+// HeadJobWithResponse Get the headers for a job
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14118,10 +14132,14 @@ func (c *ClientWithResponses) HeadJobWithResponse(ctx context.Context, name stri
 
 // ListServicesWithResponse List the services and their instances
 //
-// An instance is the key `/services/NAME/ID`. Its value is an address, or a JSON object with `address`, `weight`, `tags` and `meta`.
-// In a unified cluster the keys of v3 count too, also with the JSON of etcd's `naming/endpoints`.
-// A long poll responds with the whole list, unless it asks for `partial`: after a change, after a change of the caller's permissions, after `timeout`, or when
-// the member stops. Continue with `waitIndex` = `index` + 1 and `view` to miss no change. A caller who may list no service gets 401.
+// Each instance is stored in the key `/services/NAME/ID`. The value is either an address, or a JSON object with `address`, `weight`,
+// `tags` and `meta`. A unified cluster (see `/v2/auth/unified`) also lists instances that are stored in v3 keys, including those in
+// the JSON format of etcd's `naming/endpoints` package. If you do not have permission to list any service, the request fails with 401
+// Unauthorized.
+//
+// If you set `wait`, the server responds when a service or your permissions change, when `timeout` passes, or when the member shuts
+// down. It returns the whole list unless you set `partial`. To avoid missing a change, send the response's `view` with your next
+// request, and set `waitIndex` to its `index` + 1.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14134,9 +14152,9 @@ func (c *ClientWithResponses) ListServicesWithResponse(ctx context.Context, para
 	return ParseListServicesResponse(rsp)
 }
 
-// HeadServicesWithResponse The headers of the list of services
+// HeadServicesWithResponse Get the headers for the list of services
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14151,7 +14169,7 @@ func (c *ClientWithResponses) HeadServicesWithResponse(ctx context.Context, para
 
 // GetServiceWithResponse List the instances of one service
 //
-// The parameters are those of `/v2/services`. A service that does not exist has no instances.
+// The parameters are the same as for `/v2/services`. If the service does not exist, the list is empty.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14164,9 +14182,9 @@ func (c *ClientWithResponses) GetServiceWithResponse(ctx context.Context, name s
 	return ParseGetServiceResponse(rsp)
 }
 
-// HeadServiceWithResponse The headers of one service
+// HeadServiceWithResponse Get the headers for one service
 //
-// It cannot `wait`.
+// A HEAD request does not support `wait`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14205,7 +14223,7 @@ func (c *ClientWithResponses) GetInstanceWithResponse(ctx context.Context, name 
 	return ParseGetInstanceResponse(rsp)
 }
 
-// HeadInstanceWithResponse The headers of one instance
+// HeadInstanceWithResponse Get the headers for one instance
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14250,8 +14268,9 @@ func (c *ClientWithResponses) UpdateInstanceWithResponse(ctx context.Context, na
 
 // RegisterInstanceWithBodyWithResponse Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14266,8 +14285,9 @@ func (c *ClientWithResponses) RegisterInstanceWithBodyWithResponse(ctx context.C
 
 // RegisterInstanceWithResponse Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14282,8 +14302,9 @@ func (c *ClientWithResponses) RegisterInstanceWithResponse(ctx context.Context, 
 
 // RegisterInstanceWithTextBodyWithResponse Register an instance, or renew it
 //
-// Repeat the request before `ttl` is over. It also registers the instance again after an expiry. A renewal changes only the fields that its
-// body has, and never the weight, so a drained instance stays drained.
+// To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
+// again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
+// drained.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14309,7 +14330,7 @@ func (c *ClientWithResponses) ListTopicsWithResponse(ctx context.Context, params
 	return ParseListTopicsResponse(rsp)
 }
 
-// HeadTopicsWithResponse The headers of the list of topics
+// HeadTopicsWithResponse Get the headers for the list of topics
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14335,7 +14356,7 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, name str
 	return ParseGetTopicResponse(rsp)
 }
 
-// HeadTopicWithResponse The headers of a topic
+// HeadTopicWithResponse Get the headers for a topic
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14350,8 +14371,11 @@ func (c *ClientWithResponses) HeadTopicWithResponse(ctx context.Context, name st
 
 // ReadMessagesWithResponse Read messages, or wait for them
 //
-// Reading moves no position. Pass the `position` of the response as the next `after`, or save it in a subscriber.
-// A request that accepts `text/event-stream` and not JSON gets server-sent events: each message, and an event `missed` where messages are gone.
+// Reading does not advance any saved position. To continue, pass the response's `position` as `after` in your next request, or save it
+// in a subscriber.
+//
+// To receive server-sent events, send an `Accept` header that includes `text/event-stream` but not JSON. Each message is one event. If
+// messages have expired or been deleted, a `missed` event marks the gap.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14364,7 +14388,7 @@ func (c *ClientWithResponses) ReadMessagesWithResponse(ctx context.Context, name
 	return ParseReadMessagesResponse(rsp)
 }
 
-// HeadMessagesWithResponse The headers of a page of messages
+// HeadMessagesWithResponse Get the headers for a page of messages
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14429,7 +14453,7 @@ func (c *ClientWithResponses) GetSubscriberWithResponse(ctx context.Context, nam
 	return ParseGetSubscriberResponse(rsp)
 }
 
-// HeadSubscriberWithResponse The headers of a subscriber
+// HeadSubscriberWithResponse Get the headers for a subscriber
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14444,7 +14468,7 @@ func (c *ClientWithResponses) HeadSubscriberWithResponse(ctx context.Context, na
 
 // SetSubscriberWithResponse Create a subscriber, or move its position forward
 //
-// A position never moves back.
+// A subscriber is a named, saved position in a topic. The position never moves backward.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -205,7 +205,7 @@ func (e HeadFlatKeyParamsCase) Valid() bool {
 	}
 }
 
-// FlatKey A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
+// FlatKey A v3 key, or a change to one. A key or value that is not valid UTF-8 is returned in `keyBase64` or `valueBase64` instead.
 type FlatKey struct {
 	CreateRevision *int64  `json:"createRevision,omitempty"`
 	Key            *string `json:"key,omitempty"`
@@ -213,17 +213,17 @@ type FlatKey struct {
 	Lease          *string `json:"lease,omitempty"`
 	ModRevision    int64   `json:"modRevision"`
 
-	// TTL After a PUT with `ttl`, the seconds that were granted. With `leases`, those that are left.
+	// TTL The lease's TTL in seconds. After a PUT with `ttl`, this is the granted TTL. In a listing with `leases`, it is the remaining TTL.
 	TTL *int64 `json:"ttl,omitempty"`
 
-	// Type Only in an event. A delete has only the key and `modRevision`.
+	// Type The type of change. Present only in events. A delete event carries only the key and `modRevision`.
 	Type        *FlatKeyType `json:"type,omitempty"`
 	Value       *string      `json:"value,omitempty"`
 	ValueBase64 *[]byte      `json:"valueBase64,omitempty"`
 	Version     *int64       `json:"version,omitempty"`
 }
 
-// FlatKeyType Only in an event. A delete has only the key and `modRevision`.
+// FlatKeyType The type of change. Present only in events. A delete event carries only the key and `modRevision`.
 type FlatKeyType string
 
 // FlatResult defines model for FlatResult.
@@ -233,13 +233,13 @@ type FlatResult struct {
 	Events  *[]FlatKey `json:"events,omitempty"`
 	Kvs     *[]FlatKey `json:"kvs,omitempty"`
 
-	// Next The query of the next page, as in `Link`.
+	// Next The query string for the next page, as in the `Link` header.
 	Next     *string          `json:"next,omitempty"`
 	Prefixes *[]FlatSubPrefix `json:"prefixes,omitempty"`
 	Revision int64            `json:"revision"`
 }
 
-// FlatSubPrefix The common beginning of keys, which ends with the `delimiter`.
+// FlatSubPrefix A common prefix of keys, ending with the `delimiter`.
 type FlatSubPrefix struct {
 	Key       *string `json:"key,omitempty"`
 	KeyBase64 *[]byte `json:"keyBase64,omitempty"`
@@ -253,22 +253,22 @@ type Node struct {
 	// Encoding `base64` if the value is in base64.
 	Encoding *string `json:"encoding,omitempty"`
 
-	// Expiration When it expires, by the clock of the member that set the TTL.
+	// Expiration When the node expires, according to the clock of the member that set the TTL.
 	Expiration *time.Time `json:"expiration,omitempty"`
 
-	// Key Absent for the root.
+	// Key The full path of the node. Omitted for the root directory.
 	Key           *string `json:"key,omitempty"`
 	ModifiedIndex *int64  `json:"modifiedIndex,omitempty"`
 	Nodes         *[]Node `json:"nodes,omitempty"`
 
-	// TTL The seconds left.
+	// TTL The remaining TTL in seconds.
 	TTL   *int64  `json:"ttl,omitempty"`
 	Value *string `json:"value,omitempty"`
 }
 
 // V3Error defines model for V3Error.
 type V3Error struct {
-	// Code The status code of gRPC.
+	// Code The gRPC status code.
 	Code  *int    `json:"code,omitempty"`
 	Error *string `json:"error,omitempty"`
 
@@ -300,7 +300,7 @@ type FlatDeleted = FlatResult
 // FlatForbidden defines model for FlatForbidden.
 type FlatForbidden = V3Error
 
-// FlatPut A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
+// FlatPut A v3 key, or a change to one. A key or value that is not valid UTF-8 is returned in `keyBase64` or `valueBase64` instead.
 type FlatPut = FlatKey
 
 // FlatRead defines model for FlatRead.
@@ -317,52 +317,52 @@ type FlatValue = FlatResult
 
 // DeleteFlatKeysParams defines parameters for DeleteFlatKeys.
 type DeleteFlatKeysParams struct {
-	// Prefix `true` means all keys that begin with the key in the path.
+	// Prefix Treat the key as a prefix, and select all keys that begin with it.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// All Confirms a DELETE of the empty prefix, which an unset shell variable would otherwise cause.
+	// All Confirm that you want to delete all keys. This is required when the prefix is empty, so that an unset shell variable cannot delete everything.
 	All *bool `form:"all,omitempty" json:"all,omitempty"`
 
-	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+	// Key The key or prefix. Use this parameter instead of `/v3/keys/{key}` if a proxy might rewrite the path.
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 }
 
 // GetFlatKeysParams defines parameters for GetFlatKeys.
 type GetFlatKeysParams struct {
-	// Prefix `true` means all keys that begin with the key in the path.
+	// Prefix Treat the key as a prefix, and select all keys that begin with it.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
+	// Revision Read the keys as they were at this revision. If you set `wait`, this is the first revision to watch.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Serializable Read this member's copy, which needs no quorum and may be behind.
+	// Serializable Read this member's local replica. This works without a quorum, but may return stale data.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The maximum number of keys and prefixes in a page. The default is 1,000. A page also ends when it reaches 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After The page begins after this key or sub-prefix.
+	// After Start the page after this key, or after this entry of `prefixes`.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Leave out the values of a page or of events.
+	// KeysOnly Omit the values from listings and events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Group keys like directories. A key that contains this text after the prefix is not listed. Instead, its beginning, up to and including the delimiter, appears once in `prefixes`. For example, with the prefix `app/` and the delimiter `/`, the key `app/db/host` appears as `app/db/`.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Include `lease` and `ttl` for each listed key that has a lease, even if you set `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q List only the keys that match this search text. A page can be empty even though more pages follow.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
 	In *GetFlatKeysParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
-	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	// Match With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
 	Match *GetFlatKeysParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
 	// Case Whether the search is case-sensitive.
@@ -371,28 +371,28 @@ type GetFlatKeysParams struct {
 	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Wait for changes of the key or the prefix.
+	// Wait Wait for changes to the key or prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout End a wait after this time, with status 204.
+	// Timeout If nothing changes within this time, stop waiting and respond with 204 No Content.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat The time after which idle server-sent events get a new id (15 s).
+	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+	// Key The key or prefix. Use this parameter instead of `/v3/keys/{key}` if a proxy might rewrite the path.
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 
-	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
+	// LastEventID Resume a stream of server-sent events after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch In a PUT, send `*` to write only if the key does not exist. In a GET, send an `ETag` to receive 304 Not Modified if the key is unchanged.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -407,49 +407,49 @@ type GetFlatKeysParamsCase string
 
 // DeleteFlatKeyParams defines parameters for DeleteFlatKey.
 type DeleteFlatKeyParams struct {
-	// Prefix `true` means all keys that begin with the key in the path.
+	// Prefix Treat the key as a prefix, and select all keys that begin with it.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 }
 
 // GetFlatKeyParams defines parameters for GetFlatKey.
 type GetFlatKeyParams struct {
-	// Prefix `true` means all keys that begin with the key in the path.
+	// Prefix Treat the key as a prefix, and select all keys that begin with it.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
+	// Revision Read the keys as they were at this revision. If you set `wait`, this is the first revision to watch.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Serializable Read this member's copy, which needs no quorum and may be behind.
+	// Serializable Read this member's local replica. This works without a quorum, but may return stale data.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The maximum number of keys and prefixes in a page. The default is 1,000. A page also ends when it reaches 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After The page begins after this key or sub-prefix.
+	// After Start the page after this key, or after this entry of `prefixes`.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Leave out the values of a page or of events.
+	// KeysOnly Omit the values from listings and events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Group keys like directories. A key that contains this text after the prefix is not listed. Instead, its beginning, up to and including the delimiter, appears once in `prefixes`. For example, with the prefix `app/` and the delimiter `/`, the key `app/db/host` appears as `app/db/`.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Include `lease` and `ttl` for each listed key that has a lease, even if you set `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q List only the keys that match this search text. A page can be empty even though more pages follow.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
 	In *GetFlatKeyParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
-	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	// Match With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
 	Match *GetFlatKeyParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
 	// Case Whether the search is case-sensitive.
@@ -458,25 +458,25 @@ type GetFlatKeyParams struct {
 	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Wait for changes of the key or the prefix.
+	// Wait Wait for changes to the key or prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout End a wait after this time, with status 204.
+	// Timeout If nothing changes within this time, stop waiting and respond with 204 No Content.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat The time after which idle server-sent events get a new id (15 s).
+	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
+	// LastEventID Resume a stream of server-sent events after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch In a PUT, send `*` to write only if the key does not exist. In a GET, send an `ETag` to receive 304 Not Modified if the key is unchanged.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -491,40 +491,40 @@ type GetFlatKeyParamsCase string
 
 // HeadFlatKeyParams defines parameters for HeadFlatKey.
 type HeadFlatKeyParams struct {
-	// Prefix `true` means all keys that begin with the key in the path.
+	// Prefix Treat the key as a prefix, and select all keys that begin with it.
 	Prefix *FlatPrefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Revision Read the keys as they were at this revision. With `wait`, the first revision to report.
+	// Revision Read the keys as they were at this revision. If you set `wait`, this is the first revision to watch.
 	Revision *int64 `form:"revision,omitempty" json:"revision,omitempty"`
 
-	// AtTime Read the keys as they were at this time: RFC 3339, `2026-12-29 14:02`, `14:02`, or an age such as `10m` or `2d`. Without an offset, or a suffix such as `[Europe/Berlin]`, it is UTC. It needs a quorum. `X-Etcd-Index` or `X-Witan-Revision` has the chosen number. A time before the history is error 401 in v2, and status 410 in v3. Not in etcd.
+	// AtTime Read the keys as they were at this time (a point-in-time read), which requires a quorum. Pass an RFC 3339 timestamp, a time such as `2026-12-29 14:02` or `14:02`, or an age such as `10m` or `2d`. Times are in UTC unless you add an offset or a zone such as `[Europe/Berlin]`. The response gives the matching index in `X-Etcd-Index` (v2), or the revision in `X-Witan-Revision` (v3). If the history does not reach back that far, the request fails with error code 401 (v2) or 410 Gone (v3). Not in etcd.
 	AtTime *AtTime `form:"atTime,omitempty" json:"atTime,omitempty"`
 
-	// Serializable Read this member's copy, which needs no quorum and may be behind.
+	// Serializable Read this member's local replica. This works without a quorum, but may return stale data.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit The most keys and prefixes in a page (1,000); it also ends after 4 MiB.
+	// Limit The maximum number of keys and prefixes in a page. The default is 1,000. A page also ends when it reaches 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After The page begins after this key or sub-prefix.
+	// After Start the page after this key, or after this entry of `prefixes`.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
-	// KeysOnly Leave out the values of a page or of events.
+	// KeysOnly Omit the values from listings and events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Delimiter Keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	// Delimiter Group keys like directories. A key that contains this text after the prefix is not listed. Instead, its beginning, up to and including the delimiter, appears once in `prefixes`. For example, with the prefix `app/` and the delimiter `/`, the key `app/db/host` appears as `app/db/`.
 	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
 
-	// Leases Each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	// Leases Include `lease` and `ttl` for each listed key that has a lease, even if you set `keysOnly`.
 	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
 
-	// Q The page has only keys in which this text is found. It can be empty and still have a next one.
+	// Q List only the keys that match this search text. A page can be empty even though more pages follow.
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// In Where to search.
 	In *HeadFlatKeyParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
-	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	// Match With `glob`, the pattern must match the whole key. `*` matches any text, including slashes, and `?` matches one character.
 	Match *HeadFlatKeyParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
 	// Case Whether the search is case-sensitive.
@@ -533,25 +533,25 @@ type HeadFlatKeyParams struct {
 	// Count Return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
 
-	// Wait Wait for changes of the key or the prefix.
+	// Wait Wait for changes to the key or prefix.
 	Wait *bool `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// Timeout End a wait after this time, with status 204.
+	// Timeout If nothing changes within this time, stop waiting and respond with 204 No Content.
 	Timeout *string `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat The time after which idle server-sent events get a new id (15 s).
+	// Heartbeat How often an idle stream of server-sent events sends a new event ID. The default is 15 seconds.
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// MaxStale With `wait`, respond with 503, or end the stream, once no quorum has confirmed the member's copy for this time, such as `15s`.
+	// MaxStale The longest time, such as `15s`, that the member may go without a quorum confirming that its data is current. After that, the request fails with 503 Service Unavailable, or the stream ends. Use it with `wait`.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
-	// LastEventID With server-sent events, resume after this revision. It takes precedence over `revision`.
+	// LastEventID Resume a stream of server-sent events after this revision. It takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
 
-	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch In a PUT, send `*` to write only if the key does not exist. In a GET, send an `ETag` to receive 304 Not Modified if the key is unchanged.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -569,16 +569,16 @@ type PutFlatKeyTextBody = string
 
 // PutFlatKeyParams defines parameters for PutFlatKey.
 type PutFlatKeyParams struct {
-	// TTL Put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
+	// TTL Attach the key to a new lease with this TTL, in seconds or as a duration such as `1m30s`.
 	TTL *string `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Lease Put the key on the lease that has this id, in decimal.
+	// Lease Attach the key to the lease with this decimal ID.
 	Lease *string `form:"lease,omitempty" json:"lease,omitempty"`
 
-	// IfMatch The status is 412 unless the key has this `ETag`, or with `*` exists.
+	// IfMatch Require that the key has this `ETag`, or send `*` to require only that it exists. Otherwise, the request fails with 412 Precondition Failed.
 	IfMatch *FlatIfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+	// IfNoneMatch In a PUT, send `*` to write only if the key does not exist. In a GET, send an `ETag` to receive 304 Not Modified if the key is unchanged.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
 
@@ -661,52 +661,55 @@ type ClientInterface interface {
 
 	// DeleteFlatKeys Delete all keys
 	//
-	// With `key` it deletes only that key or prefix.
+	// If you set `key`, only that key or prefix is deleted.
 	//
 	// Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
 	DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetFlatKeys List all keys, or wait for any change
 	//
-	// It needs `prefix=true`, or `key` to read what that names.
+	// Set `prefix=true` to select all keys, or set `key` to select one key or prefix. You must set at least one of them.
 	//
 	// Corresponds with GET /v3/keys (the `GetFlatKeys` operationId).
 	GetFlatKeys(ctx context.Context, params *GetFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteFlatKey Delete a key, or all keys that have a prefix
+	// DeleteFlatKey Delete a key, or all keys with a prefix
 	//
 	// Corresponds with DELETE /v3/keys/{key} (the `DeleteFlatKey` operationId).
 	DeleteFlatKey(ctx context.Context, key string, params *DeleteFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetFlatKey Read a value, list a prefix, or wait for changes
 	//
-	// The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
-	// All pages show one revision.
+	// By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
+	// until a response has none. All pages show the same revision.
 	//
-	// With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
-	// With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
-	// the history is status 410, or the event `compacted`.
+	// If you set `wait`, the response contains the next changes. The changes of one revision are never split across responses. To continue
+	// without gaps or duplicates, follow the `Link` header. If you also send `Accept: text/event-stream`, the changes arrive as
+	// server-sent events named `put` and `delete`.
+	//
+	// If the requested revision has been compacted, the request fails with 410 Gone. A stream of server-sent events reports this with a
+	// `compacted` event.
 	//
 	// Corresponds with GET /v3/keys/{key} (the `GetFlatKey` operationId).
 	GetFlatKey(ctx context.Context, key string, params *GetFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadFlatKey The headers alone
+	// HeadFlatKey Get only the headers
 	//
 	// Corresponds with HEAD /v3/keys/{key} (the `HeadFlatKey` operationId).
 	HeadFlatKey(ctx context.Context, key string, params *HeadFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutFlatKeyWithBody Set a key to the body
+	// PutFlatKeyWithBody Write a key
 	//
-	// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+	// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v3/keys/{key} (the `PutFlatKey` operationId).
 	PutFlatKeyWithBody(ctx context.Context, key string, params *PutFlatKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutFlatKeyWithTextBody Set a key to the body
+	// PutFlatKeyWithTextBody Write a key
 	//
-	// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+	// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 	//
 	// Takes a body of the `text/plain` content type.
 	//
@@ -716,7 +719,7 @@ type ClientInterface interface {
 
 // DeleteFlatKeys Delete all keys
 //
-// With `key` it deletes only that key or prefix.
+// If you set `key`, only that key or prefix is deleted.
 //
 // Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
 func (c *Client) DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -733,7 +736,7 @@ func (c *Client) DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParam
 
 // GetFlatKeys List all keys, or wait for any change
 //
-// It needs `prefix=true`, or `key` to read what that names.
+// Set `prefix=true` to select all keys, or set `key` to select one key or prefix. You must set at least one of them.
 //
 // Corresponds with GET /v3/keys (the `GetFlatKeys` operationId).
 func (c *Client) GetFlatKeys(ctx context.Context, params *GetFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -748,7 +751,7 @@ func (c *Client) GetFlatKeys(ctx context.Context, params *GetFlatKeysParams, req
 	return c.Client.Do(req)
 }
 
-// DeleteFlatKey Delete a key, or all keys that have a prefix
+// DeleteFlatKey Delete a key, or all keys with a prefix
 //
 // Corresponds with DELETE /v3/keys/{key} (the `DeleteFlatKey` operationId).
 func (c *Client) DeleteFlatKey(ctx context.Context, key string, params *DeleteFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -765,12 +768,15 @@ func (c *Client) DeleteFlatKey(ctx context.Context, key string, params *DeleteFl
 
 // GetFlatKey Read a value, list a prefix, or wait for changes
 //
-// The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
-// All pages show one revision.
+// By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
+// until a response has none. All pages show the same revision.
 //
-// With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
-// With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
-// the history is status 410, or the event `compacted`.
+// If you set `wait`, the response contains the next changes. The changes of one revision are never split across responses. To continue
+// without gaps or duplicates, follow the `Link` header. If you also send `Accept: text/event-stream`, the changes arrive as
+// server-sent events named `put` and `delete`.
+//
+// If the requested revision has been compacted, the request fails with 410 Gone. A stream of server-sent events reports this with a
+// `compacted` event.
 //
 // Corresponds with GET /v3/keys/{key} (the `GetFlatKey` operationId).
 func (c *Client) GetFlatKey(ctx context.Context, key string, params *GetFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -785,7 +791,7 @@ func (c *Client) GetFlatKey(ctx context.Context, key string, params *GetFlatKeyP
 	return c.Client.Do(req)
 }
 
-// HeadFlatKey The headers alone
+// HeadFlatKey Get only the headers
 //
 // Corresponds with HEAD /v3/keys/{key} (the `HeadFlatKey` operationId).
 func (c *Client) HeadFlatKey(ctx context.Context, key string, params *HeadFlatKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -800,9 +806,9 @@ func (c *Client) HeadFlatKey(ctx context.Context, key string, params *HeadFlatKe
 	return c.Client.Do(req)
 }
 
-// PutFlatKeyWithBody Set a key to the body
+// PutFlatKeyWithBody Write a key
 //
-// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 //
 // Takes any type of body and a specified content type.
 //
@@ -819,9 +825,9 @@ func (c *Client) PutFlatKeyWithBody(ctx context.Context, key string, params *Put
 	return c.Client.Do(req)
 }
 
-// PutFlatKeyWithTextBody Set a key to the body
+// PutFlatKeyWithTextBody Write a key
 //
-// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 //
 // Takes a body of the `text/plain` content type.
 //
@@ -2061,7 +2067,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteFlatKeysWithResponse Delete all keys
 	//
-	// With `key` it deletes only that key or prefix.
+	// If you set `key`, only that key or prefix is deleted.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2070,14 +2076,14 @@ type ClientWithResponsesInterface interface {
 
 	// GetFlatKeysWithResponse List all keys, or wait for any change
 	//
-	// It needs `prefix=true`, or `key` to read what that names.
+	// Set `prefix=true` to select all keys, or set `key` to select one key or prefix. You must set at least one of them.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v3/keys (the `GetFlatKeys` operationId).
 	GetFlatKeysWithResponse(ctx context.Context, params *GetFlatKeysParams, reqEditors ...RequestEditorFn) (*GetFlatKeysResponse, error)
 
-	// DeleteFlatKeyWithResponse Delete a key, or all keys that have a prefix
+	// DeleteFlatKeyWithResponse Delete a key, or all keys with a prefix
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2086,37 +2092,40 @@ type ClientWithResponsesInterface interface {
 
 	// GetFlatKeyWithResponse Read a value, list a prefix, or wait for changes
 	//
-	// The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
-	// All pages show one revision.
+	// By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
+	// until a response has none. All pages show the same revision.
 	//
-	// With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
-	// With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
-	// the history is status 410, or the event `compacted`.
+	// If you set `wait`, the response contains the next changes. The changes of one revision are never split across responses. To continue
+	// without gaps or duplicates, follow the `Link` header. If you also send `Accept: text/event-stream`, the changes arrive as
+	// server-sent events named `put` and `delete`.
+	//
+	// If the requested revision has been compacted, the request fails with 410 Gone. A stream of server-sent events reports this with a
+	// `compacted` event.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v3/keys/{key} (the `GetFlatKey` operationId).
 	GetFlatKeyWithResponse(ctx context.Context, key string, params *GetFlatKeyParams, reqEditors ...RequestEditorFn) (*GetFlatKeyResponse, error)
 
-	// HeadFlatKeyWithResponse The headers alone
+	// HeadFlatKeyWithResponse Get only the headers
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v3/keys/{key} (the `HeadFlatKey` operationId).
 	HeadFlatKeyWithResponse(ctx context.Context, key string, params *HeadFlatKeyParams, reqEditors ...RequestEditorFn) (*HeadFlatKeyResponse, error)
 
-	// PutFlatKeyWithBodyWithResponse Set a key to the body
+	// PutFlatKeyWithBodyWithResponse Write a key
 	//
-	// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+	// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v3/keys/{key} (the `PutFlatKey` operationId).
 	PutFlatKeyWithBodyWithResponse(ctx context.Context, key string, params *PutFlatKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutFlatKeyResponse, error)
 
-	// PutFlatKeyWithTextBodyWithResponse Set a key to the body
+	// PutFlatKeyWithTextBodyWithResponse Write a key
 	//
-	// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+	// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 	//
 	// Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -2863,7 +2872,7 @@ func (r PutFlatKeyResponse) ContentType() string {
 
 // DeleteFlatKeysWithResponse Delete all keys
 //
-// With `key` it deletes only that key or prefix.
+// If you set `key`, only that key or prefix is deleted.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -2878,7 +2887,7 @@ func (c *ClientWithResponses) DeleteFlatKeysWithResponse(ctx context.Context, pa
 
 // GetFlatKeysWithResponse List all keys, or wait for any change
 //
-// It needs `prefix=true`, or `key` to read what that names.
+// Set `prefix=true` to select all keys, or set `key` to select one key or prefix. You must set at least one of them.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -2891,7 +2900,7 @@ func (c *ClientWithResponses) GetFlatKeysWithResponse(ctx context.Context, param
 	return ParseGetFlatKeysResponse(rsp)
 }
 
-// DeleteFlatKeyWithResponse Delete a key, or all keys that have a prefix
+// DeleteFlatKeyWithResponse Delete a key, or all keys with a prefix
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -2906,12 +2915,15 @@ func (c *ClientWithResponses) DeleteFlatKeyWithResponse(ctx context.Context, key
 
 // GetFlatKeyWithResponse Read a value, list a prefix, or wait for changes
 //
-// The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
-// All pages show one revision.
+// By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
+// until a response has none. All pages show the same revision.
 //
-// With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
-// With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
-// the history is status 410, or the event `compacted`.
+// If you set `wait`, the response contains the next changes. The changes of one revision are never split across responses. To continue
+// without gaps or duplicates, follow the `Link` header. If you also send `Accept: text/event-stream`, the changes arrive as
+// server-sent events named `put` and `delete`.
+//
+// If the requested revision has been compacted, the request fails with 410 Gone. A stream of server-sent events reports this with a
+// `compacted` event.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -2924,7 +2936,7 @@ func (c *ClientWithResponses) GetFlatKeyWithResponse(ctx context.Context, key st
 	return ParseGetFlatKeyResponse(rsp)
 }
 
-// HeadFlatKeyWithResponse The headers alone
+// HeadFlatKeyWithResponse Get only the headers
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -2937,9 +2949,9 @@ func (c *ClientWithResponses) HeadFlatKeyWithResponse(ctx context.Context, key s
 	return ParseHeadFlatKeyResponse(rsp)
 }
 
-// PutFlatKeyWithBodyWithResponse Set a key to the body
+// PutFlatKeyWithBodyWithResponse Write a key
 //
-// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -2952,9 +2964,9 @@ func (c *ClientWithResponses) PutFlatKeyWithBodyWithResponse(ctx context.Context
 	return ParsePutFlatKeyResponse(rsp)
 }
 
-// PutFlatKeyWithTextBodyWithResponse Set a key to the body
+// PutFlatKeyWithTextBodyWithResponse Write a key
 //
-// The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+// The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
