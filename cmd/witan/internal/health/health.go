@@ -56,9 +56,11 @@ func Command() command.Command {
 belong to the same cluster.
 
 Without --endpoints, the command checks the member on this machine. It reads the URL and the
-TLS files from the member's environment variables or, for a member that uses https, from
-/etc/witan/witan.conf or /etc/etcd/etcd.conf. If it finds no such settings, it also checks the
-https URLs in $WITANCTL_ENDPOINTS, provided that their cluster has a member on this machine.
+TLS files from the member's environment variables. For a member that uses https, it can also
+read them from /etc/witan/witan.conf or /etc/etcd/etcd.conf.
+
+If the command finds no member settings, it also checks the https URLs in $WITANCTL_ENDPOINTS.
+It does so only if the cluster at those URLs has a member on this machine.
 
 For URLs from $WITANCTL_ENDPOINTS or --endpoints, the TLS files can also come from witanctl's
 environment variables.`,

@@ -63,16 +63,17 @@ func Init() command.Command {
 		Name:    "init",
 		Summary: "create a cluster with TLS and users",
 		Usage:   []string{"--address HOST [SETTINGS]"},
-		Text: `Run this command once, with the first member's settings, such as --data-dir. It prepares that
-member's data directory and writes three files to the current directory, or to the directory
-of --cluster-key if you set that flag. It never overwrites a file.
+		Text: `Run this command once, with the first member's settings, such as --data-dir. The command
+prepares that member's data directory, and writes the three files below to the current
+directory. If you set --cluster-key, the files go to the directory of that path instead.
+Existing files are never overwritten.
 
 - cluster.key is needed by every member. Anyone who has it controls the cluster.
 - ca.crt lets clients verify the members. It is not secret.
 - root.env sets shell variables with the cluster's address and root's password.`,
 		Settings:   command.AllSettings,
 		Define:     defineInit,
-		OtherFlags: []command.Flag{{Name: "join", Help: "addresses of the other members, to list in root.env; with --from, init fails if a cluster already runs at them"}},
+		OtherFlags: []command.Flag{{Name: "join", Help: "addresses of the other members, to list in root.env; with --from, init fails if a cluster already runs at these addresses"}},
 	}
 }
 

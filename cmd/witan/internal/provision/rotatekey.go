@@ -31,9 +31,9 @@ func RotateKey() command.Command {
 		Name:    "rotate-key",
 		Summary: "replace the cluster key in two steps, without downtime",
 		Usage:   []string{"--cluster-key FILE [--finish]"},
-		Text: `The first step adds a new cluster key to FILE, and writes new-ca.crt for the clients to the
-same directory. The second step, with --finish, removes the previous cluster key and replaces
-ca.crt in that directory.
+		Text: `The first step adds a new cluster key to FILE. It also writes new-ca.crt, which the clients
+need, to FILE's directory. The second step, with --finish, removes the previous cluster key
+from FILE and replaces ca.crt in FILE's directory.
 
 Run each step on one machine only, and copy FILE to all members after each step.`,
 		Settings:   command.FewSettings,

@@ -33,11 +33,14 @@ func Export() command.Command {
 		Name:    "export",
 		Summary: "write a snapshot that etcd 3.4 to 3.7 can restore",
 		Usage:   []string{"BACKUP|DIR --to FILE"},
-		Text: `etcd restores the v3 keys, revisions, leases, users and roles from the snapshot. The file also
-contains the remaining data, such as v2 keys, which only witan restore uses.
+		Text: `Convert a backup or a data directory into an etcd snapshot, and save the snapshot as FILE.
+The command does not modify BACKUP or DIR.
 
-The disk that holds FILE needs free space for twice the size of the keys. If you export DIR,
-that disk also needs space for a copy of DIR. The original is not modified.`,
+From FILE, etcd restores only the v3 data: keys, revisions, leases, users and roles. You can
+also pass FILE to witan restore, which restores all the data, including the v2 keys.
+
+The disk that holds FILE needs free space of twice the size of the stored keys and values.
+If you export DIR, the same disk also needs space for a temporary copy of DIR.`,
 		Terms:  backupHelp + dirHelp,
 		Source: true,
 		Define: defineExport,

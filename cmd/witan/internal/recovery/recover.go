@@ -25,11 +25,14 @@ func Recover() command.Command {
 		Summary: "rebuild a cluster that has permanently lost its quorum",
 		Usage:   []string{"DIR...", "DIR --apply"},
 		Text: `Turn one surviving member into a single-member cluster. You can also use this command when
-the only remaining data directory is damaged. Stop all members first.
+the only remaining data directory is damaged.
 
-Without --apply, the command is a dry run. It copies the data directories to $TMPDIR, compares
-them, and reports which one to keep and what would be lost. Then run it with --apply on that
-directory, either as root or as the system user that runs the member.`,
+1. Stop all members.
+2. Run witan recover with the data directories of all surviving members. This is a dry run,
+   which changes nothing and works on copies in $TMPDIR. It reports which data directory to
+   keep, and what would be lost.
+3. Run witan recover DIR --apply, where DIR is the data directory to keep. Run this step as
+   root, or as the system user that runs the member.`,
 		Terms:       dirHelp,
 		MaxOperands: command.Many,
 		Define:      defineRecover,
@@ -41,8 +44,8 @@ func defineRecover(flags *flag.FlagSet) command.Run {
 	flags.Func("from", "another way to give a DIR; may be repeated", appendTo(&dirs))
 	flags.Func("data-dir", "the same as --from", appendTo(&dirs))
 	apply := flags.Bool("apply", false, "make the member that owns DIR the only member of the cluster; this cannot be undone")
-	keep := flags.Bool("keep-uncommitted", false, "with --apply: also apply writes in the Raft log that are not known to be committed")
-	salvage := flags.Bool("salvage", false, "with --apply: recover whatever is readable in a damaged DIR; without a cluster key, authentication may be disabled if the users are lost")
+	keep := flags.Bool("keep-uncommitted", false, "with --apply: also keep the writes in this member's Raft log that are not known to be committed")
+	salvage := flags.Bool("salvage", false, "with --apply: recover whatever is readable in a damaged DIR. If the users are lost and you have no cluster key, the member may start with authentication disabled")
 	return func(ctx context.Context, call *command.Call) error {
 		switch dirs = append(dirs, call.Operands...); {
 		case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1:

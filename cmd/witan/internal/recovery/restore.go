@@ -41,9 +41,9 @@ With --cluster-key, restore on one machine only, and then start the other member
 and empty data directories. Without a cluster key, restore every member of --initial-cluster
 before you start any of them.
 
-Clients may have seen higher indexes and revisions than the backup contains. To stay above
-those, the new cluster derives its first index and revision from the current time, so check
-that the members' clocks are correct.`,
+Check that the members' clocks are correct, because the new cluster derives its first index and
+revision from the current time. This keeps the new numbers above any that clients saw after the
+backup was made.`,
 		Terms:       backupHelp + archiveHelp,
 		Source:      true,
 		MaxOperands: command.Many, // defineRestore rejects them, with the released exit status

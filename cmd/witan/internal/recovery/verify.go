@@ -37,8 +37,8 @@ func Verify() command.Command {
 		Text: `Read all the data, and fail if any of it is damaged or missing. To check an etcd snapshot or a
 read-only DIR, the command needs disk space in $TMPDIR.
 
-For a backup archive, it replays the changes in $TMPDIR or /var/tmp and prints the time ranges
-that you can restore. The report uses these terms:
+For a backup archive, the command replays the changes and prints the time ranges that you can
+restore. The replay needs disk space in $TMPDIR or /var/tmp. The report uses these terms:
 
 - A "founding" is a timeline: the history of a cluster since it was created, restored or recovered.
 - A "base" is a base snapshot: a full copy of the data at one point in time.
@@ -46,7 +46,7 @@ that you can restore. The report uses these terms:
 - A "chain" is an unbroken series of these files from one member. Several chains are normal,
   because every restart begins a new one.
 
-An idle member writes to its archive only once a minute, so allow for that in --max-age.`,
+An idle member writes to its archive only once a minute, so set --max-age above one minute.`,
 		Terms:  backupHelp + archiveHelp + dirHelp,
 		Source: true,
 		Define: defineVerify,
