@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -96,6 +97,23 @@ func TestPodsStayInTheirCluster(t *testing.T) {
 			misled(t, p, 2)
 		},
 		"a new pod": func(t *testing.T, p *pods) { misled(t, p, 3) },
+		"a twin with the same flags": func(t *testing.T, p *pods) {
+			free := []*simtest.Host{p.stop(0), p.stop(1), p.stop(2)}
+			twin := startPods(t, p.domain, 3)
+			mustPut(t, twin.running[0].node, "/owner", "the twin")
+			p.publish(0)
+			for i, at := range free {
+				p.start(i, at)
+			}
+			p.check()
+			twin.checkSafety()
+		},
+		"a record changes before the request to join": func(t *testing.T, p *pods) {
+			request := peer.JoinRequest{Cluster: "c1", PeerURLs: []string{"http://m3.theirs.test:2380"}, Instance: 1, Add: true}
+			if _, err := (peer.Dialer{Network: p.Host(3)}).Join(t.Context(), p.Config(0).AdvertisePeerURLs[0], request); err == nil {
+				t.Error("a request for another cluster was accepted")
+			}
+		},
 	})
 }
 
