@@ -18,10 +18,10 @@ const (
 	defaultAdvertiseVariable = "ETCD_DEFAULT_ADVERTISE_CLIENT_URLS"
 )
 
-// deployedDefault returns the value of one of those variables. The ordinary variable replaces it even if that is
-// empty, so "docker run -e ETCD_LISTEN_CLIENT_URLS=" asks for the built-in default.
+// deployedDefault returns the value of one of those variables. An ordinary variable that is empty cancels it,
+// so "docker run -e ETCD_LISTEN_CLIENT_URLS=" asks for the built-in default.
 func deployedDefault(variables map[string]string, variable string) string {
-	if _, replaced := variables[strings.Replace(variable, "_DEFAULT", "", 1)]; replaced {
+	if value, ok := variables[strings.Replace(variable, "_DEFAULT", "", 1)]; ok && value == "" {
 		return ""
 	}
 	return variables[variable]
@@ -76,7 +76,7 @@ func (c *Config) applyDefaultDataDir(deployed string) {
 // match nothing under systemd, whose sandbox makes mount points of ordinary directories.
 const (
 	etcdWorkDir  = "var/lib/etcd" // of etcd's recent images; the older ones work in /
-	usualVolumes = "*.etcd etcd etcd-data var/etcd var/lib/etcd var/lib/etcd/*.etcd bitnami bitnami/etcd bitnami/etcd/data"
+	usualVolumes = "*.etcd data etcd etcd-data var/etcd var/lib/etcd var/lib/etcd/*.etcd bitnami bitnami/etcd bitnami/etcd/data"
 )
 
 // etcdDefaultOnVolume returns the default data directory of etcd's images if it is on a volume, or "".

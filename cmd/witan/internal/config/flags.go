@@ -299,8 +299,9 @@ func ignoredFlags() []ignoredGroup {
 		{"raft-", "members detect a dead connection by keepalives"},
 		{"initial-election-", "a single member campaigns at once, and others wait for --election-timeout"},
 		{"wait-cluster-", "clients are told at once what a starting member waits for"},
-		{"cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts " +
+		{"cluster-active-size cluster-remove-delay cluster-sync-interval force max-result-buffer max-retry-attempts " +
 			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot vv", obsolete},
+		{"config", obsolete + "; name a configuration file with --config-file or ETCD_CONFIG_FILE"},
 		{"v", obsolete + "; witan version prints the version"},
 		{"quota- watch- warning- memory- max- compact- distributed- enable- experimental-", ""},
 	}

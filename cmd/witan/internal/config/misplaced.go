@@ -35,11 +35,19 @@ func ParseStart(args, env []string, dropped int) (c Config, warnings []string, e
 	if err != nil || c.Help || c.Version || c.Proxy != "off" {
 		return c, warnings, err
 	}
-	if ownVariables(env)[defaultDataDirVariable] != "" {
+	deployed := ownVariables(env)[defaultDataDirVariable]
+	if deployed != "" {
 		warnings = append(warnings, c.unusedVolumes()...)
 	}
 	for _, seen := range [][]string{args[dropped:], args} { // by 0.7.0, and by the releases before it
-		more, err := c.findMisplacedData(releasedDataDir(seen, env, p.files))
+		earlier := releasedDataDir(seen, env, p.files)
+		if earlier == "" || sameDirectory(earlier, c.DataDir) {
+			continue
+		}
+		if earlier == deployed {
+			warnings = append(warnings, c.warnOfLostVolume(earlier)...)
+		}
+		more, err := c.findMisplacedData(earlier)
 		warnings = append(warnings, more...)
 		if err != nil {
 			return c, warnings, err
@@ -79,9 +87,6 @@ const fromEarlierRelease = "existing data of an earlier release"
 
 // findMisplacedData switches c.DataDir to earlier if the member's data is only there.
 func (c *Config) findMisplacedData(earlier string) (warnings []string, err error) {
-	if earlier == "" || sameDirectory(earlier, c.DataDir) {
-		return nil, nil
-	}
 	wanted := shell.Quote(absolute(c.DataDir))
 	other := shell.Quote(absolute(earlier))
 	choice := fmt.Sprintf("add --data-dir %s or --data-dir %s at the end of the command line (docs/upgrade.md#data-in-an-unexpected-directory)", other, wanted)
@@ -108,12 +113,20 @@ func (c *Config) findMisplacedData(earlier string) (warnings []string, err error
 		"Stop the member and move the data, above all if it is not on a permanent volume (docs/upgrade.md#data-in-an-unexpected-directory)", wanted, other)}, nil
 }
 
-// MarkDataDir records that a new data directory is where the settings said. A directory that a flag
-// names needs no mark, because no release falls back to it.
-func (c *Config) MarkDataDir() {
-	if c.sources["data-dir"] != fromFlag {
-		_ = os.WriteFile(filepath.Join(c.DataDir, intendedFile), nil, 0o600) // without it, later starts are only more cautious
+// warnOfLostVolume covers a new container, which lacks the anonymous volume that held the misplaced data of its
+// predecessor. The member cannot tell that from an upgrade that has skipped the faulty release, so it only warns.
+func (c *Config) warnOfLostVolume(earlier string) []string {
+	if hasMemberFiles(earlier) || !hasMemberFiles(c.DataDir) || firstExisting(c.DataDir, intendedFile) != "" {
+		return nil
 	}
+	return []string{fmt.Sprintf("the data in %s may be outdated: if release 0.7.0 ran with these settings, it stored newer keys in %s of the previous container. "+
+		"If your keys are complete, add --data-dir %[1]s at the end of the command line (docs/upgrade.md#data-in-an-unexpected-directory)",
+		shell.Quote(absolute(c.DataDir)), shell.Quote(earlier))}
+}
+
+// MarkDataDir records that a new data directory is where the settings said.
+func (c *Config) MarkDataDir() {
+	_ = os.WriteFile(filepath.Join(c.DataDir, intendedFile), nil, 0o600) // without it, later starts are only more cautious
 }
 
 func sameDirectory(a, b string) bool {

@@ -28,6 +28,9 @@ func TestMisplacedData(t *testing.T) {
 		{"file", "--config-file kv.yml", deployed, 0, "", "configured", ""},
 		{"overridden file", "--config-file kv.yml", deployed, 0, "deployed/raft", "deployed", "configured is not used"},
 		{"empty flag", "--data-dir=", deployed, 0, "default.etcd/raft", "default.etcd", "deployed is not used"},
+		{"empty flag and variable", "--data-dir=", deployed + " ETCD_DATA_DIR=x", 0, "", "deployed", "ETCD_DATA_DIR has no effect"},
+		{"new container, old data", "--data-dir=a/etcd", deployed, 1, "a/etcd/raft", "a/etcd", "may be outdated"},
+		{"new container, new data", "--data-dir=a/etcd", deployed, 1, "a/etcd/raft a/etcd/" + intendedFile, "a/etcd", ""},
 		{"gateway", "--data-dir=a/witan --proxy on", "", 1, "default.etcd/raft", "a/witan", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -69,6 +72,7 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 		{"--debug", "ETCD_DEBUG=1", ""},
 		{"--pre-vote --pre-vote true", "", ""},
 		{"--pre-vote=false", "", "--pre-vote"},
+		{"--backup-interval 1h", "", "no backups are made"},
 		{"--name -a", "", ""},
 		{"", "ETCD_NAME=a WITAN_NAME=b", "ETCD_NAME has no effect, because WITAN_NAME"},
 		{"", "ETCD_ENABLE_V2=false", "ETCD_ENABLE_V2"},

@@ -73,9 +73,7 @@ func (p *parser) parse(c *Config, args, env []string) (warnings []string, err er
 	variables := ownVariables(env)
 	p.applyDefaultURLs(c, variables)
 	warnings = append(warnings, p.tolerate(c)...)
-	if !c.EnableV2 {
-		p.noticef("--enable-v2=false (%s) has no effect: the v2 API is always on; enable authentication to protect it (docs/auth.md)", c.source("enable-v2"))
-	}
+	p.noticeIneffective(c)
 	c.derive()
 	c.applyDefaultDataDir(deployedDefault(variables, defaultDataDirVariable))
 	p.noticeLegacy(c)
@@ -132,6 +130,21 @@ type parser struct {
 
 func (p *parser) noticef(format string, args ...any) {
 	p.notices = append(p.notices, fmt.Sprintf(format, args...))
+}
+
+// noticeIneffective names valid settings that do nothing. It runs before derive.
+func (p *parser) noticeIneffective(c *Config) {
+	if !c.EnableV2 {
+		p.noticef("--enable-v2=false (%s) has no effect: the v2 API is always on; enable authentication to protect it (docs/auth.md)", c.source("enable-v2"))
+	}
+	if c.BackupDir != "" || c.BackupTo != "" || c.BackupInterval == 0 {
+		return
+	}
+	for _, name := range []string{"backup-interval", "backup-keep"} {
+		if p.differs(name, p.set.Lookup(name).DefValue) {
+			p.noticef("--%s has no effect, because no backups are made without --backup-dir or --backup-to", name)
+		}
+	}
 }
 
 // differs reports whether text would give a flag another value than it has.

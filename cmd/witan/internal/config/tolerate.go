@@ -60,7 +60,11 @@ func (c *Config) dropLegacyVariables() (warnings []string) {
 	} {
 		if variable := c.sources[f.name]; strings.HasPrefix(variable, "ETCD_") && c.IsSet(f.instead) {
 			*f.value = ""
-			warnings = append(warnings, fmt.Sprintf("environment variable %s has no effect, because --%s is set", variable, f.instead))
+			warning := fmt.Sprintf("environment variable %s has no effect, because --%s is set", variable, f.instead)
+			if c.sources[f.instead] == defaultAdvertiseVariable {
+				warning += fmt.Sprintf(" by the image; the member listens on %s, which --listen-client-urls can change", &c.ListenClient)
+			}
+			warnings = append(warnings, warning)
 		}
 	}
 	return warnings
