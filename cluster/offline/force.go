@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // PrepareStart returns the identity with which a member starts, or nil if its directory has none.
@@ -37,7 +38,7 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 	}
 	log := c.log()
 	if id != nil && id.Forced {
-		log.Warn().Msg("--force-new-cluster was done at an earlier start and is not done again; remove the flag (a start without it makes it count again)")
+		settinglog.Of(log).Warn().Msg("--force-new-cluster was done at an earlier start and is not done again; remove the flag (a start without it makes it count again)")
 		return id, nil
 	}
 	if id != nil && !id.Started && hasInitialState(id) && len(id.Members) == 1 && id.Marked(datadir.Numbered) {

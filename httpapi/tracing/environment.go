@@ -12,6 +12,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // maxSetting bounds OTEL_BSP_*. The SDK allocates the queue and the batch at once.
@@ -20,7 +22,7 @@ const maxSetting = 1 << 24
 // warnOfVariable logs an OTEL_* variable that is wrong. Platforms set those for all their
 // processes, so none may keep a member from starting.
 func warnOfVariable(log zerolog.Logger, err error) {
-	log.Warn().Err(err).Msg("an OpenTelemetry setting is not understood and is skipped")
+	settinglog.Of(log).Warn().Err(err).Msg("an OpenTelemetry setting is not understood and is skipped")
 }
 
 // newResource describes the process. The variables win over c.

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/settinglog"
 	"github.com/witan-kv/witan/internal/shell"
 )
 
@@ -44,7 +45,7 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 	}
 	// Only once: later changes of the members are expected to leave this flag behind.
 	if unknown := m.unknownOthers(); len(unknown) > 0 {
-		m.Log.Warn().Strs("ignored", unknown).
+		settinglog.Of(m.Log).Warn().Strs("ignored", unknown).
 			Str("help", advise("the flag counts only at the first start; correct it, or change the cluster with witanctl member update or witanctl member add")).
 			Msg("--initial-cluster lists peer URLs that the cluster does not have")
 	}
@@ -52,7 +53,7 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 		changed := m.Members.Changed()
 		problem := m.ownURLProblem()
 		if problem != "" && problem != logged {
-			m.Log.Warn().Str("help", advise(problem)).Msg("the flags of this member do not match its stored peer URLs")
+			settinglog.Of(m.Log).Warn().Str("help", advise(problem)).Msg("the flags of this member do not match its stored peer URLs")
 		}
 		logged = problem
 		select {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // A machine that was started once, for example by its package, has founded a cluster of one. If it is then given a
@@ -73,7 +74,7 @@ func (m *Monitor) watchLeftover(ctx context.Context) {
 		m.leftover.Store(int32(found))
 		if found != NoLeftover && !logged {
 			logged = true
-			m.Log.Warn().Str("dir", m.Flags.DataDir).Str("help", leftoverAdvice).
+			settinglog.Of(m.Log).Warn().Str("dir", m.Flags.DataDir).Str("help", leftoverAdvice).
 				Msg("this member is a cluster of its own, because its data directory is from an earlier start without the members in --initial-cluster")
 		}
 		select {

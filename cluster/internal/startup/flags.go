@@ -5,18 +5,19 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // warnOfIgnoredFlags logs the settings that the identity overrides. Those that the member table
 // overrides are left to package healthlog, because the table is known only later.
 func (s *starter) warnOfIgnoredFlags() {
 	if s.cfg.Groups != s.id.Groups {
-		s.cfg.Log.Warn().Int("asked", s.cfg.Groups).Int("groups", s.id.Groups).Msg("the number of groups is fixed when a cluster is made")
+		settinglog.Of(s.cfg.Log).Warn().Int("asked", s.cfg.Groups).Int("groups", s.id.Groups).Msg("the number of groups is fixed when a cluster is made")
 	}
 	// The default token says nothing, and the ids of a restored cluster do not follow from the token.
 	given := s.cfg.TokenGiven && s.id.Lineage == ""
 	if f := s.id.Members[0]; given && membership.MemberID(f.PeerURLs, s.cfg.Token) != f.ID {
-		s.cfg.Log.Warn().Str("dir", s.cfg.DataDir).Msg("--initial-cluster-token is ignored: the cluster was founded with another token")
+		settinglog.Of(s.cfg.Log).Warn().Str("dir", s.cfg.DataDir).Msg("--initial-cluster-token is ignored: the cluster was founded with another token")
 	}
 }
 
@@ -24,7 +25,7 @@ func (s *starter) warnOfIgnoredFlags() {
 // the usual cause is another member's data directory.
 func (s *starter) warnIfRenamed() {
 	if self, _ := s.Members.State.Record(s.id.MemberID); self.Started() && self.Name != s.cfg.Name {
-		s.cfg.Log.Warn().Str("stored", self.Name).Str("name", s.cfg.Name).Str("dir", s.cfg.DataDir).
+		settinglog.Of(s.cfg.Log).Warn().Str("stored", self.Name).Str("name", s.cfg.Name).Str("dir", s.cfg.DataDir).
 			Msg("the data directory belongs to a member of another name, which is renamed")
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/settinglog"
 )
 
 // retryPause is the time between two rounds while the version waits. It matters only after a failure:
@@ -88,7 +89,7 @@ func (u *Upgrader) Run(ctx context.Context) {
 	state := u.cfg.Members.State
 	version := state.ClusterVersion()
 	if u.cfg.Offered < version {
-		u.cfg.Log.Warn().Int("asked", u.cfg.Offered).Int("version", version).Msg("--max-cluster-version is ignored: the cluster's version never falls")
+		settinglog.Of(u.cfg.Log).Warn().Int("asked", u.cfg.Offered).Int("version", version).Msg("--max-cluster-version is ignored: the cluster's version never falls")
 	}
 	for ctx.Err() == nil {
 		changed := state.Changed()
