@@ -31,6 +31,7 @@ func TestPlainHTTP2KeepsItsPrioritySetting(t *testing.T) {
 			if len(values) == 1 {
 				const get = "\x82\x86\x04\x08/version\x01\x01h" // GET, http, :path, :authority
 				_ = framer.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: []byte(get), EndHeaders: true, EndStream: true})
+				_ = framer.WriteSettingsAck()
 			}
 		}
 		if values[0] != values[1] {

@@ -13,8 +13,29 @@ import (
 // shortEscapes undoes the escapes that encoding/json introduced after etcd was built.
 var shortEscapes = strings.NewReplacer(`\\`, `\\`, `\b`, `\u0008`, `\f`, `\u000c`)
 
+// text is a string whose invalid bytes are written as the escape \ufffd, as etcd writes them. Since Go 1.27,
+// encoding/json writes that character itself, which makes it look like one that the string really has.
+type text string
+
+// MarshalJSON implements json.Marshaler.
+func (s text) MarshalJSON() ([]byte, error) {
+	const replacement = "\ufffd"
+	var parts []string
+	for part := range strings.SplitSeq(string(s), replacement) {
+		quoted, err := json.Marshal(part)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, strings.ReplaceAll(string(quoted[1:len(quoted)-1]), replacement, `\ufffd`))
+	}
+	return []byte(`"` + strings.Join(parts, replacement) + `"`), nil
+}
+
 // Marshal encodes v as etcd would.
 func Marshal(t interface{ Fatalf(string, ...any) }, v any) string {
+	if s, ok := v.(string); ok {
+		v = text(s)
+	}
 	b, err := json.Marshal(v)
 	if err != nil {
 		t.Fatalf("marshal: %v", err)
@@ -24,8 +45,8 @@ func Marshal(t interface{ Fatalf(string, ...any) }, v any) string {
 
 // jsonNode and jsonEvent describe the wire format to encoding/json.
 type jsonNode struct {
-	Key           string      `json:"key,omitempty"`
-	Value         *string     `json:"value,omitempty"`
+	Key           text        `json:"key,omitempty"`
+	Value         *text       `json:"value,omitempty"`
 	Dir           bool        `json:"dir,omitempty"`
 	Expiration    *time.Time  `json:"expiration,omitempty"`
 	TTL           int64       `json:"ttl,omitempty"`
@@ -46,10 +67,10 @@ func asJSON(n *store.Node, removed bool) *jsonNode {
 	}
 	j := &jsonNode{Dir: n.Dir, ModifiedIndex: n.ModifiedIndex, CreatedIndex: n.CreatedIndex}
 	if !n.Key.IsRoot() {
-		j.Key = n.Key.String()
+		j.Key = text(n.Key.String())
 	}
 	if !n.Dir && !removed {
-		j.Value = &n.Value
+		j.Value = new(text(n.Value))
 	}
 	if n.HasTTL {
 		at := time.Unix(0, n.Expiration).UTC()
