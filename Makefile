@@ -104,12 +104,7 @@ EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 # The short packages of internal come last, so that no core is idle at the end.
 PRODUCT := ./scripts/torture/simulation $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal)
 
-# These packages are left to make check. The tests of the first line import the server, which Go compiles again for each
-# package. The others test libraries, settings and rare cases, and take long to link or to run.
-COSTLY := $(addprefix ./httpapi/internal/,nameserver services v3api) ./cluster/offline ./cluster/internal/v3group \
-  $(addprefix ./cluster/,discovery internal/changetest internal/etcdsnap internal/raftgroup internal/raftlog) ./store/internal/badgerguard \
-  ./cluster/internal/groupclock ./cluster/internal/upgrade ./cmd/witan/internal/... ./httpapi/longpoll ./httpapi/witantest ./httpapi/internal/v3rest
-test compile: PKG = $(call EXCEPT,./scripts/repotest $(PRODUCT),$(COSTLY))
+test compile: PKG = ./scripts/repotest $(PRODUCT)
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
 # the largest inputs and most tests with real processes; make check runs it all.

@@ -35,3 +35,17 @@ func TestMakefileAndChangelogKnowTheVersion(t *testing.T) {
 		t.Errorf("CHANGELOG.md has no section for %s", buildinfo.Version)
 	}
 }
+
+func TestMakeTestCoversTheProduct(t *testing.T) {
+	// The recipe is run with "go list" in place of "go test" and its flags, so that any filter in it applies.
+	const list = `cd ../..; unset MAKEFLAGS ARGS PKG; eval "$(make -n test | sed -n 's/.* go test .*-vet=off/go list -find/p')"`
+	out, err := exec.CommandContext(t.Context(), "bash", "-ec", list).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range packages(t) {
+		if !matches(module+"scripts/...", p.ImportPath) && !strings.Contains(string(out), p.ImportPath+"\n") {
+			t.Errorf("make test leaves out %s; add it to PRODUCT in the Makefile", p.ImportPath)
+		}
+	}
+}
