@@ -7,6 +7,8 @@ package witantest
 import (
 	"context"
 	"net"
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -24,6 +26,8 @@ const (
 	// memoryLimit sizes the caches of a member, of which a test binary may run many at once.
 	memoryLimit = 512 << 20
 	startLimit  = time.Minute
+	// reserveBytes is large enough to occupy a disk block, without which the member would not accept the file.
+	reserveBytes = 4096
 	// drainTime is for the requests that a test has left running.
 	drainTime = 100 * time.Millisecond
 )
@@ -59,6 +63,10 @@ func openNode(t testing.TB, clientURL string) *cluster.Node {
 	peerURLs := []string{"http://" + freeport.Address(t)}
 	c := cluster.DefaultConfig()
 	c.DataDir, c.MemoryLimit = t.TempDir(), memoryLimit
+	// A member reserves 96 MiB to survive a full disk, unless it finds a reserve file. Test data is not worth that.
+	if err := os.WriteFile(filepath.Join(c.DataDir, "reserve"), make([]byte, reserveBytes), 0o600); err != nil {
+		t.Fatalf("witantest: %v", err)
+	}
 	c.ListenPeerURLs, c.AdvertisePeerURLs, c.AdvertiseClientURLs = peerURLs, peerURLs, []string{clientURL}
 	c.InitialCluster = []cluster.Peer{{Name: c.Name, URLs: peerURLs}}
 	c.Version, c.ProgramVersion = "", buildinfo.Version
