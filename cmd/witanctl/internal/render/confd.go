@@ -81,6 +81,10 @@ func decodeTOML(source string, into any) (unknown []toml.Key, _ error) {
 		return nil, err
 	}
 	meta, err := toml.Decode(source, into)
+	if at, ok := errors.AsType[toml.ParseError](err); ok {
+		at.Message = treefile.RedactTOML(at.Message)
+		return nil, at
+	}
 	if err != nil {
 		return nil, err
 	}

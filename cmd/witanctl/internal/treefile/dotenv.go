@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 )
@@ -16,6 +17,8 @@ import (
 const (
 	// dollarMark replaces "$". Where the parser reads `\$` as an escape, it makes "\a" of the mark's first letter.
 	dollarMark = "a\x00d"
+	// escapedDollar is what the parser makes of `\$`.
+	escapedDollar = "\a\x00d"
 	// commentMark stands before a "#" that follows white space. If the parser finds a comment there, the value ends
 	// with the mark's first half.
 	commentMark = commentCut + " "
@@ -31,56 +34,44 @@ var (
 	quotedValue = regexp.MustCompile(`(?ms)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')[ \t\pZ]*([^\s#])?|["'])`)
 	// quotedInput matches the end of the parser's errors, which may show a secret.
 	quotedInput = regexp.MustCompile(`(?s)(quoted value|variable name) .*`)
+	// usualName matches a word that is more likely the name of a variable than a stray part of a secret.
+	usualName = regexp.MustCompile(`^[A-Z]+$|^[A-Z0-9]*_[A-Z0-9_]*$`)
 
-	unmark = strings.NewReplacer(dollarMark, "$", "\a"+dollarMark[1:], "$", commentMark, "")
-
-	// notInName matches what a shell does not accept in the name of a variable, and lower case.
-	notInName = regexp.MustCompile(`[^A-Z0-9_]`)
+	unmark = strings.NewReplacer(dollarMark, "$", commentMark, "")
 )
-
-// VariableName returns the variable that witanctl env makes of a relative key, which must not be empty.
-func VariableName(key string) string {
-	name := notInName.ReplaceAllString(strings.ToUpper(key), "_")
-	if '0' <= name[0] && name[0] <= '9' {
-		return "_" + name
-	}
-	return name
-}
 
 // decodeEnv reads a .env file. The last value of a name counts.
 func (l *loader) decodeEnv(text string) (map[string]value, error) {
+	text = normalizeEnv(text)
 	if err := checkQuotes(text); err != nil {
 		return nil, err
 	}
-	marked := firstComment.ReplaceAllString(strings.ReplaceAll(text, "$", dollarMark), "${1}"+commentMark+"#")
-	variables, err := dotenv.UnmarshalWithLookup(marked+"\n", func(name string) (string, bool) {
-		l.warnf(`%.60q has no "=", and is left out`, name)
-		return "", false
+	variables, err := parseEnv(text, func(word string) {
+		if usualName.MatchString(word) {
+			l.warnf(`%.60q has no "=", and is left out`, word)
+		} else {
+			l.warnf(`a line that begins with %.1q has no "=", and is left out; put a value of several lines in quotes`, word)
+		}
 	})
 	if err != nil {
-		return nil, errors.New(strings.Replace(quotedInput.ReplaceAllString(err.Error(), "$1"), `"\x00"`, `"$"`, 1))
+		return nil, err
 	}
-	entries, passed := map[string]value{}, map[string]string{}
+	if _, found := variables[""]; found {
+		return nil, errors.New(`a line has no name before its "="`)
+	}
+	if err := l.resolveReferences(text, variables); err != nil {
+		return nil, err
+	}
+	entries := map[string]value{}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		text, commented := strings.CutSuffix(variables[name], commentCut)
-		if commented {
-			text = strings.TrimRight(text, " \t")
-		}
-		entries[name] = value{kind: scalar, text: unmark.Replace(text)}
-		switch {
-		case name == "":
-			return nil, errors.New(`a line has no name before its "="`)
-		case name[0] == '_' && l.Layout == V2:
-			l.warnf("env will not pass %q, because v2 hides names that begin with _", name)
-			continue
-		case passed[VariableName(name)] != "":
-			l.warnf("env will refuse these keys, because both %q and %q become %s; remove one", passed[VariableName(name)], name, VariableName(name))
-		case VariableName(name) != name:
-			l.warnf("env will pass %q as %s", name, VariableName(name))
-		}
-		passed[VariableName(name)] = name
-		if strings.HasPrefix(text, "`") {
+		content := strings.ReplaceAll(variables[name], escapedDollar, "$")
+		entries[name] = value{kind: scalar, text: content}
+		l.warnOfName(name, variables)
+		if strings.HasPrefix(content, "`") {
 			l.warnf("the value of %q keeps its backticks, which Node would take for quotes", name)
+		}
+		if !utf8.ValidString(content) {
+			l.note(name, "values that are not UTF-8 are stored byte for byte; "+encodingAdvice)
 		}
 	}
 	for _, match := range innerHash.FindAllStringSubmatch(text, -1) {
@@ -91,12 +82,49 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	return entries, nil
 }
 
+// parseEnv returns the unexpanded values, which may contain escapedDollar. It calls bare for each line without a "=".
+func parseEnv(text string, bare func(word string)) (map[string]string, error) {
+	marked := firstComment.ReplaceAllString(strings.ReplaceAll(text, "$", dollarMark), "${1}"+commentMark+"#")
+	variables, err := dotenv.UnmarshalWithLookup(marked+"\n", func(word string) (string, bool) {
+		bare(word)
+		return "", false
+	})
+	if err != nil {
+		message := strings.Replace(quotedInput.ReplaceAllString(err.Error(), "$1"), `"\x00"`, `"$"`, 1)
+		if strings.ContainsRune(message, utf8.RuneError) {
+			message += "; " + encodingAdvice
+		}
+		return nil, errors.New(message)
+	}
+	for name, content := range variables {
+		content, commented := strings.CutSuffix(content, commentCut)
+		if commented {
+			content = strings.TrimRight(content, " \t")
+		}
+		variables[name] = unmark.Replace(content)
+	}
+	return variables, nil
+}
+
+// warnOfName warns if witanctl env will not pass one of the variables under its own name.
+func (l *loader) warnOfName(name string, variables map[string]string) {
+	passed := VariableName(name)
+	other, taken := variables[passed]
+	switch {
+	case name[0] == '_' && l.Layout == V2:
+		l.warnf("env will not pass %q, because v2 hides names that begin with _", name)
+	case !taken:
+		l.warnf("env will pass %q as %s", name, passed)
+	case passed != name && other == variables[name]: // warnOfConflicts reports different values
+		l.warnf("env will pass both %q and %q as the one variable %s", passed, name, passed)
+	}
+}
+
 // checkQuotes fails unless each quoted value ends with its quote. The parser would take the rest for the next name.
 func checkQuotes(text string) error {
 	for _, at := range quotedValue.FindAllStringSubmatchIndex(text, -1) {
 		if open, goesOn := at[4] < 0, at[6] >= 0; open || goesOn {
-			line := 1 + strings.Count(text[:at[0]], "\n")
-			return errorAt(line, `the value of %q does not end with its closing quote; a quote inside it is written \" or \'`, text[at[2]:at[3]])
+			return errorAt(lineAt(text, at[0]), `the value of %q does not end with its closing quote; a quote inside it is written \" or \'`, text[at[2]:at[3]])
 		}
 	}
 	return nil

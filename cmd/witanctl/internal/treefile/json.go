@@ -58,7 +58,7 @@ func (r *jsonReader) token() (json.Token, error) {
 		return nil, r.explain(err)
 	}
 	if text, ok := token.(string); ok && wasReplaced(text, raw) {
-		return nil, errorAt(r.line, "a string has bytes or a \\u escape that are not Unicode text; save the file as UTF-8")
+		return nil, errorAt(r.line, "a string has bytes or a \\u escape that are not Unicode text; %s", encodingAdvice)
 	}
 	return token, nil
 }

@@ -2,11 +2,15 @@ package treefile
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"slices"
 	"strings"
+
+	"golang.org/x/text/encoding"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
@@ -19,6 +23,9 @@ type Options struct {
 	Document   int    // which of those that are not empty, from 1; 0 for the only one
 	Plain      bool   // read a plain document, even if it looks like a dump or an export
 	ListDigits int    // the names of list items get leading zeros up to this length
+	Expand     bool   // resolve the references in a .env file
+
+	encoding encoding.Encoding // nil unless SetEncoding was called
 }
 
 // File is what a file holds.
@@ -67,16 +74,28 @@ func (l *loader) note(key, text string) {
 }
 
 // Parse reads a dump, an export or a plain document, each in JSON or YAML, or a file of settings.
-// The text is UTF-8, or UTF-16 with a byte order mark.
-func Parse(in io.Reader, o Options) (*File, error) { return parse(in, o, yamlPieceBytes) }
+// By default the text is UTF-8, or UTF-16 with a byte order mark.
+func Parse(in io.Reader, o Options) (*File, error) {
+	file, err := parse(in, o, yamlPieceBytes)
+	if at, ok := errors.AsType[*json.SyntaxError](err); ok && strings.ContainsAny(at.Error(), "/,]}") {
+		err = fmt.Errorf("%w; to allow // comments and trailing commas, add --syntax jsonc", err)
+	}
+	return file, err
+}
 
 func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
-	in, chosen, err := chooseSyntax(cli.TextReader(in), o)
+	l := &loader{Options: o, lists: map[string]bool{}}
+	in, err := l.toUTF8(in)
 	if err != nil {
 		return nil, err
 	}
-	l := &loader{Options: o, lists: map[string]bool{}}
+	in, chosen, err := chooseSyntax(in, o)
+	if err != nil {
+		return nil, err
+	}
 	switch {
+	case chosen != "env" && o.Expand:
+		return nil, fmt.Errorf("--expand is only for .env files, and the file is read as %s; remove it, or add --syntax env", chosen)
 	case chosen == "properties":
 		return l.readSettings(in, l.decodeProperties)
 	case chosen != "yaml" && o.Document > 1:
@@ -85,18 +104,28 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 		return l.readSettings(in, decodeTOML)
 	case chosen == "env":
 		return l.readSettings(in, l.decodeEnv)
+	case chosen == "jsonc":
+		if in, err = standardizeJSON(in); err != nil {
+			return nil, err
+		}
+		chosen = "json"
 	}
+	return l.readStream(in, chosen, pieceBytes)
+}
+
+// readStream reads JSON or YAML, which may be too large to hold as text.
+func (l *loader) readStream(in io.Reader, chosen string, pieceBytes int) (_ *File, err error) {
 	read := func(in io.Reader) syntax {
 		if chosen == "json" {
 			return jsonSyntax(in)
 		}
-		return yamlSyntax(in, pieceBytes, o.Document)
+		return yamlSyntax(in, pieceBytes, l.Document)
 	}
 	format := Plain
-	if !o.Plain {
+	if !l.Plain {
 		var start replay // what it takes to tell the format is read twice
 		if format, err = detect(read(io.TeeReader(in, &start))); err != nil {
-			if chosen == "yaml" && o.Syntax == "" && syntaxOfExtension(o.Name) == "" && strings.Contains(err.Error(), "not YAML") {
+			if chosen == "yaml" && l.Syntax == "" && syntaxOfExtension(l.Name) == "" && strings.Contains(err.Error(), "not YAML") {
 				err = fmt.Errorf("%w; %s", err, syntaxAdvice)
 			}
 			return nil, err
@@ -140,10 +169,7 @@ func (l *loader) readerOf(format Format) func(value) error {
 }
 
 func (l *loader) file(format Format) (*File, error) {
-	f := &File{Format: format, Warnings: l.warnings}
-	if l.unlisted > 0 {
-		f.Warnings = append(f.Warnings, fmt.Sprintf("and %d more", l.unlisted))
-	}
+	f := &File{Format: format}
 	var emptyDirs []string
 	var err error
 	switch {
@@ -156,6 +182,13 @@ func (l *loader) file(format Format) (*File, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if format == Plain {
+		l.warnOfConflicts(f.Tree)
+	}
+	f.Warnings = l.warnings
+	if l.unlisted > 0 {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("and %d more", l.unlisted))
 	}
 	f.Tree.lists, f.Tree.listRoot = l.lists, "/"
 	if (format == V3Dump) == (l.Layout == V3) { // an index says nothing about revisions

@@ -3,7 +3,9 @@ package treefile
 import (
 	"encoding/json"
 	"iter"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -16,14 +18,14 @@ const propertySpace = " \t\f"
 // surrogatePair matches Java's escapes for one character above U+FFFF, or an escaped backslash, which begins none.
 var surrogatePair = regexp.MustCompile(`\\\\|\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}`)
 
-// decodeProperties reads a file as Java's resource bundles do: it is UTF-8 or else ISO 8859-1, and the last value of
-// a name counts. As in Spring Boot, the line "#---" begins another document, unless it touches a comment.
-func (l *loader) decodeProperties(text string) (_ map[string]value, err error) {
-	if !utf8.ValidString(text) {
-		if text, err = charmap.ISO8859_1.NewDecoder().String(text); err != nil {
-			return nil, err
-		}
+// decodeProperties reads a file as Java's resource bundles do, so the last value of a name counts.
+// As in Spring Boot, the line "#---" begins another document, unless it touches a comment.
+func (l *loader) decodeProperties(text string) (map[string]value, error) {
+	text, guess, err := l.guessEncoding(lineEnds.Replace(text))
+	if err != nil {
+		return nil, err
 	}
+	guessed := map[int]bool{} // the lines whose meaning depends on the guess
 	library := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
 	var documents []document
 	var contents []map[string]value
@@ -35,6 +37,7 @@ func (l *loader) decodeProperties(text string) (_ map[string]value, err error) {
 			begins = true
 		}
 		previous = line
+		guessed[number] = guess != "" && !isASCII(line)
 		p, err := library.LoadBytes([]byte(joinSurrogates(line)))
 		if err != nil { // its text may have the value
 			return nil, errorAt(number, `not a property: the name is empty, or \u lacks its four hex digits; a backslash is written \\`)
@@ -51,7 +54,34 @@ func (l *loader) decodeProperties(text string) (_ map[string]value, err error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, name := range slices.Sorted(maps.Keys(contents[i])) {
+		if guessed[contents[i][name].line] {
+			l.note(name, "the file is not valid UTF-8, and its settings are read as "+guess+", which may garble them; "+encodingAdvice)
+		}
+	}
 	return contents[i], nil
+}
+
+// guessEncoding returns valid UTF-8, and the encoding that it had to guess, if any. Like Java, it falls back to
+// ISO 8859-1, but not because of a comment.
+func (l *loader) guessEncoding(text string) (decoded, guess string, err error) {
+	if utf8.ValidString(text) {
+		return text, "", nil
+	}
+	for number, line := range logicalLines(text) {
+		if utf8.ValidString(line) || strings.IndexAny(strings.TrimLeft(line, propertySpace), "#!") == 0 {
+			continue
+		}
+		if l.encoding != nil {
+			return "", "", errorAt(number, "not text in %v; check --encoding", l.encoding)
+		}
+		decoded, err = charmap.ISO8859_1.NewDecoder().String(text)
+		return decoded, "ISO 8859-1", err
+	}
+	if l.encoding == nil {
+		guess = "UTF-8 anyway"
+	}
+	return strings.ToValidUTF8(text, "?"), guess, nil
 }
 
 func isSeparator(line string) bool {

@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// lineEnds converts line ends to those of Unix.
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
 // readSettings reads TOML, .properties or .env. Such a file is never a dump, and its library takes it as a whole.
 func (l *loader) readSettings(in io.Reader, decode func(text string) (map[string]value, error)) (*File, error) {
 	data, err := io.ReadAll(in)
@@ -16,7 +19,7 @@ func (l *loader) readSettings(in io.Reader, decode func(text string) (map[string
 	if slices.Contains(data, 0) {
 		return nil, errNotText
 	}
-	entries, err := decode(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data)))
+	entries, err := decode(string(data))
 	if err != nil {
 		return nil, err
 	}

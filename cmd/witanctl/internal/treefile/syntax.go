@@ -17,7 +17,7 @@ import (
 )
 
 // Syntaxes are the values of Options.Syntax.
-var Syntaxes = []string{"json", "yaml", "toml", "properties", "env"}
+var Syntaxes = []string{"json", "jsonc", "yaml", "toml", "properties", "env"}
 
 const syntaxAdvice = "for TOML, .properties or .env, add --syntax"
 
@@ -31,7 +31,7 @@ var (
 	// otherExtensions are those of files that YAML would misread.
 	otherExtensions = []string{".ini", ".hcl", ".xml", ".csv"}
 
-	errNotText = errors.New("not text in UTF-8, or in UTF-16 with a byte order mark")
+	errNotText = errors.New("not text in UTF-8, or in UTF-16 with a byte order mark; " + encodingAdvice)
 )
 
 // chooseSyntax returns one of Syntaxes, and a reader of all of in. It never goes by whether JSON is valid unless
@@ -58,7 +58,7 @@ func chooseSyntax(in io.Reader, o Options) (all io.Reader, _ string, _ error) {
 			named = "json"
 		}
 		return bytes.NewReader(data), named, err
-	case jsonStart.Match(start):
+	case jsonStart.Match(start) && named != "jsonc":
 		return buffered, "json", nil
 	case bytes.HasPrefix(start, []byte("format: "+dumpFormatPrefix)):
 		return buffered, "yaml", nil
@@ -66,7 +66,7 @@ func chooseSyntax(in io.Reader, o Options) (all io.Reader, _ string, _ error) {
 		return buffered, named, nil
 	case slices.Contains(otherExtensions, filepath.Ext(name)):
 		return nil, "", fmt.Errorf("%s is not read; convert the file, or add --syntax if it is one of %s", filepath.Ext(name), strings.Join(Syntaxes, ", "))
-	case envVariant.MatchString(name) && envStart.Match(start):
+	case envVariant.MatchString(name) && envStart.Match(start), envOutputStart.Match(start):
 		return buffered, "env", nil
 	}
 	return buffered, "yaml", nil
@@ -77,6 +77,8 @@ func syntaxOfExtension(name string) string {
 	switch extension := strings.TrimPrefix(filepath.Ext(name), "."); {
 	case extension == "yml":
 		return "yaml"
+	case jsoncName.MatchString(name):
+		return "jsonc"
 	case strings.HasPrefix(extension, "json"):
 		return "json"
 	case slices.Contains(Syntaxes, extension):

@@ -20,15 +20,34 @@ var localLayouts = map[string]string{
 
 // decodeTOML reads TOML. Its values have types, so a number is stored as a program gets it: 1_000 as 1000.
 func decodeTOML(text string) (map[string]value, error) {
+	text = lineEnds.Replace(text)
 	if err := CheckTOMLDepth(text); err != nil {
 		return nil, err
 	}
 	var table map[string]any
 	_, err := toml.Decode(text, &table)
 	if at, ok := errors.AsType[toml.ParseError](err); ok {
-		return nil, errorAt(at.Position.Line, "not TOML: %s", at.Message)
+		message := RedactTOML(at.Message) + pasteHint(text, at.Position.Line)
+		if strings.HasPrefix(message, "invalid UTF-8") {
+			message += "; " + encodingAdvice
+		}
+		return nil, errorAt(at.Position.Line, "not TOML: %s", message)
 	}
 	return tomlTable(table), err
+}
+
+// tomlInput matches the ways in which the library's messages quote a value. Its groups are the text to keep.
+var tomlInput = regexp.MustCompile(`(?s),? but (?:got|found) .*|: ['"].*|^(Invalid \w+) ".*"|^(invalid escape in string|Escaped character) '.*'`)
+
+// RedactTOML removes the value, which may be a password, from the message of a toml.ParseError.
+func RedactTOML(message string) string {
+	switch {
+	case strings.HasPrefix(message, "expected value"):
+		return "expected value; put text in quotes"
+	case strings.Contains(message, " is out of "):
+		return "a number is out of range; put it in quotes"
+	}
+	return tomlInput.ReplaceAllString(message, "$1$2")
 }
 
 // maxTOMLNesting is below maxNesting, because the library's memory grows with the square of a table's depth.

@@ -72,6 +72,8 @@ func (r *yamlReader) visit(name string, n *yaml.Node, visit visitor) error {
 func (r *yamlReader) value(n *yaml.Node) (value, error) {
 	v := value{kind: scalar, text: n.Value, line: n.Line}
 	switch tag := n.ShortTag(); {
+	case !strings.HasPrefix(tag, "!!") && n.Kind == yaml.ScalarNode && n.Value == "": // the tag may be a password
+		return v, errorAt(n.Line, "a value that begins with ! is a tag in YAML; quote the value")
 	case !strings.HasPrefix(tag, "!!"):
 		return v, errorAt(n.Line, "the tag %s has no meaning here and would be lost; remove it, or quote the value", tag)
 	case n.Kind == yaml.MappingNode:

@@ -170,12 +170,20 @@ func (p *yamlPieces) explain(err error, lines []int) error {
 	}
 	for i := 1; i < len(lines); i++ {
 		if !utf8.Valid(p.text[lines[i-1]:lines[i]]) {
-			return errorAt(i+p.lineShift, "not text in UTF-8 or UTF-16")
+			return errorAt(i+p.lineShift, "not text in UTF-8 or UTF-16; %s", encodingAdvice)
 		}
 	}
 	message := at.Message
+	if strings.HasPrefix(message, "unknown anchor") { // its name may be a password
+		message = "unknown anchor; define it first, or quote a value that begins with *"
+	}
 	if line := at.ContextMark.Line; line > p.placeholders+1 && line < at.Mark.Line {
 		message += fmt.Sprintf(" %s that begins in line %d", at.ContextMsg, line+p.lineShift)
+	}
+	if hint := pasteHint(string(p.text), at.Mark.Line); hint != "" {
+		message += hint
+	} else if strings.Contains(message, "cannot start any token") {
+		message += "; indent with spaces, not tabs, and quote a value that begins with @, % or `"
 	}
 	if at.Mark.Line == 0 {
 		return fmt.Errorf("not YAML: %s", message)

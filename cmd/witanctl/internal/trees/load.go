@@ -64,7 +64,17 @@ load accepts these kinds of file:
       DIR is required. Maps become directories, and lists become directories
       with the keys 0, 1, 2 and so on. ls, tree and dump sort those by number,
       but the API sorts 10 before 2; use --list-digits if that matters to your
-      clients. A name with dots is one key. $NAME and ${NAME} are not expanded.
+      clients. A name with dots is one key.
+
+Files are read as UTF-8, or as UTF-16 if they have a byte order mark. For any
+other encoding, use --encoding. Without it, a .properties file whose settings are
+not UTF-8 is read as ISO 8859-1, with a warning.
+
+$NAME, ${NAME} and $$ are stored as text. In a .env file they cause a warning, and
+--expand resolves them from earlier lines of the file, never from the environment.
+
+JSON may have comments and trailing commas if the file is named appsettings.json,
+appsettings.*.json or *.jsonc, or if you add --syntax jsonc.
 
 Nothing is written if the file has a syntax error or a duplicate key, or if it
 exceeds the server's limits or your permissions. In .properties and .env files,
@@ -85,6 +95,8 @@ warning, and gives keys with the same TTL one new lease. A lease from a dump kee
 its ID, and is granted again for its remaining time if it no longer exists.`,
 		Example: `  witanctl load --dry-run app.yaml
   witanctl load --prune settings.json /app/settings
+  witanctl load --expand .env /app/settings
+  witanctl load --encoding gbk sms.properties /app/sms
   consul kv export app/ | witanctl load -
   witanctl dump /app | witanctl --endpoints http://staging:2379 load -
   witanctl dump /app | witanctl v3 load -`,
@@ -95,7 +107,9 @@ its ID, and is granted again for its remaining time if it no longer exists.`,
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
 	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
 	cmd.Flags().BoolVar(&l.renumber, "renumber", false, "change the ids and positions below /queues and /topics, if they would not work in this cluster")
-	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, yaml, toml, properties or env (default: by the name, or else by the first characters)")
+	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json`, jsonc, yaml, toml, properties or env (default: by the name, or else by the first characters)")
+	cmd.Flags().Func("encoding", "`name` of the file's character encoding, such as gbk, shift_jis or windows-1252", l.SetEncoding)
+	cmd.Flags().BoolVar(&l.Expand, "expand", false, "resolve $NAME, ${NAME} and $$ in a .env file, using only the file's own variables")
 	cmd.Flags().Func("document", "load the document with this `number`, from 1; empty documents do not count", l.setDocument)
 	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
 	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
