@@ -47,10 +47,11 @@ func envCommand(app *cli.App) *cobra.Command {
 PREFIX/db/host becomes DB_HOST. witanctl restarts the command when the variables
 change, and exits with the command's status when it finishes. If PREFIX is
 removed, the command keeps running. Without a command, print the variables in
-shell syntax.
+shell syntax, which load accepts as a .env file.
 
 Use --check to validate new variables before they are used. If the check fails,
-the command and the cache keep the old variables.
+the command and the cache keep the old variables. If it fails at startup, a cache
+that shares a value with the rejected variables must pass the check too.
 
 With --cache, the command can start during an outage. If witanctl cannot read the
 keys within --total-timeout, it warns and uses the cached variables. It does not
@@ -174,6 +175,10 @@ func (e *envRun) first(ctx context.Context) (variables, error) {
 	vars, err := newVariables(e.namePrefix, s.values)
 	if err == nil {
 		err = e.check(ctx, vars)
+		if err != nil && cached != nil && !e.canReplace(ctx, cached, vars) {
+			cached = nil
+			unusable = errors.New("its variables fail the check too")
+		}
 	}
 	if err != nil {
 		if err = fmt.Errorf("%s: %w", e.dir, err); ctx.Err() == nil && fallBack(err.Error()) {

@@ -3,6 +3,7 @@ package render
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -23,6 +24,21 @@ func (e *envRun) check(ctx context.Context, vars variables) error {
 		return fmt.Errorf("the check has failed: %w", err)
 	}
 	return nil
+}
+
+// canReplace reports whether the command may start with cached variables instead of those that check has rejected.
+// The cache may be older than the check, and a check does not say which value it rejects, so any value that both
+// have in common is suspect.
+func (e *envRun) canReplace(ctx context.Context, cached, rejected variables) bool {
+	if maps.Equal(cached, rejected) {
+		return false
+	}
+	for name, value := range rejected {
+		if old, found := cached[name]; found && old == value {
+			return e.check(ctx, cached) == nil
+		}
+	}
+	return true
 }
 
 // environment returns all variables of the command, each name once.

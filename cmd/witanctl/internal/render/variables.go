@@ -29,8 +29,8 @@ func newVariables(namePrefix string, values map[string]string) (variables, error
 			return nil, errors.New("not a directory; give the directory above it")
 		}
 		name, value := treefile.VariableName(namePrefix+key[1:]), values[key]
-		if other, taken := keys[name]; taken {
-			return nil, fmt.Errorf("both %q and %q become %s; rename one", other, key, name)
+		if other, taken := keys[name]; taken && vars[name] != value {
+			return nil, fmt.Errorf("both %q and %q become %s, and their values differ; rename or remove one", other, key, name)
 		}
 		if strings.Contains(value, "\x00") || len(name+"=")+len(value) >= maxVariableBytes {
 			return nil, fmt.Errorf("%q has a NUL byte or more than 128 KiB; write it to a file with 'witanctl template'", key)
