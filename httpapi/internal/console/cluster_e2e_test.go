@@ -42,14 +42,14 @@ func TestE2EClusterOutages(t *testing.T) {
 	banner.see("m2 cannot be reached", "connection refused", "The cluster has a quorum")
 	p.row(c[2].URL).see("Unreachable")
 	p.click("Remove m1")
-	p.see("Only 1 can be reached, so the cluster would stop")
+	p.see("Only 1 can be reached, so the cluster would lose its quorum")
 	p.click("Remove")
 	p.see("re-configuration failed")
 	p.click("Cancel")
 	p.shot("cluster-member-lost")
 
 	c[1].Signal(syscall.SIGSTOP)
-	banner.see("No quorum", "m0 reaches 1 of 3 voting members, and needs 2", "Lost: m1, m2")
+	banner.see("No quorum", "m0 reaches 1 of 3 voting members, and needs 2", "Unavailable: m1, m2")
 	p.see("it has not answered within")
 	p.waitFor(clusterPicture + `.includes("Without a leader: v2")`)
 	p.shot("cluster-no-quorum")
@@ -65,7 +65,7 @@ func TestE2EClusterOutages(t *testing.T) {
 	p.gone("Healthy")
 	p.shot("cluster-no-connection")
 	c[0].Restart()
-	p.gone("No connection", "No service", "It may be out of date")
+	p.gone("No connection", "Service unavailable", "It may be out of date")
 	p.see("Healthy")
 }
 
@@ -76,7 +76,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	p := openPage(t, witantest.StartGateway(t, m).URL, "#/cluster")
 	p.expectOutage() // a rejection of a change has status 500
 	p.expectStatus(http.StatusConflict)
-	p.see("No member to spare", "m0 leader this member")
+	p.see("Cannot tolerate a failure", "m0 leader this member")
 	if p.offers("Remove m0") {
 		t.Error("the last voter can be removed")
 	}
@@ -88,7 +88,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	p.fill("Peer URL", m.PeerURL)
 	p.fill("Client URL", "http://"+witantest.FreeAddr(t))
 	p.click("Add member")
-	p.see("a name that no other has")
+	p.see("Enter a unique name")
 	p.fill("Name", name)
 	p.click("Add member")
 	p.see("peerURL exists")
@@ -111,7 +111,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	p.shot("cluster-groups")
 
 	p.click("Remove " + name)
-	p.see("That leaves 1 voter, with a quorum of 1", "stops if one more fails")
+	p.see("That leaves 1 voting member, with a quorum of 1", "If one more member fails, the cluster will lose its quorum")
 	p.shot("cluster-remove")
 	p.click("Remove")
 	p.within(".members").gone(name)
@@ -208,7 +208,7 @@ func TestE2EClusterBackup(t *testing.T) {
 		t.Errorf("copied %s", got)
 	}
 	p.click("Download")
-	p.see("The download broke off")
+	p.see("The download was interrupted")
 	p.shot("cluster-backup")
 	cut.Store(false)
 	name, content := p.download("Download")

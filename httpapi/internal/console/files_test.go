@@ -11,7 +11,7 @@ import (
 )
 
 func TestFilesAreSmall(t *testing.T) {
-	const limit = 435_000
+	const limit = 455_000
 	plain, packed := 0, 0
 	for _, load := range files() {
 		plain += len(load().plain)

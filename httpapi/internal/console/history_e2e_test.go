@@ -85,7 +85,7 @@ func TestE2EHistoryEndsAtCompaction(t *testing.T) {
 	p, panel := s.open("key")
 	p.expectStatus(http.StatusBadRequest)
 	panel.click("See its history")
-	panel.see("v3 stores no author")
+	panel.see("v3 does not record who made a change")
 	if got := panel.text(); !regexp.MustCompile(`5 Deleted [-\d]{10} [:\d]{8} 4 Changed [-\d]{10} [:\d]{8} 4 B 3 Changed [-: \d]*5 B v3`).MatchString(got) {
 		t.Errorf("the history is %s", got)
 	}

@@ -38,7 +38,7 @@ func TestE2EInUse(t *testing.T) {
 	u := inUse{openPage(t, m.URL, "#/in-use"), c}
 	u.see("No service is registered", "witanctl --endpoints "+m.URL+" register web")
 	for _, tab := range [][2]string{
-		{"Leases", "There is no lease"}, {"Topics", "No topic"}, {"Queues", "No queue"}, {"Elections", "No election"}, {"Locks", "No lock to list"},
+		{"Leases", "No v3 leases"}, {"Topics", "No topic"}, {"Queues", "No queue"}, {"Elections", "No election"}, {"Locks", "No locks found"},
 	} {
 		u.click(tab[0])
 		u.see(tab[1])
@@ -117,7 +117,7 @@ func (u inUse) services() {
 	send(u.t, "PUT", u.base+"/v3/keys/%2Fservices/api/a", `{"Op":0,"Addr":"10.0.0.8:9000","Metadata":{"zone":"eu"}}`)
 
 	u.click("Services")
-	u.see("30 services", "api 4 3 1", "shop-28 50 50 0", "/services/api/broken is left out")
+	u.see("30 services", "api 4 3 1", "shop-28 50 50 0", "/services/api/broken is ignored")
 	u.picture("in-use-services")
 	u.click("shop-00")
 	u.waitFor(`[...document.querySelectorAll("tbody a")].map((a) => a.text).slice(8, 11).join() === "10.1.0.8:80,10.1.0.9:80,10.1.0.10:80"`)
@@ -209,7 +209,7 @@ func (u inUse) locks() {
 	u.open("#/in-use?api=v2&lock=/../locks/migration/") // a link cannot lead out of the keys
 	u.see("pid 92 Holder", "1 contender")
 	u.open("#/in-use?list=locks&name=..")
-	u.see("This name has no page")
+	u.see("This name cannot be shown here")
 }
 
 func (u inUse) elections() {
@@ -226,8 +226,8 @@ func (u inUse) elections() {
 	u.see("1 election")
 	u.click("scheduler")
 	u.see("10.0.0.6:7000 Leader", markupName+" Waiting 1")
-	u.click("Depose")
-	u.submitDialog("Depose")
+	u.click("Remove")
+	u.submitDialog("Remove")
 	u.see(markupName+" Leader", "1 contender")
 }
 
@@ -263,8 +263,8 @@ func (u inUse) queues() {
 	u.see("Ready 10,001", "51 failed jobs", "f49")
 	u.click("Next")
 	u.see("f50", "51 to 51")
-	u.click("Drop")
-	u.submitDialog("Drop")
+	u.click("Delete")
+	u.submitDialog("Delete")
 	u.see("50 failed jobs", "f00") // the page that has become empty is left
 
 	u.open("#/in-use?list=queues&name=mail")
@@ -281,8 +281,8 @@ func (u inUse) queues() {
 		u.t.Errorf("downloaded %q", content)
 	}
 	u.click("Close")
-	u.row("reminder").click("Drop")
-	u.submitDialog("Drop")
+	u.row("reminder").click("Delete")
+	u.submitDialog("Delete")
 	u.see("6 jobs")
 	u.has("/v2/queues/mail", `"delayed":0`)
 
@@ -295,12 +295,12 @@ func (u inUse) queues() {
 	u.has("/v2/keys/queues/mail/jobs", "ada@")
 
 	u.expectStatus(404)
-	u.click("Drop")
+	u.click("Delete")
 	send(u.t, "DELETE", u.base+"/v2/keys/queues/mail/failed?recursive=true", "")
-	u.within("dialog").click("Drop")
+	u.within("dialog").click("Delete")
 	u.within("dialog [role=alert]").see("not found")
 	u.click("Cancel")
-	u.see("No job has failed")
+	u.see("No failed jobs")
 }
 
 func (u inUse) topics() {
@@ -319,7 +319,7 @@ func (u inUse) topics() {
 	u.see("3 messages", markupName)
 	u.picture("in-use-messages")
 	u.click("Subscribers")
-	u.see("Messages 3 Subscribers 2 Most lag 3", "audit 3", "chat 1")
+	u.see("Messages 3 Subscribers 2 Maximum lag 3", "audit 3", "chat 1")
 	u.picture("in-use-topic")
 	u.filter("ch")
 	u.see("1 subscriber")
@@ -352,12 +352,12 @@ func (u inUse) leases() {
 	u.filter("7f")
 	u.see("1 lease")
 	u.click("7fffffffffffff01")
-	u.see("Granted for 10m 0s", "1 key", "nightly/7fffffffffffff01")
+	u.see("Granted TTL 10m 0s", "1 key", "nightly/7fffffffffffff01")
 	u.picture("in-use-lease")
 	timer := u.within("[role=timer]")
 	timer.gone(timer.text())
 	u.click("Show the lock")
 	u.see("7fffffffffffff01 Holder", "11 Waiting 1")
 	u.open("#/in-use?list=leases&name=abc")
-	u.see("The lease has ended")
+	u.see("The lease has expired")
 }

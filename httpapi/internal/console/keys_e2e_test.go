@@ -104,7 +104,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.expectStatus(404) // of the key that is shown
 		k.remove("app/")
 		p.see("Nothing found", "deleted")
-		p.click("End the search")
+		p.click("Clear the search")
 		p.keysListed("zone")
 	})
 }
@@ -217,13 +217,13 @@ func TestE2EKeysOfANarrowRole(t *testing.T) {
 	send(t, "PUT", strings.Replace(m.URL, "//", "//root:secret@", 1)+"/v2/keys/app/size", "value=42")
 	p.see("/app/size")
 	p.open("#/feed?api=v2&prefix=/secret")
-	p.see("You may not read", "Follow /app")
+	p.see("You do not have permission to read", "Watch /app")
 	p.open("#/keys?api=v3")
 	p.keysListed("/app/", "/motd") // the guest's patterns, in v3
 	p.expectStatus(403)            // this page stays open
 	send(t, "DELETE", strings.Replace(m.URL, "//", "//root:secret@", 1)+"/v2/auth/unified", "")
 	p = openPage(t, m.URL, "#/keys?api=v3")
-	p.see("The keys of v3 are refused", "Only v2 has auth enabled", "witanctl unify", "Look in v2")
+	p.see("Access to v3 keys is denied", "Authentication is enabled only in v2", "witanctl unify", "Switch to v2")
 }
 
 func TestE2EKeysOfANarrowV3Role(t *testing.T) {
@@ -254,9 +254,9 @@ func TestE2EKeysOfANarrowV3Role(t *testing.T) {
 		p.open("#/keys?api=v3")
 		p.keysListed("app/", "apple", "secret")
 		p.open("#/users")
-		p.see("Auth in v3")
+		p.see("Authentication in v3")
 		p.open("#/users?api=v2")
-		p.see("guard the keys of v2 too")
+		p.see("also apply to v2 keys")
 		p.shot("users-unified")
 	})
 	send(t, "DELETE", root+"/v2/keys/plan", "")
@@ -264,11 +264,11 @@ func TestE2EKeysOfANarrowV3Role(t *testing.T) {
 
 	t.Run("not unified", func(t *testing.T) {
 		p := openPage(t, m.URL, "#/in-use?list=locks")
-		p.see("The keys of v2 are refused", "--unprotected-api=v2", "Sign in to see the locks and elections of v3")
+		p.see("Access to v2 keys is denied", "--unprotected-api=v2", "Sign in to see v3 locks and elections")
 		p.shot("in-use-v3-auth")
 		for _, view := range []string{"#/feed", "#/keys"} {
 			p.open(view + "?api=v2")
-			p.see("The keys of v2 are refused", "Look in v3")
+			p.see("Access to v2 keys is denied", "Switch to v3")
 			p.open(view)
 			p.see("Sign in to see keys")
 		}
@@ -278,14 +278,14 @@ func TestE2EKeysOfANarrowV3Role(t *testing.T) {
 		p.within(".key-detail").see("red")
 		p.keysListed("app/", "apple")
 		p.click("All keys")
-		p.see("1 place that you may read")
+		p.see("1 path that you can read")
 	})
 
 	m.Restart("--unprotected-api=v2")
 	m.AwaitHealthy()
 	t.Run("an API that is open and empty does not hide the other", func(t *testing.T) {
 		p := openPage(t, m.URL, "")
-		p.see("Sign in to see keys", "Look in v2")
+		p.see("Sign in to see keys", "Switch to v2")
 		p.signInAs("root", "secret")
 		p.keysListed("app/", "apple", "secret")
 		p.expectStatus(404)
@@ -293,12 +293,12 @@ func TestE2EKeysOfANarrowV3Role(t *testing.T) {
 			"#/keys?api=v2": "No keys yet in v2", "#/keys?api=v2&dir=/app": "No such directory", "#/keys?api=v2&q=apple": "Nothing found", "#/feed?api=v2": "No changes yet",
 		} {
 			p.open(route)
-			p.see(missing, "Look in v3")
+			p.see(missing, "Switch to v3")
 		}
 		p.open("#/keys?api=v2&key=/apple")
-		p.within(".key-detail").see("This key does not exist", "Look in v3")
+		p.within(".key-detail").see("This key does not exist", "Switch to v3")
 		p.shot("key-missing")
-		p.within(".key-detail").click("Look in v3")
+		p.within(".key-detail").click("Switch to v3")
 		p.keysListed("app/", "apple", "secret")
 	})
 

@@ -47,12 +47,12 @@ func TestE2EKeysStayCurrent(t *testing.T) {
 
 		p.expectOutage()
 		m.Kill()
-		p.within(".key-browser").see("does not answer")
+		p.within(".key-browser").see("is not responding")
 		m.Restart("--event-history", "1000")
 		m.AwaitHealthy()
 		k.put("live/c", "")
 		expectItems("3,302")
-		p.within(".key-browser").gone("does not answer")
+		p.within(".key-browser").gone("is not responding")
 
 		p.press("Home")
 		p.keysActive(k.dirName("a-dir"))
@@ -138,10 +138,10 @@ func TestE2EKeysOfALargeDirectory(t *testing.T) {
 		p.open(k.route("keys", "dir=large/&q=k0"))
 		for n := 1; n <= 2; n++ {
 			p.see(fmt.Sprintf("%d,000 results so far", n))
-			p.click("Search on")
+			p.click("Continue searching")
 		}
-		p.see("3,000 results so far", "Search on")
+		p.see("3,000 results so far", "Continue searching")
 		p.eval(`((button = document.querySelector(".key-status button")) => { button.click(); button.click(); })()`, nil) // the second is "Stop"
-		p.see("3,000 results so far", "Search on")
+		p.see("3,000 results so far", "Continue searching")
 	})
 }

@@ -32,44 +32,44 @@ func TestE2EBringBack(t *testing.T) {
 		send(t, http.MethodDelete, s.url+map[string]string{"v2": "/v2/keys/app?recursive=true", "v3": "/v3/keys/%2Fapp%2F?prefix=true"}[s.api], "")
 
 		p.open("#/keys?api=" + s.api)
-		p.click("Earlier")
+		p.click("History")
 		p.fill("Time", "2999-01-01 14:02")
 		p.press("Enter")
 		p.see("future")
 		p.fill("Time", then)
 		p.fill("Directory", "/app")
 		p.press("Enter")
-		p.see("As it was at", "blue", "db_password")
+		p.see("Showing the keys at", "blue", "db_password")
 		p.gone("hunter")
 		p.shot("past")
-		p.click("Bring back…")
+		p.click("Roll back…")
 		dialog := p.within("dialog")
-		dialog.see("5 keys will be created, 0 overwritten and 0 deleted. 1 expiring key will be left alone")
+		dialog.see("5 keys will be created, 0 overwritten and 0 deleted. 1 expiring key will be skipped")
 
 		// Writes after the preview are not overwritten. In v2, a key and a directory change places.
 		for _, key := range []string{"/app/color", "/app/db", "/app/limits/max", "/apple"} {
 			s.put(key, "new")
 		}
 		s.put("/app/locks/a", "new holder", "ttl=3600")
-		dialog.click("Bring back")
+		dialog.click("Roll back")
 		dialog.see("Skipped: /app", "1 overwritten and 2 deleted. 2 expiring keys")
 		p.shot("past-preview")
 		s.put("/app/limits/max", "newer")
-		dialog.click("Bring back")
+		dialog.click("Roll back")
 		dialog.see("Skipped: /app/limits/max", "newer")
 		s.holds("/app/color", "blue")
-		p.confirm("Bring back")
+		p.confirm("Roll back")
 		kept["/apple"], kept["/app/lock"], kept["/app/locks/a"] = "new", noKey, "new holder"
 		for key, value := range kept {
 			s.holds(key, value)
 		}
 
 		p.open("#/past?dir=/app&api=" + s.api + "&at=" + escapeAll(then))
-		p.click("Bring back…")
+		p.click("Roll back…")
 		dialog.see("nothing to change")
 		dialog.click("Include locks")
 		dialog.see("1 key will be created, 0 overwritten and 1 deleted")
-		p.confirm("Bring back")
+		p.confirm("Roll back")
 		s.holds("/app/locks/a", noKey)
 		if ttl, _ := s.expiry("/app/lock"); ttl == 0 {
 			t.Error("the lock no longer expires")
@@ -89,9 +89,9 @@ func TestE2EBringBackBeyondTheHistory(t *testing.T) {
 		put(write)
 	}
 	p.open("#/past?dir=/app&api=v2&at=" + escapeAll(then))
-	p.see("blue", "left out, at or below: /app/leader")
-	p.click("Bring back…")
-	p.within("dialog").see("left alone, at or below: /app/leader", "0 keys will be created, 1 overwritten and 1 deleted")
+	p.see("blue", "not shown, at or below: /app/leader")
+	p.click("Roll back…")
+	p.within("dialog").see("skipped, at or below: /app/leader", "0 keys will be created, 1 overwritten and 1 deleted")
 	p.shot("past-unknown")
 }
 

@@ -95,9 +95,9 @@ func TestE2EEveryView(t *testing.T) {
 		p.click("API docs")
 		p.see("witan "+buildinfo.Version, "curl "+p.base+"/v2/keys/app/color")
 		p.waitFor(`document.body.scrollHeight < 3000`)
-		p.gone("the directory is not empty")
+		p.gone("The directory is not empty")
 		p.click("Conventions and error codes")
-		p.within("details table").see("the directory is not empty")
+		p.within("details table").see("The directory is not empty")
 		p.click("← Console")
 		p.see("greeting")
 
@@ -118,10 +118,10 @@ func TestE2EEveryView(t *testing.T) {
 		m.Kill()
 		p.expectOutage()
 		p.reload()
-		p.within("#banner").see("No service")
+		p.within("#banner").see("Service unavailable")
 		m.Restart()
 		p.see("No users yet")
-		p.gone("No service")
+		p.gone("Service unavailable")
 	})
 }
 

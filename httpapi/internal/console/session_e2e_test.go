@@ -28,21 +28,21 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.signInAs("alice", aliceSecret)
 	p.see("1 service", "web")
 	p.click("web")
-	p.see("10.0.0.5:80", "To drain an instance, sign in as a user who may write /services/web/*")
+	p.see("10.0.0.5:80", "To drain an instance, sign in as a user with write permission for /services/web/*")
 	if p.offers("Drain") {
 		t.Error("alice is offered to drain")
 	}
 	p.click("Queues")
 	p.see("1 queue", "mail 1 0 0 1")
 	p.click("mail")
-	p.see("2 jobs", "To retry or drop a job, sign in")
-	if p.offers("Retry") || p.offers("Drop") {
+	p.see("2 jobs", "To retry or delete a job, sign in")
+	if p.offers("Retry") || p.offers("Delete") {
 		t.Error("alice is offered to change a job")
 	}
 	p.open("#/in-use?list=queues&name=pay")
 	p.see("Your roles do not allow reading /queues/pay/*")
 	p.click("Locks")
-	p.see("No locks to show", "The roles of alice in v2 do not allow")
+	p.see("No locks to show", "The v2 roles of alice do not grant read permission")
 	for _, view := range [][2]string{{"#/keys", "app"}, {"#/feed?api=v2", "No changes yet"}, {"#/cluster", "m0"}} {
 		p.open(view[0])
 		p.within("main").see(view[1])
@@ -52,8 +52,8 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.see("alice by password", "/app/* read and write", "/services/web/* read")
 	p.shot("users-narrow")
 	p.within("main").click("v3")
-	p.see("Auth in v3", "alice by password", "app/* read and write")
-	if p.offers("New user") || p.offers("Disable auth") {
+	p.see("Authentication in v3", "alice by password", "app/* read and write")
+	if p.offers("New user") || p.offers("Disable authentication") {
 		t.Error("alice is offered what needs root")
 	}
 	p.expectNoTrace("alice", aliceSecret)
@@ -66,14 +66,14 @@ func TestE2ENarrowRole(t *testing.T) {
 
 	send(t, "POST", root+"/v3/auth/user/grant", `{"user":"alice","role":"root"}`)
 	send(t, "PUT", root+"/v2/auth/users/alice", `{"user":"alice","password":"changed"}`)
-	p.see("New user", "Disable auth")
+	p.see("New user", "Disable authentication")
 	p.within("main").click("v2")
 	p.see("a guest")
 	p.within("main").click("Sign in")
 	p.fill("User", "alice")
 	p.fill("Password", aliceSecret)
 	p.press("Enter")
-	p.see("The user or the password is wrong")
+	p.see("Incorrect user name or password")
 	p.shot("sign-in")
 	p.fill("Password", "changed")
 	p.submitDialog("Sign in")
@@ -90,11 +90,11 @@ func TestE2ENarrowRole(t *testing.T) {
 
 	// While only v3 has auth, its root stands in for v2's.
 	p.signInAs("root", rootSecret)
-	p.click("Disable auth")
-	p.submitDialog("Disable auth")
-	p.see("Only v3 has auth enabled, and its users and roles guard the keys of v2 too", "alice")
-	p.click("Enable auth")
-	p.submitDialog("Enable auth") // root keeps its password
+	p.click("Disable authentication")
+	p.submitDialog("Disable authentication")
+	p.see("Authentication is enabled only in v3, whose users and roles also apply to v2 keys", "alice")
+	p.click("Enable authentication")
+	p.submitDialog("Enable authentication") // root keeps its password
 	p.see("Enabled", "a guest")
 	send(t, "GET", root+"/v2/keys/secret/plan", "")
 }

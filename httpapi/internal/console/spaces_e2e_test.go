@@ -21,5 +21,5 @@ func TestE2EOuterSpacesAreMarked(t *testing.T) {
 	p.open("#/past?dir=/shop&at=7")
 	p.waitFor(`document.querySelectorAll(".past-rows .outer-space").length === 4`)
 	p.open("#/past?dir=/shop")
-	p.waitFor(`document.querySelectorAll(".past-change .outer-space").length === 3`)
+	p.waitFor(`document.querySelectorAll(".history-row .outer-space").length === 3`)
 }

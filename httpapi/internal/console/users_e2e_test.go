@@ -91,7 +91,7 @@ func TestE2EManageUsers(t *testing.T) {
 
 	for _, api := range []struct{ name, keys, url, body string }{{"v2", "/app/*", "/v2/keys/app/a", "value=1"}, {"v3", "app/*", "/v3/keys/app/a", "1"}} {
 		p.within("main").click(api.name)
-		p.see("Auth in " + api.name)
+		p.see("Authentication in " + api.name)
 		p.click("New role")
 		p.fill("Name", "app")
 		p.submitDialog("Add role")
@@ -107,7 +107,7 @@ func TestE2EManageUsers(t *testing.T) {
 		p.fill("Repeat the password", "another")
 		p.click("app")
 		p.click("Add user")
-		p.see("The two passwords differ")
+		p.see("The passwords do not match")
 		p.fill("Repeat the password", aliceSecret)
 		line := p.copied("Copy as curl")
 		p.submitDialog("Add user")
@@ -116,11 +116,11 @@ func TestE2EManageUsers(t *testing.T) {
 			t.Errorf("copied %s", line)
 		}
 
-		p.click("Enable auth")
-		p.see("without a password or certificate are refused", map[string]string{"v2": "guard the keys of v3 too", "v3": "root of v2 can no longer"}[api.name])
+		p.click("Enable authentication")
+		p.see("without a password or certificate will lose access", map[string]string{"v2": "also apply to v3 keys", "v3": "v2 root user will no longer"}[api.name])
 		p.fillNewPassword("Password for root", rootSecret)
 		p.shot("users-enable-" + api.name)
-		p.submitDialog("Enable auth")
+		p.submitDialog("Enable authentication")
 		p.see("Enabled", "root by password", markupName)
 		send(t, "PUT", asUser(m.URL, markupName, aliceSecret)+api.url, api.body)
 	}
@@ -131,9 +131,9 @@ func TestE2EManageUsers(t *testing.T) {
 
 	for _, api := range []struct{ name, keys string }{{"v3", "app/*"}, {"v2", "/app/*"}} {
 		p.open("#/users?api=" + api.name)
-		p.see("Auth in " + api.name)
+		p.see("Authentication in " + api.name)
 		whoami := asUser(m.URL, markupName, "changed") + "/" + api.name + "/auth/whoami"
-		for _, rejected := range [][2]string{{markupName, "exists already"}, {"a:b", "with a colon"}} {
+		for _, rejected := range [][2]string{{markupName, "already exists"}, {"a:b", "cannot contain a colon"}} {
 			p.click("New user")
 			p.fill("Name", rejected[0])
 			p.fillNewPassword("Password", "other")
@@ -164,14 +164,14 @@ func TestE2EManageUsers(t *testing.T) {
 		p.submitDialog("Delete")
 		p.gone(markupName, "app")
 		p.expectNoTrace("root", rootSecret+"2")
-		p.click("Disable auth")
-		p.see(map[string]string{"v3": "refused to everybody", "v2": "can then read and write all keys"}[api.name])
-		p.submitDialog("Disable auth")
+		p.click("Disable authentication")
+		p.see(map[string]string{"v3": "access to those keys will be denied", "v2": "will be able to read and write all keys"}[api.name])
+		p.submitDialog("Disable authentication")
 		p.see("Disabled")
 	}
 	p.click("New role")
 	p.fill("Name", "../enable")
 	p.click("Add role")
-	p.see("cannot have a slash")
+	p.see("cannot contain a slash")
 	send(t, "PUT", m.URL+"/v2/keys/open", "value=again")
 }

@@ -50,7 +50,7 @@ func TestE2EValueNewKey(t *testing.T) {
 		p.fill("Key", "/app/taken")
 		p.fill("Time to live", "1h 30m")
 		p.click("Create")
-		p.see("exists already")
+		p.see("already exists")
 		if s.api == "v2" {
 			p.shot("value-new")
 		}
@@ -128,9 +128,9 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		}
 
 		relocate("Copy"+noun, "/t/taken")
-		rejected("exists already")
+		rejected("already exists")
 		relocate("Move"+noun, "/t/a/sub/in")
-		rejected("inside the old one")
+		rejected("inside the source directory")
 		for _, key := range []string{"/t/a/sub/key", "/t/a/new"} {
 			p.beforeWrite(s.putScript(key, "meanwhile"))
 			relocate("Move"+noun, "/t/b")
@@ -157,7 +157,7 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		}
 		s.put("/t/c/late", "")
 		dialog.click("Delete")
-		dialog.see("4 keys will be deleted", "nothing was deleted")
+		dialog.see("4 keys will be deleted", "Nothing was deleted")
 		p.confirm("Delete")
 		s.holds("/t/c/_hidden", noKey)
 		s.holds("/t/b/_hidden", "\xff")
@@ -169,7 +169,7 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		p.open(s.dirRoute("/t/big"))
 		p.within(".crumbs").see("big")
 		relocate("Move"+noun, "/t/it's")
-		dialog.see("too much for one request")
+		dialog.see("too large for one request")
 		s.holds("/t/it's/0", noKey)
 		s.runShell(p.within("dialog .command").copied("Copy"))
 		s.holds("/t/it's/19", strings.Repeat("x", 500))
@@ -179,7 +179,7 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		s.put("/t/one", "yyy")
 		p.open(s.route("/t/one"))
 		relocate("Move key", "/t/ab")
-		rejected("exists already")
+		rejected("already exists")
 		relocate("Move key", "/t/moved")
 		p.within(".value-panel").see("/t/moved", "yyy")
 		s.holds("/t/one", noKey)
@@ -213,7 +213,7 @@ func TestE2EValueMovesBetweenGroups(t *testing.T) {
 	// The change comes after the keys were read. The batch is rejected for its groups, the copy succeeds, and the removal must not.
 	p.beforeWrite(s.putScript("/a/key", "second"))
 	p.click("Move")
-	p.see("The copy is made, but the original changed meanwhile")
+	p.see("The copy was created, but the original was not deleted because someone has changed it")
 	s.holds("/a/key", "second")
 	s.holds(other+"/key", "first")
 	send(t, http.MethodDelete, s.url+"/v2/keys"+other+"?recursive=true", "")

@@ -30,7 +30,7 @@ func TestE2EValueIsShown(t *testing.T) {
 		formatted := panel.value("Value")
 		panel.fill("Value", strings.Replace(formatted, `"replicas": 3,`, `"replicas": 4`, 1))
 		panel.see("Line 4, column 3: expected a comma")
-		panel.click("Go there")
+		panel.click("Go to the error")
 		p.press("ArrowLeft")
 		p.typeText(",")
 		panel.click("Review and save")
@@ -134,7 +134,7 @@ func TestE2EValueEdit(t *testing.T) {
 		panel.choose("Expiry", "Expires in…")
 		panel.fill("Time to live", "soon")
 		panel.click("Review and save")
-		panel.see("A time to live is")
+		panel.see("The TTL must be")
 		panel.choose("Expiry", "Never expires")
 		panel.click("Review and save")
 		p.confirm("Save")
@@ -157,7 +157,7 @@ func TestE2EValueEdit(t *testing.T) {
 		panel.click("Review and save")
 		p.beforeWrite(`await real(url, options); throw new TypeError("lost")`)
 		p.within("dialog").click("Save")
-		p.see("It is not known whether the change was made")
+		p.see("The change may or may not have been applied")
 		p.confirm("Save")
 		panel.gone("Value (editing)")
 		s.holds("/ini", "\ufeffshort")
@@ -187,7 +187,7 @@ func TestE2EValueTwoBrowsers(t *testing.T) {
 			bob.shot("value-edit")
 		}
 		bobPanel.click("Review and save")
-		bob.within("dialog").see("On the server database: host: db2.internal", "Yours database: host: db1.internal port: 5432 pool: 25")
+		bob.within("dialog").see("On the server database: host: db2.internal", "Your version database: host: db1.internal port: 5432 pool: 25")
 		if s.api == "v2" {
 			bob.shot("value-conflict")
 		}

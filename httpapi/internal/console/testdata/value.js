@@ -77,7 +77,7 @@
     ['{\n  "a": 1\n  "b": 2\n}', 'Line 3, column 3: expected a comma or }, but found "b".'],
     ['{\r\n"😀": tru}', "Line 2, column 6: expected a value, but found tru."],
     ['{"a": 1,}', "Line 1, column 9: expected a name in double quotes, but found }."],
-    ['["a\n"]', "Line 1, column 2: this string has no closing quote in its line."],
+    ['["a\n"]', "Line 1, column 2: this string has no closing quote on the same line."],
     ["[[1]", "Line 1, column 5: expected a comma or ], but the text ends."],
   ]) check(["error", text], m.errorInJSON(text)?.message, want);
 
@@ -93,7 +93,7 @@
     check(["edited", stored], m.toText(m.valueOf({ ...draft, text: draft.text.replace(old, typed) })), want);
   }
   const added = (before, after) => [...m.diffView("k", m.toBytes(before), m.toBytes(after)).querySelectorAll("ins")].map((e) => e.textContent);
-  check("JSON is compared formatted", added('{"a":1,"b":2}', '{"a":1,"b":3}'), ['  "b": 3']);
+  check("JSON is formatted for comparison", added('{"a":1,"b":2}', '{"a":1,"b":3}'), ['  "b": 3']);
   check("unless only its spaces differ", added('{"a":1}', '{"a": 1}'), ['{"a": 1}']);
 
   const yaml = '# top\na: 1 # one\nurl: http://h/#x\nl:\n  - k: "v # w"\n    t: |\n      b: 2\n    f: {on: true}\n';
@@ -139,7 +139,7 @@
   }
   for (const [text, cause] of [
     ["", "is empty"], ['{"a":1}', "not a dump"], ["format: witan-dump/1\n", "is YAML"], [good.replace("/1", "/9"), "is unknown"],
-    [good.slice(0, -3), "Line 3, column 10"], [good + good, "expected the end"], [good.replace(',"index":1', ""), "cut short"], [good.replace("1.10", '"\udce9"'), "not text in UTF-8"],
+    [good.slice(0, -3), "Line 3, column 10"], [good + good, "expected the end"], [good.replace(',"index":1', ""), "truncated"], [good.replace("1.10", '"\udce9"'), "not valid UTF-8 text"],
     [dump('{"key":"/b"}'), 'Line 2, column 1: the key "/b" is not below'], [dump('{"key":"/a/b"},{"key":"/a//b"}'), "occurs twice"],
     [dump('{"key":"/a/b","key":"/a/c"}'), "occurs twice"], [dump('{"key":"/a/b"},{"key":"/a/b-"},{"key":"/a/b/c"}'), "keys below it"],
     [dump('{"key":"/a/b","vaule":"1"}'), 'no field "vaule"'], [dump('{"key":"/a/b","value":{}}'), "must not be a list"], [dump('{"key":"/a/b","ttl":1.5}'), "whole number"],

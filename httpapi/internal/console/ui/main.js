@@ -37,7 +37,7 @@ async function mount() {
   markSection(section?.parent ?? name);
   document.title = `${section?.title ?? "Not found"} · witan`;
   if (!section) {
-    fill(root, empty("No such page", h("a", { href: "#/keys" }, "Go to the keys")));
+    fill(root, empty("Page not found", h("a", { href: "#/keys" }, "Go to the keys")));
     return;
   }
   try {

@@ -124,7 +124,7 @@ export function hasStatus(error, ...statuses) {
  */
 function unanswered(signal) {
   return () => {
-    throw signal?.aborted ? signal.reason : new ApiError("The server does not answer");
+    throw signal?.aborted ? signal.reason : new ApiError("The server is not responding");
   };
 }
 
@@ -134,6 +134,6 @@ function unanswered(signal) {
  */
 async function refusal(response) {
   const body = Object(await response.json().catch(() => undefined)); // a proxy may send a page
-  const message = [body.message ?? body.error ?? `The server answers with status ${response.status}`, body.cause].filter(Boolean).join(": ");
+  const message = [body.message ?? body.error ?? `The request failed with status ${response.status}`, body.cause].filter(Boolean).join(": ");
   return new ApiError(message, response.status, body, response.headers);
 }

@@ -26,7 +26,7 @@ function outage(error, last) {
   if (hasStatus(error, 404, 429)) return undefined; // an older release behind a gateway, or a limit: the server runs
   const others = (last?.members ?? []).filter((m) => m.id !== last?.self && m.state === "ready" && /^https?:/.test(m.clientURLs[0]));
   const links = others.map((m, i) => [i > 0 && ", ", h("a", { href: `${m.clientURLs[0]}/ui/${location.hash}` }, nameOf(m))]);
-  return notice("bad", h("strong", {}, hasStatus(error, 0) ? "No connection. " : "No service. "), messageOf(error), ". This page keeps trying.",
+  return notice("bad", h("strong", {}, hasStatus(error, 0) ? "No connection. " : "Service unavailable. "), messageOf(error), ". Retrying automatically.",
     links.length > 0 && h("span", {}, " Other members: ", links));
 }
 
@@ -39,8 +39,8 @@ function troubleIn({ quorum, members }) {
   const lost = ailing.filter((m) => m.state === "unreachable");
   const details = h("a", { href: "#/cluster" }, "Details");
   if (!quorum.ok) {
-    return notice("bad", h("strong", {}, "No quorum. "), `${quorum.reason}. `, lost.length > 0 && `Lost: ${lost.map(nameOf).join(", ")}. `,
-      "Changes fail, and what is shown may be old. ", details);
+    return notice("bad", h("strong", {}, "No quorum. "), `${quorum.reason}. `, lost.length > 0 && `Unavailable: ${lost.map(nameOf).join(", ")}. `,
+      "Writes will fail, and the data shown may be stale. ", details);
   }
   if (ailing.length === 0) return undefined;
   return notice("warn",

@@ -49,7 +49,7 @@ export function pollNow() {
   polling = new AbortController();
   repeat(polling.signal, PAUSE, async (signal) => {
     const limit = new AbortController();
-    const timer = setTimeout(() => limit.abort(new ApiError("The server does not answer")), PATIENCE);
+    const timer = setTimeout(() => limit.abort(new ApiError("The server is not responding")), PATIENCE);
     signal.addEventListener("abort", () => limit.abort());
     const call = { path: "v2/cluster", guest: ![...listeners.values()].includes(true) };
     tell({ report: await fetchJSON(call, limit.signal).finally(() => clearTimeout(timer)) });

@@ -17,7 +17,7 @@ import { themeButton } from "./theme.js";
 /** @type {Section[]} */
 export const SECTIONS = [
   { name: "keys", title: "Keys", icon: "key", load: () => import("../views/keys/view.js") },
-  { name: "past", title: "Earlier keys", icon: "clock", parent: "keys", load: () => import("../views/past/view.js") },
+  { name: "past", title: "History", icon: "clock", parent: "keys", load: () => import("../views/past/view.js") },
   { name: "feed", title: "Live feed", icon: "pulse", load: () => import("../views/feed/view.js") },
   { name: "in-use", title: "In use", icon: "lock", load: () => import("../views/inuse/view.js") },
   { name: "usage", title: "Usage", icon: "bars", load: () => import("../views/usage/view.js") },

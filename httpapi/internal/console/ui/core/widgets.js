@@ -124,7 +124,7 @@ export function copyButton(label, text, picture = "copy") {
       await copy(await text(), button);
       toast("Copied");
     } catch (error) {
-      toast(`Not copied: ${messageOf(error)}`);
+      toast(`Could not copy: ${messageOf(error)}`);
     }
   };
   return button;
@@ -147,12 +147,21 @@ async function copy(text, button) {
   if (!copied) throw new Error("the browser does not allow it");
 }
 
-/** @param {string} message says for a moment that something is done */
-export function toast(message) {
-  const element = h("div", { class: "toast", popover: "manual" }, message); // a popover is above dialogs
+/**
+ * Briefly confirms that something is done.
+ * @param {string} message
+ * @param {HTMLElement} [button] a follow-up action. The message then stays longer, and for as long as the user is on the button
+ */
+export function toast(message, button) {
+  const element = h("div", { class: "toast", popover: "manual" }, message, button); // a popover is above dialogs
   document.getElementById("toasts")?.replaceChildren(element);
   /** @type {any} */ (element).showPopover();
-  setTimeout(() => element.remove(), 3000);
+  button?.addEventListener("click", () => element.remove());
+  const timer = setInterval(() => {
+    if (button?.matches(":hover, :focus")) return;
+    clearInterval(timer);
+    element.remove();
+  }, button ? 20_000 : 3000);
 }
 
 /**

@@ -40,7 +40,7 @@ function showJoin(started, added) {
     title: added ? "Start the new member" : "Add a member",
     content: [
       field("Address", address, "The IP address or host name at which the other members reach the new machine."),
-      h("p", {}, "Copy the cluster key to that machine, and run this there. The member joins with TLS, and votes once it has caught up."),
+      h("p", {}, "Copy the cluster key to the new machine, and run this command there. The member joins over TLS, and becomes a voting member once it has caught up."),
       line,
     ],
     submit: () => false, // Enter must not take the command away
@@ -60,8 +60,8 @@ async function announce(started, added) {
     title: added ? "Start the new member" : "Add a member",
     content: [
       field("Name", name),
-      field("Peer URL", peer, "Where the other members reach it. It votes once it has started and caught up."),
-      field("Client URL", client, "Where clients reach it."),
+      field("Peer URL", peer, "The URL that the other members connect to. The new member can vote once it has started and caught up."),
+      field("Client URL", client, "The URL that clients connect to."),
     ],
     action: added ? "Show the command" : "Add member",
     aside: !added && curlButton(call),
@@ -69,10 +69,10 @@ async function announce(started, added) {
       /** @type {{members: Listed[]}} */
       const { members } = await fetchJSON({ path: "v2/members" }); // first, so that nothing fails after the change
       const chosen = name.value.trim();
-      if (!chosen || members.some((m) => m.name === chosen)) throw new Error("The member needs a name that no other has");
+      if (!chosen || members.some((m) => m.name === chosen)) throw new Error("Enter a unique name for the member");
       const clientURL = client.value.replace(/\/$/, "");
       if (!/^https?:\/\/[^/?#@]+:\d+$/.test(clientURL)) throw new Error(`The client URL must look like ${clientScheme}://HOST:PORT`);
-      if (clientURL === peer.value) throw new Error("The client URL needs another port than the peer URL");
+      if (clientURL === peer.value) throw new Error("The client URL and the peer URL must use different ports");
       /** @type {Listed} */
       const member = added ?? await fetchJSON(call());
       start = startCommand({ ...member, name: chosen }, clientURL, members.filter((m) => m.id !== member.id));
@@ -83,9 +83,9 @@ async function announce(started, added) {
   openDialog({
     title: `Start ${printable(name.value.trim())}`,
     content: [
-      h("p", {}, "It is added. Run this on its machine, with an empty data directory:"),
+      h("p", {}, "The member was added. Run this command on its machine, with an empty data directory:"),
       command(start),
-      start.includes("https://") && notice("info", "Add the flags for its certificates, as the other members have them."),
+      start.includes("https://") && notice("info", "Add the same TLS certificate flags that the other members use."),
     ],
     wide: true,
   });

@@ -17,8 +17,8 @@ export function downloadBackup() {
   openDialog({
     title: "Download a backup",
     content: [
-      h("p", {}, "It has the keys of v2 and v3, and the users with their password hashes. The cluster keeps serving."),
-      h("small", {}, "The browser holds all of it before it saves the file. For gigabytes, use curl or witanctl backup."),
+      h("p", {}, "The backup contains all v2 and v3 keys, and the users with their password hashes. The cluster stays available during the download."),
+      h("small", {}, "The browser buffers the whole backup before saving it. If you have gigabytes of data, use curl or witanctl backup instead."),
     ],
     action: "Download",
     aside: curlButton(() => call, "-fsS", "-o", "backup.wbk"),
@@ -27,7 +27,7 @@ export function downloadBackup() {
       const file = await response.blob().catch(() => new Blob());
       // A proxy may end a broken response as if it was complete.
       const end = new Uint8Array(await file.slice(-512).arrayBuffer());
-      if (!TRAILER.every((byte, i) => end[i] === byte)) throw new Error("The download broke off, so nothing was saved");
+      if (!TRAILER.every((byte, i) => end[i] === byte)) throw new Error("The download was interrupted, so nothing was saved");
       const name = /filename="([^"]+)"/.exec(response.headers.get("Content-Disposition") ?? "")?.[1] ?? "backup.wbk";
       saveFile(name, file);
       toast(`Saved ${name}, ${formatBytes(file.size)}`);

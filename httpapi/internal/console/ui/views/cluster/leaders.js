@@ -13,7 +13,7 @@ const SPACE = 4; // between tiles
 
 /** @returns {HTMLElement[]} */
 export function legend() {
-  return Object.entries({ leader: "leader", follower: "follower", silent: "no vote, or lost" }).map(([role, text]) => h("small", { class: `key ${role}` }, text));
+  return Object.entries({ leader: "leader", follower: "follower", silent: "non-voting or unreachable" }).map(([role, text]) => h("small", { class: `key ${role}` }, text));
 }
 
 /**

@@ -101,9 +101,9 @@ function removeMember(id) {
   openDialog({
     title: `Remove ${nameOf(member)}?`,
     content: [
-      member.name !== "" && h("p", {}, "It stops, and its data can never be used in this cluster again."),
+      member.name !== "" && h("p", {}, "The member will stop, and cannot rejoin this cluster with its old data."),
       effectOnQuorum(member, latest.quorum),
-      id === latest.self && notice("warn", "This member answers the page. Without a gateway, go on at another member afterwards."),
+      id === latest.self && notice("warn", "This member is serving the console. Unless you use a gateway, open the console on another member afterwards."),
     ],
     action: "Remove",
     danger: true,
@@ -122,13 +122,13 @@ function removeMember(id) {
  * @returns {HTMLElement} what removing the member does to it
  */
 function effectOnQuorum(member, quorum) {
-  if (!quorum.ok) return notice("bad", "Without a quorum no member can be removed. Start the lost members, or run witan recover.");
-  if (!votes(member)) return notice("info", "It has no vote, so the quorum stays as it is.");
+  if (!quorum.ok) return notice("bad", "You cannot remove a member without a quorum. Start the unavailable members, or run witan recover.");
+  if (!votes(member)) return notice("info", "It is not a voting member, so the quorum does not change.");
   const voters = quorum.voters - 1;
   const reachable = quorum.reachable - (member.state === "unreachable" ? 0 : 1);
   const left = spare(voters, reachable);
-  const after = `That leaves ${formatCount(voters, "voter")}, with a quorum of ${reachable - left}. `;
-  if (left < 0) return notice("bad", after, `Only ${reachable} can be reached, so the cluster would stop.`);
-  if (left === 0) return notice("warn", after, "The cluster then stops if one more fails.");
+  const after = `That leaves ${formatCount(voters, "voting member")}, with a quorum of ${reachable - left}. `;
+  if (left < 0) return notice("bad", after, `Only ${reachable} can be reached, so the cluster would lose its quorum.`);
+  if (left === 0) return notice("warn", after, "If one more member fails, the cluster will lose its quorum.");
   return notice("info", after, `The cluster still survives the loss of ${formatCount(left, "member")}.`);
 }

@@ -21,8 +21,8 @@ export function summary(report, stale) {
   const archived = archive(report);
   /** @type {Record<string, Figure>} */
   const figures = {
-    Health: stale ? ["Unknown", "No report comes"] : health(report), Size: size(report),
-    ...(archived ? { Archive: stale ? ["Unknown", "No report comes"] : archived } : { "Last backup": backup(report) }), Certificates: expiry(report),
+    Health: stale ? ["Unknown", "Status is unavailable"] : health(report), Size: size(report),
+    ...(archived ? { Archive: stale ? ["Unknown", "Status is unavailable"] : archived } : { "Last backup": backup(report) }), Certificates: expiry(report),
   };
   return h("dl", { class: "figures" }, Object.entries(figures).map(([name, [value, detail, tone]]) =>
     h("div", { class: `card ${tone || ""}` }, h("dt", {}, name), h("dd", {}, h("strong", {}, value), h("small", {}, detail)))));
@@ -42,10 +42,10 @@ export function spare(voters, reachable) {
  * @returns {Figure}
  */
 function health({ quorum, findings }) {
-  if (!quorum.ok) return ["No quorum", `${quorum.reachable} of ${formatCount(quorum.voters, "voter")} reached`, "bad"];
+  if (!quorum.ok) return ["No quorum", `${quorum.reachable} of ${formatCount(quorum.voters, "voting member")} reachable`, "bad"];
   const left = spare(quorum.voters, quorum.reachable);
   const problems = findings.filter((f) => f.severity === "problem").length;
-  const detail = left > 0 ? `Survives the loss of ${formatCount(left, "member")}` : "No member to spare";
+  const detail = left > 0 ? `Survives the loss of ${formatCount(left, "member")}` : "Cannot tolerate a failure";
   return problems > 0 ? [formatCount(problems, "problem"), detail, "warn"] : ["Healthy", detail, "good"];
 }
 
@@ -55,7 +55,7 @@ function health({ quorum, findings }) {
  */
 function size({ members }) {
   const figures = members.flatMap((m) => m.figures ?? []);
-  if (figures.length === 0) return ["Unknown", "No member has answered"];
+  if (figures.length === 0) return ["Unknown", "No member has responded"];
   return [formatBytes(Math.max(...figures.map((f) => f.sizeBytes))), `${formatBytes(Math.min(...figures.map((f) => f.diskFreeBytes)))} free on the fullest disk`];
 }
 
@@ -66,7 +66,7 @@ function size({ members }) {
 function backup({ members, time }) {
   const [newest] = members.flatMap((m) => (m.figures?.backup ? { ...m.figures.backup, by: nameOf(m) } : []))
     .sort((a, b) => (b.last ?? "").localeCompare(a.last ?? ""));
-  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["None", "No backup is scheduled"];
+  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Some members did not respond"] : ["None", "No backup is scheduled"];
   const detail = `Every ${span(newest.intervalSeconds)}, by ${newest.by}`;
   if (!newest.last) return ["None yet", detail, "warn"];
   const age = -secondsTo(newest.last, time);
@@ -81,7 +81,7 @@ function archive({ members }) {
   const all = members.flatMap((m) => (m.figures?.archive ? { ageSeconds: Infinity, ...m.figures.archive, by: nameOf(m) } : []));
   if (all.length === 0) return undefined;
   const { ageSeconds, by } = all.reduce((a, b) => (b.ageSeconds < a.ageSeconds ? b : a)), late = all.filter((a) => a.late).map((a) => a.by);
-  const detail = late.length > 0 ? `Late on ${late.join(", ")}` : `Continuous, by ${by}`;
+  const detail = late.length > 0 ? `Overdue on ${late.join(", ")}` : `Continuous, by ${by}`;
   return ageSeconds < Infinity ? [`${span(ageSeconds)} old`, detail, late.length > 0 && "warn"] : ["None yet", detail, "warn"];
 }
 
@@ -118,7 +118,7 @@ function certificates({ members, time }) {
     for (const { side, kind, subject, expires, soon, renews } of member.figures?.certificates ?? []) {
       const use = `${side === "peer" ? "Peer" : "Client"} ${KINDS[kind] ?? kind}`;
       const seconds = secondsTo(expires, time);
-      const automatic = !soon && (renews ? "Renews itself" : expires.startsWith("9999-") && "Never"); // RFC 5280 §4.1.2.5
+      const automatic = !soon && (renews ? "Renewed automatically" : expires.startsWith("9999-") && "Never"); // RFC 5280 §4.1.2.5
       const key = [automatic || expires, use, subject].join();
       const users = [...(all.get(key)?.users ?? []), nameOf(member)];
       all.set(key, { subject, expires, use, users, automatic, left: seconds < 0 ? "Expired" : `${span(seconds)} left`, tone: seconds < 0 ? "bad" : soon && "warn" });

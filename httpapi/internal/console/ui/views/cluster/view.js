@@ -30,7 +30,7 @@ export function mount(root, _params, signal) {
       h("button", { onclick: downloadBackup }, icon("download"), "Backup"),
       h("button", { onclick: () => addMember() }, icon("plus"), "Add member"),
     ]),
-    fill(status, empty("Asking the members…")), body);
+    fill(status, empty("Loading the cluster status…")), body);
 
   const drawLeaders = () => shown && redraw(picture, leaderPicture(shown, picture.clientWidth));
   addEventListener("resize", drawLeaders, { signal });
@@ -53,8 +53,8 @@ export function mount(root, _params, signal) {
  * @returns {HTMLElement}
  */
 function failure(error, stale) {
-  if (hasStatus(error, 404)) return notice("info", "The member that answers runs an older release, which has no report. Use witanctl status.");
-  return stale ? notice("plain", "This is the last report that came. It may be out of date.") : errorNotice(error);
+  if (hasStatus(error, 404)) return notice("info", "This member runs an older release that does not report the cluster status. Use witanctl status instead.");
+  return stale ? notice("plain", "This is the last known status. It may be out of date.") : errorNotice(error);
 }
 
 /**
@@ -65,6 +65,6 @@ function findingsCard({ findings }) {
   const items = findings.map(({ severity, what, advice }) => h("li", {},
     badge(severity === "problem" ? "bad" : severity === "warning" ? "warn" : "info", severity),
     h("div", {}, h("p", {}, what), h("small", {}, advice))));
-  return card("Findings", h("small", {}, "The checks of ", h("code", {}, "witanctl doctor")),
-    items.length > 0 ? h("ul", { class: "findings" }, items) : empty("Nothing looks wrong"));
+  return card("Findings", h("small", {}, "Checks from ", h("code", {}, "witanctl doctor")),
+    items.length > 0 ? h("ul", { class: "findings" }, items) : empty("No problems found"));
 }

@@ -33,13 +33,13 @@ export function changeRow(api, { action, removes, entry, node }) {
 
 /** @returns {HTMLElement} the row that stands for changes that the server no longer has */
 export function gapRow() {
-  return h("li", { class: "feed-gap warn" }, arrival(), h("span", {}, "Changes may be missing here: the server's history no longer has them."));
+  return h("li", { class: "feed-gap warn" }, arrival(), h("span", {}, "Changes may be missing here, because they are no longer in the server's history."));
 }
 
 /** @returns {HTMLElement} the present time, since the API does not say when a change was made */
 function arrival() {
   const now = new Date();
-  return h("time", { class: "number muted", datetime: now.toISOString(), title: "When it arrived here" }, formatTime(now).slice("2026-03-01 ".length));
+  return h("time", { class: "number muted", datetime: now.toISOString(), title: "Time received by the browser" }, formatTime(now).slice("2026-03-01 ".length));
 }
 
 /**

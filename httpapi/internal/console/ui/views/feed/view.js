@@ -63,6 +63,6 @@ export function mount(root, params, signal) {
  */
 function refusal(api, allowed) {
   if (!readable(api).length) return noAccess(api, "keys", elsewhere(api, "feed"));
-  return empty("You may not read all keys below this prefix",
-    allowed.map((prefix) => h("a", { href: href("feed", { api, prefix }) }, `Follow ${printable(prefix)}`)));
+  return empty("You do not have permission to read all keys with this prefix",
+    allowed.map((prefix) => h("a", { href: href("feed", { api, prefix }) }, `Watch ${printable(prefix)}`)));
 }

@@ -17,7 +17,7 @@ const MOST_KEYS = 5000;
  */
 export async function readLine(api, dir, signal) {
   const { keys, more } = await (api === "v2" ? readTree : readFlat)(dir, signal);
-  if (more) throw new Error(`It has more than ${MOST_KEYS} keys, which are too many to put in order`);
+  if (more) throw new Error(`The console cannot sort more than ${MOST_KEYS} keys of a lock or election`);
   const line = keys.map((one) => ({ ...one, id: one.key.slice(dir.length + 1) })).sort((a, b) => a.token - b.token);
   let [held, limit] = [0, Infinity];
   for (const { key } of line) {

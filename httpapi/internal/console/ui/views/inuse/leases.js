@@ -36,7 +36,7 @@ export const leases = {
     /** @type {Map<string, {granted: number, count: number, first?: string, read: number}>} */
     const known = new Map();
     return {
-      noun: "lease", filter: "ID", columns: ["Lease", "Granted for", "Keys", "First key"],
+      noun: "lease", filter: "ID", columns: ["Lease", "Granted TTL", "Keys", "First key"],
       async read(cursor, signal) {
         /** @type {{ID: string}[]} */
         const all = (await ask("leases", {}, signal)).leases ?? [];
@@ -55,7 +55,7 @@ export const leases = {
         const { granted = 0, count = 0, first } = known.get(name) ?? {};
         return [h("span", { class: "mono" }, pageLink("leases", name)), formatDuration(granted), formatCount(count), first && keyLink("v3", keyOf(first))];
       },
-      none: () => empty("There is no lease in v3"),
+      none: () => empty("No v3 leases"),
     };
   },
   page(name) {
@@ -64,14 +64,14 @@ export const leases = {
     return {
       noun: "key", filter: "key", columns: ["Key", ""],
       async read(cursor, signal) {
-        if (!/^[\da-f]{1,16}$/i.test(name)) throw new Error("The ID of a lease has up to 16 hexadecimal digits");
+        if (!/^[\da-f]{1,16}$/i.test(name)) throw new Error("A lease ID must have 1 to 16 hexadecimal digits");
         const { left, granted, keys } = await readLease(name, signal);
         ended = left < 0;
-        return { items: select(keys.map(keyOf).sort(), cursor, String), above: !ended && figures({ "Time left": timeLeft(left), "Granted for": formatDuration(granted) }) };
+        return { items: select(keys.map(keyOf).sort(), cursor, String), above: !ended && figures({ "Time left": timeLeft(left), "Granted TTL": formatDuration(granted) }) };
       },
       row: (key) => [keyLink("v3", key),
         key.endsWith(suffix) && h("a", { class: "button", href: href("in-use", { api: "v3", lock: key.slice(0, -suffix.length) }) }, "Show the lock")],
-      none: () => empty(ended ? "The lease has ended, or never existed" : "No key is on the lease"),
+      none: () => empty(ended ? "The lease has expired, was revoked, or never existed" : "No keys are attached to this lease"),
     };
   },
 };

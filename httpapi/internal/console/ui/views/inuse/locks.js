@@ -24,10 +24,10 @@ export const locks = {
   list: () => ({
     ...byName("locks", MOST), noun: "lock", columns: ["Lock", "Holders", "Waiting"],
     row: ({ name, holderCount, waiterCount }) => [pageLink("locks", name), formatCount(holderCount), formatCount(waiterCount)],
-    none: () => noneYet("locks", "No lock to list", "lock migration"),
+    none: () => noneYet("locks", "No locks found", "lock migration"),
   }),
   page: (name) => linePage("v2", "Holder", (signal) => fetchJSON({ path: pathOf("locks", name), query: { limit: MOST } }, signal), {
-    id: "locks", name, action: "Break", what: "the lock", loses: "loses the lock at once, and the next waiter gets it",
+    id: "locks", name, action: "Break", what: "the lock", loses: "loses the lock immediately, and the next waiter acquires it",
   }),
 };
 
@@ -38,12 +38,12 @@ export const elections = {
   list: () => ({
     ...byName("elections", MOST), noun: "election", columns: ["Election", "Leader", "Candidates"],
     row: ({ name, leader, candidates }) => [pageLink("elections", name), leader ? h("span", { class: "mono" }, short(who(leader))) : "none", formatCount(candidates)],
-    none: () => noneYet("elections", "No election to list", "elect scheduler node-1"),
+    none: () => noneYet("elections", "No elections found", "elect scheduler node-1"),
   }),
   page: (name) => linePage("v2", "Leader", async (signal) => {
     const { leader, candidates } = await fetchJSON({ path: pathOf("elections", name) }, signal);
     return candidates > 1 ? readLine("v2", `/elections/${name}`, signal) : { holders: leader ? [leader] : [], waiters: [], waiterCount: 0 };
-  }, { id: "elections", name, action: "Depose", what: "the leader of", loses: "stops being the leader at once, and the next candidate takes over" }),
+  }, { id: "elections", name, action: "Remove", what: "the leader of", loses: "stops being the leader immediately, and the next candidate takes over" }),
 };
 
 /**
@@ -83,7 +83,7 @@ function linePage(api, holder, read, ending) {
     row: (one, refresh) => [
       keyLink(api, one.key, who(one)), one.place ? badge("plain", `Waiting ${one.place}`) : badge("good", holder), one.token, timeLeft(one.ttl),
       ending && !one.place && mayBelow("v2", "write", dir) && actionButton(removal(ending, one), refresh)],
-    none: () => empty(`It has no ${holder.toLowerCase()} in ${api}`),
+    none: () => empty(`No ${holder.toLowerCase()} in ${api}`),
   };
 }
 
@@ -97,8 +97,8 @@ function removal({ id, name, action, what, loses }, holder) {
     action, danger: true, title: `${action} ${what} ${short(name)}`,
     content: [
       h("p", {}, h("code", {}, short(who(holder))), ` ${loses}.`),
-      notice("warn", "This does not stop its process, which works on until it notices the loss, at its next renewal at the latest. ",
-        `Until then it can act beside its successor, unless its writes are fenced by its token, ${holder.token}.`)],
+      notice("warn", "This does not stop its process, which keeps running until it notices the loss, at the latest on its next renewal. ",
+        `Until then, both it and its successor can write, unless its writes check its fencing token, ${holder.token}.`)],
     call: () => ({ method: "DELETE", path: pathOf(id, name, holder.id) }),
   };
 }

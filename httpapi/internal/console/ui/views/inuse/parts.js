@@ -144,7 +144,7 @@ export function noneYet(id, title, words) {
  * @returns {HTMLElement | false} a notice, unless the user may write below dir
  */
 export function readOnly(dir, what) {
-  return !mayBelow("v2", "write", dir) && notice("plain", `To ${what}, sign in as a user who may write ${short(dir)}/*.`);
+  return !mayBelow("v2", "write", dir) && notice("plain", `To ${what}, sign in as a user with write permission for ${short(dir)}/*.`);
 }
 
 /**

@@ -20,7 +20,7 @@ export const queues = {
       const [ready, claimed, delayed, failed] = counts(queue, LIST_COUNT);
       return [pageLink("queues", queue.name), ready, claimed, delayed, alarming("bad", failed)];
     },
-    none: () => noneYet("queues", "No queue to list", "queue push mail hello"),
+    none: () => noneYet("queues", "No queues found", "queue push mail hello"),
   }),
   page: (name, part) => jobList(name, part === "failed"),
 };
@@ -39,7 +39,7 @@ function jobList(name, onlyFailed) {
   const part = onlyFailed ? "failed" : undefined, dir = `/queues/${name}`;
   return {
     noun: onlyFailed ? "failed job" : "job",
-    columns: ["Value", "Job", "State", "Tries", "Age", ""],
+    columns: ["Value", "Job", "State", "Attempts", "Age", ""],
     async read(cursor, signal) {
       const [queue, { jobs, after }] = await Promise.all([
         fetchJSON({ path: pathOf("queues", name), query: { maxCount: PAGE_COUNT } }, signal),
@@ -48,7 +48,7 @@ function jobList(name, onlyFailed) {
       const total = queue.failed + (onlyFailed ? 0 : queue.ready + queue.claimed + queue.delayed);
       return {
         items: jobs, after, total: queue.atLeast ? undefined : total,
-        above: [figures({ Ready, Claimed, Delayed, Failed }), readOnly(dir, "retry or drop a job"),
+        above: [figures({ Ready, Claimed, Delayed, Failed }), readOnly(dir, "retry or delete a job"),
           partLinks("queues", name, { "All jobs": undefined, "Failed jobs": "failed" }, part)],
       };
     },
@@ -58,7 +58,7 @@ function jobList(name, onlyFailed) {
       job.state === "failed" ? keyLink("v2", `${dir}/failed/${job.id}`, job.id) : h("span", { class: "mono" }, short(job.id)),
       badge(...STATES[job.state] ?? ["plain", job.state]), job.tries, job.age === undefined ? "unknown" : formatDuration(job.age),
       [showButton("job", job), ...(mayBelow("v2", "write", dir) ? actions(name, job, refresh) : [])]],
-    none: () => empty(onlyFailed ? "No job has failed" : "The queue has no job"),
+    none: () => empty(onlyFailed ? "No failed jobs" : "The queue is empty"),
   };
 }
 
@@ -74,12 +74,12 @@ function actions(name, job, refresh) {
     action, danger: call.method === "DELETE", title: `${action} the job ${short(job.id)}`, content: [h("pre", {}, previewOf(name, job)), h("p", {}, means)], call: () => call,
   }, refresh);
   if (job.state !== "failed") {
-    return [button("Drop", "The job is deleted. A worker that has claimed it goes on until its next renewal.", { method: "DELETE", path: pathOf("queues", name, "jobs", job.id) })];
+    return [button("Delete", "The job will be deleted. If a worker has claimed it, the worker continues until it next renews its claim.", { method: "DELETE", path: pathOf("queues", name, "jobs", job.id) })];
   }
   const path = pathOf("queues", name, "failed", job.id); // 404 if somebody has retried the job meanwhile
   return [
-    button("Retry", "The job returns to the queue, and a worker can claim it at once.", { method: "POST", path: `${path}/retry` }),
-    button("Drop", "The job is deleted, and no worker will run it.", { method: "DELETE", path })];
+    button("Retry", "The job will return to the queue, where a worker can claim it immediately.", { method: "POST", path: `${path}/retry` }),
+    button("Delete", "The job will be deleted, and no worker will run it.", { method: "DELETE", path })];
 }
 
 /**

@@ -76,7 +76,7 @@ export const services = {
       [...one.tags.map((tag) => badge("info", printable(tag))),
         ...Object.entries(one.meta).map(([label, text]) => badge("plain", looksSecret(label, text) ? [short(label), "=", mask()] : short(`${label}=${text}`)))],
       one.api !== "v3" && mayBelow("v2", "write", `/services/${name}`) && actionButton(weighing(name, one), refresh)],
-    none: () => empty("The service has no instance"),
+    none: () => empty("The service has no instances"),
   }),
 };
 
@@ -88,7 +88,7 @@ export const services = {
  */
 function leftOut(skipped) {
   return skipped.slice(0, MOST_SKIPPED).map(({ key, reason, cause, api = "v2" }) =>
-    notice("warn", keyLink(api, key), `${api === "v3" ? " in v3" : ""} is left out: ${printable(cause ? `${reason}. The cause: ${cause}` : reason)}`));
+    notice("warn", keyLink(api, key), `${api === "v3" ? " in v3" : ""} is ignored: ${printable(cause ? `${reason}. Cause: ${cause}` : reason)}`));
 }
 
 /**
@@ -102,8 +102,8 @@ function weighing(service, { id, address, weight }) {
   return {
     action, title: `${action} ${short(address)}`,
     content: weight
-      ? h("p", {}, `Its weight goes from ${weight} to 0, so clients stop choosing it. It stays registered, and its renewals keep the drain.`)
-      : field("Weight", input, "The instance's share of the traffic. The weight before the drain is not stored."),
+      ? h("p", {}, `The instance's weight changes from ${weight} to 0, so clients stop choosing it. It stays registered, and remains drained when it renews its registration.`)
+      : field("Weight", input, "The instance's share of the traffic. Its previous weight was not saved."),
     call: () => ({ method: "PATCH", path: pathOf("services", service, id), json: { weight: weight ? 0 : input.valueAsNumber } }),
   };
 }

@@ -14,9 +14,9 @@ export const topics = {
   id: "topics",
   title: "Topics",
   list: () => ({
-    ...byName("topics", ROWS), noun: "topic", columns: ["Topic", "Messages", "Subscribers", "Most lag"],
+    ...byName("topics", ROWS), noun: "topic", columns: ["Topic", "Messages", "Subscribers", "Maximum lag"],
     row: (topic) => [pageLink("topics", topic.name), ...counts(topic, LIST_COUNT)],
-    none: () => noneYet("topics", "No topic to list", "publish news hello"),
+    none: () => noneYet("topics", "No topics found", "publish news hello"),
   }),
   page: (name, part) => (part === "subscribers" ? subscriberList(name) : messageList(name)),
 };
@@ -28,7 +28,7 @@ export const topics = {
  */
 function summary(topic, part) {
   const [Messages, Subscribers, lag] = counts(topic, PAGE_COUNT);
-  return [figures({ Messages, Subscribers, "Most lag": lag }), partLinks("topics", topic.name, { Messages: undefined, Subscribers: "subscribers" }, part)];
+  return [figures({ Messages, Subscribers, "Maximum lag": lag }), partLinks("topics", topic.name, { Messages: undefined, Subscribers: "subscribers" }, part)];
 }
 
 /** @type {(name: string) => import("./list.js").List<import("./parts.js").Valued & {id: string}>} */
@@ -44,7 +44,7 @@ const messageList = (name) => ({
     return { items: messages, after: more ? position : undefined, total: topic.atLeast ? undefined : topic.messageCount, above: summary(topic) };
   },
   row: (message) => [h("span", { class: "mono" }, previewOf(name, message)), keyLink("v2", `/topics/${name}/${message.id}`, message.id), showButton("message", message)],
-  none: () => empty("The topic has no message"),
+  none: () => empty("The topic has no messages"),
 });
 
 /** @type {(name: string) => import("./list.js").List<any>} */
@@ -56,5 +56,5 @@ const subscriberList = (name) => ({
     return { items, after: topic.after, above: summary(topic, "subscribers") };
   },
   row: (one) => [h("span", { class: "name" }, short(one.name)), capped(one.lag, one.atLeast), one.position.replace(/^0+(?=.)/, "")],
-  none: () => empty("The topic has no named subscriber"),
+  none: () => empty("The topic has no named subscribers"),
 });

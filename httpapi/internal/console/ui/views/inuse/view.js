@@ -50,7 +50,7 @@ export function mount(root, first, signal) {
     const typed = (/** @type {string} */ text) => go(href("in-use", { ...place, q: text || undefined }), { replace: true });
     listing = content instanceof HTMLElement ? undefined : showList(content, q, typed, life.signal);
     fill(root, pageHeader("In use"),
-      linkGroup("Uses", USES.map((one) => [one.title, href("in-use", { list: one.id }), one === use])),
+      linkGroup("Resource types", USES.map((one) => [one.title, href("in-use", { list: one.id }), one === use])),
       heading && h("div", { class: "item-heading" },
         h("a", { class: "button quiet", href: href("in-use", { list: use.id }), "aria-label": `All ${use.id}` }, icon("back")), heading),
       content instanceof HTMLElement ? h("div", { class: "card" }, content) : listing?.element,
@@ -74,7 +74,7 @@ function itemPage(use, name, part) {
   if (!mayBelow("v2", "read", dir) && !(use === services && mayList(use))) return { heading: [title], content: refused("v2", use.id, `${dir}/*`) };
   return {
     heading: [title, keysLink("v2", dir, "Keys")],
-    content: isName(name) ? use.page(name, part) : empty("This name has no page", h("p", {}, "A name with a slash is shown only among the keys.")),
+    content: isName(name) ? use.page(name, part) : empty("This name cannot be shown here", h("p", {}, "If a name contains a slash, you can only view its keys.")),
   };
 }
 
@@ -101,7 +101,7 @@ const refused = (api, what, keys) => (readable(api).length === 0 ? noAccess(api,
 function unlisted(use) {
   if (use === services || use === leases) return false;
   const dir = `/${use.id}`;
-  const nested = mayBelow("v2", "read", dir) && ["A name with a slash is not listed. Look for it in the ", keysLink("v2", dir, `keys of ${dir}`), ". "];
+  const nested = mayBelow("v2", "read", dir) && ["Names that contain a slash are not listed. You can find them in the ", keysLink("v2", dir, `keys of ${dir}`), ". "];
   if (use === queues || use === topics) return nested && h("p", { class: "muted" }, nested);
 
   const apis = APIS.filter((api) => readable(api).some(({ below }) => below)).reverse();
@@ -113,7 +113,7 @@ function unlisted(use) {
     go(href("in-use", { api: where.value, lock: where.value === "v2" ? name.value.replace(/^(?!\/)/, `${dir}/`) : name.value }));
   };
   return [
-    apis.length > 0 && card("Another lock or election", form, h("p", { class: "card-body muted" }, nested, "Those of v3 have no fixed place: name one here, or begin at its lease.")),
+    apis.length > 0 && card("Find a lock or election", form, h("p", { class: "card-body muted" }, nested, "v3 locks and elections can use any prefix, so they are not listed. Enter a name here, or open the holder's lease.")),
     // While v2 asks for a sign-in too, one request is enough.
-    needsSignIn("v3") && !needsSignIn("v2") && h("div", { class: "card" }, noAccess("v3", "the locks and elections of v3"))];
+    needsSignIn("v3") && !needsSignIn("v2") && h("div", { class: "card" }, noAccess("v3", "v3 locks and elections"))];
 }

@@ -21,8 +21,8 @@ import { ROOT } from "./paths.js";
 export function blank({ api, dir, search }, source) {
   if (!readable(api).length) return noAccess(api, "keys", elsewhere(api));
   if (!source.complete) return source.error() ? undefined : h("p", { class: "empty" }, search.q ? "Nothing found so far" : "Loading…");
-  if (source.missing) return empty("No such directory", "It appears here when a key is written below it.", elsewhere(api));
-  if (search.q) return empty("Nothing found", "The search covers this directory and all below it.", elsewhere(api, "keys", search));
+  if (source.missing) return empty("No such directory", "The directory will appear when you create a key in it.", elsewhere(api));
+  if (search.q) return empty("Nothing found", "The search covers this directory and its subdirectories.", elsewhere(api, "keys", search));
   return dir === ROOT[api] ? firstKey(api) : empty("No keys here", elsewhere(api));
 }
 
@@ -37,7 +37,7 @@ function firstKey(api) {
   const login = user ? ` ${api === "v3" ? "--user" : "--username"} ${quote(user)}` : "";
   return empty(`No keys yet in ${api}`,
     may(api, "write", key) && [
-      h("p", {}, "Write the first one here or from a shell. It appears at once."),
+      h("p", {}, "Create the first key here or from a shell. It will appear immediately."),
       h("div", { class: "row", "data-api": api },
         h("button", { type: "button", class: "primary", onclick: () => newKey(api, ROOT[api]) }, icon("plus"), "New key"),
         mayBelow(api, "write", ROOT[api]) && importButton(api, ROOT[api], h("button", { type: "button" }, icon("upload"), "Import a dump"))),

@@ -43,8 +43,8 @@ export function createBrowser(changed, emptied, signal) {
   const [summary, control] = [h("span", { class: "number" }), h("span")];
   const hidden = h("input", { type: "checkbox", onchange: () => go(placeHref({ ...place, hidden: !place.hidden })) });
   const hiddenLabel = h("label", { title: "Keys whose names begin with _" }, hidden, "Hidden keys");
-  const feed = h("a", { class: "button quiet", title: "The changes below this directory" }, icon("pulse"), "Feed");
-  const past = h("a", { class: "button quiet", title: "This directory at an earlier time" }, icon("clock"), "Earlier");
+  const feed = h("a", { class: "button quiet", title: "Watch the changes in this directory" }, icon("pulse"), "Feed");
+  const past = h("a", { class: "button quiet", title: "View and undo the changes in this directory" }, icon("clock"), "History");
   const element = h("section", { class: "card key-browser", "aria-label": "List of keys" },
     h("div", { class: "card-header" }, crumbs, past), actions, search.options, problem,
     h("div", { class: "key-rows" }, list.element, instead),

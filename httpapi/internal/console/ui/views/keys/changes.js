@@ -79,7 +79,7 @@ async function poll(api, prefix, from, values, signal) {
     ? { path: "v2/events", query: { prefix, since: from, hidden: true, limit: 10_000, encoding: "base64", maxStale: MAX_STALE_SECONDS, ...wait } }
     : { path: keyPath(api, prefix), query: { prefix: true, revision: from, keysOnly: !values, ...wait }, headers: NEEDS_LEADER };
   const request = new AbortController(); // a connection that is cut silently would hang for minutes
-  const timer = setTimeout(() => request.abort(new ApiError("The server does not answer")), 2 * POLL_SECONDS * 1000);
+  const timer = setTimeout(() => request.abort(new ApiError("The server is not responding")), 2 * POLL_SECONDS * 1000);
   signal.addEventListener("abort", () => request.abort());
   try {
     signal.throwIfAborted();

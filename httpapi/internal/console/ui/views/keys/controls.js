@@ -76,14 +76,14 @@ export function jumpForm(here, list) {
  */
 export function searchForm(here, signal) {
   const where = h("select", { "aria-label": "Search in" },
-    [["", "Keys and values"], ["key", "Keys"], ["value", "Values"], ["glob", "Whole keys, with * and ?"]].map(([value, title]) => h("option", { value }, title)));
+    [["", "Keys and values"], ["key", "Keys"], ["value", "Values"], ["glob", "Key pattern, with * and ?"]].map(([value, title]) => h("option", { value }, title)));
   const exact = h("input", { type: "checkbox" });
   /** @type {(q: string) => void} */
   const run = (q) => {
     const scope = where.value === "glob" ? { in: "key", match: "glob" } : { in: where.value || undefined };
     go(placeHref({ ...here(), key: undefined, search: q ? { q, ...scope, case: exact.checked ? "exact" : undefined } : {} }));
   };
-  const { element, input } = lineForm("search", "Search below here", run);
+  const { element, input } = lineForm("search", "Search this directory", run);
   element.setAttribute("role", "search");
   input.setAttribute("aria-keyshortcuts", "/");
   input.onkeydown = (event) => {
@@ -96,7 +96,7 @@ export function searchForm(here, signal) {
     input.focus();
     input.select();
   }, { signal });
-  const end = h("button", { type: "button", class: "quiet", "aria-label": "End the search", onclick: () => { input.focus(); run(""); } }, icon("close"));
+  const end = h("button", { type: "button", class: "quiet", "aria-label": "Clear the search", onclick: () => { input.focus(); run(""); } }, icon("close"));
   const options = h("div", { class: "row search-options", onchange: () => run(here().search.q ?? "") }, where, h("label", {}, exact, "Match case"), end);
   return {
     element, options,

@@ -37,7 +37,7 @@ export function openDirectory({ api, dir, hidden }, observer, signal) {
     locate: (key) => locate(source.entries, key),
     error: () => errors.watch ?? errors.read,
     summary: () => (source.entries.length >= MOST_ROWS && !source.complete
-      ? `The first ${formatCount(source.entries.length, "item")}; search for others`
+      ? `Showing the first ${formatCount(source.entries.length, "item")}; search to find others`
       : formatCount(source.entries.length, "item").replace(" ", source.complete ? " " : "+ ")),
     async loadUntil(enough) {
       const wanted = () => edge !== undefined && source.entries.length < MOST_ROWS && !errors.read && !signal.aborted && !enough();

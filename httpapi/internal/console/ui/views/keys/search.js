@@ -30,7 +30,7 @@ export function openSearch({ api, dir, hidden, search }, observer, signal) {
     error: () => errors.search ?? errors.watch,
     summary: () => `${running ? "Searching… " : ""}${formatCount(source.entries.length, "result")}${source.complete ? "" : " so far"}`,
     control() {
-      button.textContent = running ? "Stop" : "Search on";
+      button.textContent = running ? "Stop" : "Continue searching";
       return source.complete ? undefined : button;
     },
   };

@@ -37,6 +37,6 @@ export function openReadable({ api }, observer, signal) {
     entries, loaded: true, complete: true,
     locate: (key) => entries.findIndex((entry) => entry.key === key),
     error: () => undefined,
-    summary: () => (entries.length ? `${formatCount(entries.length, "place")} that you may read` : ""),
+    summary: () => (entries.length ? `${formatCount(entries.length, "path")} that you can read` : ""),
   };
 }

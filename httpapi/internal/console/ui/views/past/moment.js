@@ -26,7 +26,7 @@ export async function findMoment(api, dir, text, signal) {
   const query = { atTime: `${text}[${zoneName()}]`, prefix: api === "v3", keysOnly: true, limit: 1, partial: api === "v2" || undefined };
   const { headers } = await send({ path: keyPath(api, dir), query }, signal).catch((error) => (hasStatus(error, 404) ? error : Promise.reject(error)));
   const time = headers.get("X-Witan-Time");
-  if (!time) throw new Error("The member that answers runs an older release, which cannot go back by time. Enter an index instead.");
+  if (!time) throw new Error("This member runs an older release that cannot look up a time. Enter an index instead.");
   return { position: Number(headers.get(api === "v2" ? "X-Etcd-Index" : "X-Witan-Revision")), time };
 }
 
@@ -44,11 +44,11 @@ const named = (gaps, cause) => [...new Set(gaps.filter((gap) => gap.cause === ca
 
 /** @type {(gaps: Gap[]) => string} empty unless versions are lost */
 export const lossOf = (gaps) => named(gaps, "lost") &&
-  `Versions were evicted or forgotten at or below: ${named(gaps, "lost")}. Only the archive or a backup can have them; see “witan replay”.`;
+  `Old values are no longer in the history at or below: ${named(gaps, "lost")}. You can only restore them from a backup or the backup archive; see “witan replay”.`;
 
 /** @type {(gaps: Gap[], fate: string) => HTMLElement[]} */
 export function unknownNotices(gaps, fate) {
   const notes = [["unkept", "Keys"], ["expiring", "Expiring keys"]].filter(([cause]) => named(gaps, cause))
-    .map(([cause, keys]) => notice("warn", `${keys} whose past is unknown are ${fate}, at or below: ${named(gaps, cause)}`));
-  return lossOf(gaps) ? [notice("bad", `This is incomplete. ${lossOf(gaps)}`), ...notes] : notes;
+    .map(([cause, keys]) => notice("warn", `${keys} without a history for that time are ${fate}, at or below: ${named(gaps, cause)}`));
+  return lossOf(gaps) ? [notice("bad", `The history is incomplete. ${lossOf(gaps)}`), ...notes] : notes;
 }

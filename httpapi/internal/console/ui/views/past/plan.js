@@ -1,4 +1,4 @@
-// Works out the writes that bring a directory back, by the rules of "witanctl rollback".
+// Works out the writes that roll a directory back, by the rules of "witanctl rollback".
 
 import { fetchJSON, hasStatus, keyPath } from "../../core/api.js";
 import { formatBytes } from "../../core/format.js";
@@ -15,7 +15,7 @@ import { checkNames, readSubtree } from "../value/subtree.js";
 const ITEM_BYTES = 200; // about what a key takes in memory besides its name and value
 
 /** @type {(api: Api, key: string) => string[]} the key, and in v2 the directories above it */
-export const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [key, ...withAncestors(api, dirOf(api, key))]);
+const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [key, ...withAncestors(api, dirOf(api, key))]);
 
 /** @type {(api: Api, dir: string, at: number | undefined, signal: AbortSignal) => Promise<State>} at an index or a revision, or now */
 export async function readState(api, dir, at, signal) {
@@ -35,7 +35,7 @@ export async function readState(api, dir, at, signal) {
         if (item.ttl || item.lease) state.expiring.add(item.key);
         size += ITEM_BYTES + item.key.length + item.value.length;
       }
-      if (size > LARGEST_DUMP) throw new Error(`The console compares ${formatBytes(LARGEST_DUMP)} at most. Use witanctl rollback.`);
+      if (size > LARGEST_DUMP) throw new Error(`The console can compare up to ${formatBytes(LARGEST_DUMP)}. Use witanctl rollback instead.`);
     }
   } catch (error) {
     if (!hasStatus(error, 404) || error.body.errorCode !== 100) throw error; // 100: v2 has no such directory

@@ -1,4 +1,4 @@
-// The dialog that shows what bringing a directory back would change, and then writes exactly that.
+// The dialog that shows what rolling a directory back would change, and then writes exactly that.
 
 import { printable } from "../../core/bytes.js";
 import { openDialog } from "../../core/dialog.js";
@@ -14,25 +14,25 @@ import { plan, readState } from "./plan.js";
 
 /** @typedef {import("../value/merge.js").Change} Change */
 
-/** @type {(api: import("../../core/api.js").Api, dir: string, moment: import("./moment.js").Moment) => Promise<void>} */
-export async function rollBack(api, dir, moment) {
+/** @type {(api: import("../../core/api.js").Api, dir: string, moment: import("./moment.js").Moment, effect?: string) => Promise<void>} */
+export async function rollBack(api, dir, moment, effect = "") {
   const preview = h("div", { class: "stack", role: "status" }), progress = h("div", { class: "muted" });
   const expiring = h("input", { type: "checkbox", onchange: compare });
-  /** @type {import("./plan.js").State | undefined} not read again after the first write, because the rollback's own writes may push it out of the history */
+  /** @type {import("./plan.js").State | undefined} the old state that the preview is based on */
   let then;
   /** @type {Change[] | undefined} only while the user sees them */
   let shown;
-  let comparing = new AbortController(), hasWritten = false;
+  let comparing = new AbortController();
   compare();
   await openDialog({
-    title: `Bring back ${dir === ROOT[api] ? "all keys" : printable(dir)} in ${api}`,
+    title: `Roll back ${dir === ROOT[api] ? "all keys" : printable(dir)} in ${api}`,
     wide: true,
     danger: true,
-    action: "Bring back",
-    content: [h("p", {}, `As it was at ${formatMoment(api, moment)}.`), preview, h("label", {}, expiring, "Include locks and other expiring keys"), progress],
+    action: "Roll back",
+    content: [h("p", {}, `This restores the state at ${formatMoment(api, moment)}. ${effect}`), preview, h("label", {}, expiring, "Include locks and other expiring keys"), progress],
     async submit() {
       if (!shown) return false;
-      if (api === "v2" && !hasWritten) await checkStillKnown(shown);
+      await checkStillKnown(shown);
       const total = formatCount(shown.length, "change");
       let written = 0;
       expiring.disabled = true;
@@ -40,33 +40,32 @@ export async function rollBack(api, dir, moment) {
         await apply(api, shown, (count) => fill(progress, `${formatCount((written = count))} of ${total} written`));
       } catch (error) {
         compare();
-        throw new Error(`Stopped after ${formatCount(written)} of ${total}. The list shows what is left. ${messageOf(error)}`);
+        throw new Error(`Stopped after ${formatCount(written)} of ${total}. The list shows the remaining changes. ${messageOf(error)}`);
       } finally {
-        hasWritten ||= written > 0;
         expiring.disabled = false;
         fill(progress);
       }
       if (lossOf(then?.unknown ?? [])) {
         compare();
-        throw new Error(`Made ${total}, but not all keys are back.`);
+        throw new Error(`Made ${total}, but some keys could not be restored.`);
       }
-      toast(written ? "Brought back" : "Nothing was changed");
+      toast(written ? "Rolled back" : "Nothing was changed");
       return go(href("keys", { api, dir }));
     },
   });
   comparing.abort();
 
   /**
-   * Throws if a value has been forgotten while the dialog was open.
+   * Throws if a value has left the history since the preview. It may be a leaked secret that was erased on purpose,
+   * by "forget" in v2 or by a compaction in v3, so every attempt checks again.
    * @param {Change[]} changes
    */
   async function checkStillKnown(changes) {
     const { signal } = comparing, known = await readState(api, dir, moment.position, signal);
     signal.throwIfAborted();
     if (changes.every(({ key, remove }) => remove || known.items.has(key))) return;
-    then = known;
     compare();
-    throw new Error("Nothing was changed, because some earlier values are no longer known. The list shows what is left.");
+    throw new Error("Nothing was changed, because some old values are no longer in the history. The list shows the remaining changes.");
   }
 
   /** @returns {Promise<void>} */
@@ -76,23 +75,30 @@ export async function rollBack(api, dir, moment) {
     shown = undefined;
     fill(preview, h("p", { class: "muted" }, "Comparing…"));
     try {
-      then ??= await readState(api, dir, moment.position, signal);
-      const { changes, left } = plan(api, then, await readState(api, dir, undefined, signal), expiring.checked);
+      const past = await readState(api, dir, moment.position, signal);
+      const { changes, left } = plan(api, past, await readState(api, dir, undefined, signal), expiring.checked);
       signal.throwIfAborted();
-      fill(preview, unknownNotices(then.unknown, "left alone"), describe((shown = changes), left));
+      then = past;
+      shown = changes;
+      fill(preview, unknownNotices(past.unknown, "skipped"), describe(changes, left));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, compare));
     }
   }
 }
 
+/** @type {(created: number, overwritten: number, deleted: number) => string} */
+export function formatTotals(created, overwritten, deleted) {
+  return `${formatCount(created, "key")} will be created, ${formatCount(overwritten)} overwritten and ${formatCount(deleted)} deleted.`;
+}
+
 /** @type {(changes: Change[], left: number) => import("../../core/dom.js").Leaf[]} */
-export function describe(changes, left) {
+function describe(changes, left) {
   const keys = changes.filter((change) => !change.dir);
   const created = keys.filter((change) => !change.old).length, deleted = keys.filter((change) => change.remove).length;
-  const counts = `${formatCount(created, "key")} will be created, ${formatCount(keys.length - created - deleted)} overwritten and ${formatCount(deleted)} deleted.`;
+  const counts = formatTotals(created, keys.length - created - deleted, deleted);
   return [
-    h("p", {}, h("strong", {}, changes.length ? counts : "There is nothing to change."), left > 0 && ` ${formatCount(left, "expiring key")} will be left alone.`),
+    h("p", {}, h("strong", {}, changes.length ? counts : "There is nothing to change."), left > 0 && ` ${formatCount(left, "expiring key")} will be skipped.`),
     ...changeList(changes),
   ];
 }

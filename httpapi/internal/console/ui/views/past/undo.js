@@ -1,74 +1,156 @@
-// The dialog that reverts one change of v2 and keeps the later ones, by the rules of "witanctl undo".
+// The dialog that undoes a change. The server decides what to write, both for the preview and again when the user
+// confirms, so the console never sends an old value itself.
 
-import { fromBase64, printable } from "../../core/bytes.js";
+import { hasStatus } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
+import { curlButton } from "../../core/curl.js";
 import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
-import { errorNotice, toast } from "../../core/widgets.js";
-import { apply } from "../value/merge.js";
-import { sameValue } from "../value/store.js";
-import { checkNames } from "../value/subtree.js";
-import { unknownNotices } from "./moment.js";
-import { readState, withAncestors } from "./plan.js";
-import { describe } from "./rollback.js";
+import { formatCount } from "../../core/format.js";
+import { errorNotice, notice, toast } from "../../core/widgets.js";
+import { ROOT } from "../keys/paths.js";
+import { changeList } from "../value/import.js";
+import { formatTotals } from "./rollback.js";
+import { isDirectory, keyOf, request, undoCall, valueOf } from "./routes.js";
 
-/** @typedef {import("../value/subtree.js").Item} Item */
-/** @typedef {{value?: string, dir?: boolean, expires?: boolean, unknown?: boolean}} KeyState its value is in base64 */
-/** @typedef {{key: string, action: "add" | "change" | "remove", old?: KeyState, new?: KeyState}} Edit */
-/** @typedef {{index: number, firstIndex: number, time?: string, user?: string, incomplete?: boolean, keys: Edit[]}} Row */
-/** @typedef {{changes: import("../value/merge.js").Change[], left: number, gaps: import("./moment.js").Gap[]}} Reversal */
+/** @typedef {import("./routes.js").UndoResult} UndoResult */
 
-/** @type {(item?: Item, state?: KeyState) => boolean} */
-const has = (item, state) => (!item || !state ? !item && !state
-  : !state.unknown && !item.dir === !state.dir && !item.ttl === !state.expires && sameValue(item.value, fromBase64(state.value ?? "")));
+const MAX_LISTED = 200;
+const MAX_NAMED = 10;
 
-/** @type {(dir: string, row: Row, now: Map<string, Item>) => Reversal} throws if a key has changed since */
-function revert(dir, { keys, incomplete }, now) {
-  checkNames(keys);
-  const own = new Set(keys.map(({ key }) => key)), others = [...now.keys()].filter((key) => !own.has(key));
-  const occupied = new Set(others.flatMap((key) => withAncestors("v2", key)));
-  const needed = new Set(keys.flatMap(({ key, old }) => (old ? withAncestors("v2", key) : [])));
-  const conflicts = others.filter((key) => needed.has(key) && !now.get(key)?.dir), lost = incomplete ? [dir] : [], removals = [], writes = [];
-  let left = 0;
-  for (const { key, old: before, new: after } of keys) {
-    const old = now.get(key), inPlace = !!before && !before.dir === !old?.dir;
-    if (has(old, before) || (!old && before?.dir && before.expires)) continue;
-    const expired = !old && after?.expires && !before?.dir;
-    if (!(expired || has(old, after)) || (occupied.has(key) && before && !before.dir)) conflicts.push(key);
-    else if (before?.unknown) lost.push(key);
-    else if (before?.expires) left++;
-    else if (before || !old?.dir || !(occupied.has(key) || key === dir)) {
-      if (old && !inPlace) removals.push({ key, dir: !!old.dir, value: old.value, old, remove: true });
-      // Its keys create a directory, which a role such as /app/* may not do itself.
-      if (before && (old || key !== dir || keys.length === 1)) writes.push({ key, dir: !!before.dir, value: fromBase64(before.value ?? ""), old: inPlace ? old : undefined });
-    }
-  }
-  if (conflicts.length) throw new Error(`It cannot be undone, because of later changes of ${conflicts.slice(0, 20).map(printable).join(", ")}. Undo those first.`);
-  return { changes: [...removals.reverse(), ...writes], left, gaps: lost.map((key) => ({ key, cause: "lost" })) };
-}
-
-/** @type {(dir: string, index: number, read: () => Promise<Row>, wrote: () => void) => Promise<void>} */
-export async function undo(dir, index, read, wrote) {
-  const preview = h("div", { class: "stack", role: "status" }, "Comparing…"), closed = new AbortController();
-  const compare = async () => revert(dir, await read(), (await readState("v2", dir, undefined, closed.signal)).items);
-  let shown = false, written = 0;
-  compare().then(({ changes, left, gaps }) => {
-    shown = true;
-    fill(preview, unknownNotices(gaps, "left alone"), describe(changes, left));
-  }, (error) => fill(preview, errorNotice(error)));
+/**
+ * @param {import("./routes.js").Api} api
+ * @param {string} dir only the keys at and below it are reverted, unless the user chooses the whole change
+ * @param {string} index one index or revision, or several with commas between them
+ * @param {string} title
+ * @param {() => void} [refresh] called when the dialog closes, if keys may have changed
+ */
+export async function undo(api, dir, index, title, refresh) {
+  const preview = h("div", { class: "stack", role: "status" });
+  const skip = option("Skip the changed keys, and undo the rest");
+  const whole = option("Undo the whole change, including the keys outside this directory", plan);
+  const withoutTTL = option("Restore directories that had a TTL as permanent directories", plan);
+  /** @type {UndoResult | undefined} set only while the preview is on screen */
+  let shown;
+  let wholeIndex = index;
+  let planning = new AbortController();
+  let submitted = false;
+  plan();
   await openDialog({
-    title: `Undo change ${index} of ${printable(dir)}`,
+    title,
     wide: true,
     danger: true,
     action: "Undo",
-    content: [h("p", {}, "Later changes stay."), preview],
-    async submit() {
-      if (!shown) return false;
-      const { changes, gaps } = await compare(); // a key may have been changed or forgotten while the dialog was open
-      await apply("v2", changes, (count) => (written = count), false);
-      if (gaps.length) throw new Error("The rest is undone, but not all keys are back.");
-      return toast(written ? "Undone" : "Nothing was changed");
-    },
+    content: [h("p", {}, "Later changes are kept."), preview, skip.label, whole.label, withoutTTL.label],
+    aside: curlButton(() => call({})),
+    submit,
   });
-  closed.abort();
-  if (written) wrote();
+  planning.abort();
+  if (submitted) refresh?.();
+
+  /** @type {(query: import("./routes.js").Query) => import("./routes.js").Call} */
+  function call(query) {
+    const options = { skipChanged: skip.box.checked, withoutTTL: withoutTTL.box.checked, ...query };
+    return whole.box.checked ? undoCall(api, ROOT[api], { index: wholeIndex, ...options }) : undoCall(api, dir, { index, ...options });
+  }
+
+  /** Shows a dry run, and offers the options that apply to it. */
+  async function plan() {
+    planning.abort();
+    planning = new AbortController();
+    const { signal } = planning;
+    shown = undefined;
+    fill(preview, h("p", { class: "muted" }, "Comparing…"));
+    try {
+      // With skipChanged, a dry run lists the conflicts instead of failing.
+      /** @type {UndoResult} */
+      const result = await request(call({ dryRun: true, skipChanged: true, encoding: "base64", limit: MAX_LISTED }), signal);
+      signal.throwIfAborted();
+      shown = result;
+      wholeIndex = result.wholeIndex ?? wholeIndex;
+      if (result.counts.skipped) skip.label.hidden = false;
+      if (result.wholeIndex) whole.label.hidden = false;
+      if (result.warnings?.some((text) => text.includes("withoutTTL"))) withoutTTL.label.hidden = false;
+      fill(preview, warnings(result), describe(api, result));
+    } catch (error) {
+      if (!signal.aborted) fill(preview, errorNotice(error, plan));
+    }
+  }
+
+  /** @returns {Promise<boolean>} */
+  async function submit() {
+    if (!shown) return false;
+    const expected = shown.counts;
+    submitted = true;
+    try {
+      /** @type {UndoResult} */
+      const result = await request(call({ keysOnly: true, limit: 1 }));
+      if (result.counts.unknown || result.counts.skipped > expected.skipped) {
+        throw new Error("The keys in the warning above could not be reverted. All other keys were reverted.");
+      }
+      toast(outcome(result));
+      return true;
+    } catch (error) {
+      plan();
+      // A conflict after the first batch keeps the server's text, which says how many changes were made.
+      if (hasStatus(error, 409) && error.message.includes("nothing was changed")) {
+        throw new Error("Nothing was changed. Skip the changed keys, or undo their later changes first.");
+      }
+      throw error;
+    }
+  }
+}
+
+/**
+ * @param {string} text
+ * @param {() => void} [onchange]
+ * @returns {{box: HTMLInputElement, label: HTMLElement}} a checkbox that is hidden until it applies
+ */
+function option(text, onchange) {
+  const box = h("input", { type: "checkbox", onchange });
+  return { box, label: h("label", { hidden: true }, box, text) };
+}
+
+/** @type {(result: UndoResult) => string} */
+function outcome({ batches, complete, counts }) {
+  if (!batches) return "Nothing was changed";
+  const skipped = counts.skipped + counts.expiring;
+  return (complete ? "Undone" : "Partly undone") + (batches > 1 ? ` in ${batches} batches` : "") + (skipped ? `: ${formatCount(skipped, "key")} skipped` : "");
+}
+
+/** @type {(result: UndoResult) => import("../../core/dom.js").Leaf[]} */
+function warnings(result) {
+  const { counts } = result;
+  /** @type {(list: import("./routes.js").Omission) => string} */
+  const names = (list) => result[list].slice(0, MAX_NAMED).map(printable).join(", ") + (counts[list] > MAX_NAMED ? ` and ${formatCount(counts[list] - MAX_NAMED)} more` : "");
+  // These two warnings have no field of their own in the response.
+  const others = result.warnings?.filter((text) => /too often|not atomic/.test(text)) ?? [];
+  return [
+    counts.skipped > 0 && notice("bad", `These keys were changed again later, so they cannot be reverted: ${names("skipped")}`),
+    counts.unknown > 0 && notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names("unknown")}`),
+    counts.expiring > 0 && notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names("expiring")}`),
+    result.wholeIndex && notice("warn", "This reverts only part of the change, which also affected keys outside this directory", result.outside.length ? `: ${names("outside")}` : "."),
+    ...others.map((text) => notice("warn", text)),
+  ];
+}
+
+/** @type {(api: import("./routes.js").Api, result: UndoResult) => import("../../core/dom.js").Leaf[]} */
+function describe(api, { changes, counts }) {
+  const total = counts.add + counts.change + counts.remove;
+  if (!total) return [h("strong", {}, "There is nothing to revert.")];
+  // The server counts directories too. They can be subtracted only if the list is complete.
+  const isComplete = changes.length === total;
+  /** @type {(action: import("./routes.js").Edit["action"]) => number} */
+  const count = (action) => (isComplete ? changes.filter((edit) => edit.action === action && !isDirectory(edit)).length : counts[action]);
+  const rows = changes.map((edit) => ({
+    key: keyOf(edit),
+    dir: isDirectory(edit),
+    value: valueOf(edit.new ?? edit.old) ?? new Uint8Array(),
+    old: edit.old && { value: valueOf(edit.old) },
+    remove: edit.action === "remove",
+  }));
+  return [
+    h("p", {}, h("strong", {}, formatTotals(count("add"), count("change"), count("remove"))), !isComplete && api === "v2" && " These counts include directories."),
+    ...changeList(rows, total),
+  ];
 }

@@ -1,4 +1,4 @@
-// The changes of a directory, or how it was at a typed time. It need not exist any more.
+// The History page: the changes in a directory, or its keys at a point in time. The directory may have been deleted since.
 
 import { hasStatus } from "../../core/api.js";
 import { fill, h } from "../../core/dom.js";
@@ -6,7 +6,7 @@ import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { mayBelow, readable } from "../../core/session.js";
 import { markSpaces } from "../../core/spaces.js";
-import { empty, errorNotice, field, notice, pageHeader } from "../../core/widgets.js";
+import { empty, errorNotice, field, linkGroup, notice, pageHeader } from "../../core/widgets.js";
 import { breadcrumbs } from "../keys/controls.js";
 import { readPage } from "../keys/pages.js";
 import { clean, nameIn } from "../keys/paths.js";
@@ -29,10 +29,10 @@ const failure = (error, retry) => errorNotice((hasStatus(error, 400) && error.bo
 /** @type {import("../../core/router.js").Mount} */
 export function mount(root, params, signal) {
   const api = params.api === "v3" ? "v3" : "v2", dir = clean(api, below(params.dir ?? "")), { at } = params;
-  const path = keyInput(dir), time = h("input", { value: at, required: api === "v3", placeholder: "10m", autocomplete: "off", autocapitalize: "off" });
+  const path = keyInput(dir), time = h("input", { value: at, placeholder: "For example, 10m", autocomplete: "off", autocapitalize: "off" });
   const form = h("form", { class: "row past-form" }, field("Directory", path), field("Time", time), h("button", {}, "Show"),
-    h("small", {}, `Such as 10m, 2d, 14:02 or 2026-12-29 14:02, in the zone ${zoneName()}. `,
-      `A bare number is ${api === "v2" ? "an index" : "a revision"}.`, api === "v2" && " Without a time, the changes are listed."));
+    h("small", {}, `To view the keys at a point in time, enter for example 10m, 2d, 14:02 or 2026-12-29 14:02 (time zone ${zoneName()}), `,
+      `or ${api === "v2" ? "an index" : "a revision"}. Leave the time empty to list the changes.`));
   const result = h("div");
   path.required = false; // the root of v3 has no name
   form.onsubmit = (event) => {
@@ -41,15 +41,14 @@ export function mount(root, params, signal) {
     if (address === location.hash) load(); // "10m" is a later moment now
     else go(address);
   };
-  fill(root, pageHeader(`Earlier keys of ${api}`, h("a", { class: "button", href: href("keys", { api, dir }) }, icon("back"), "Back to the present")), form, result);
-  if (!at && api === "v3") time.focus();
+  const apiSwitch = linkGroup("API", ["v2", "v3"].map((other) => [other, href("past", { api: other }), other === api]), "segments");
+  fill(root, pageHeader("History", apiSwitch, h("a", { class: "button", href: href("keys", { api, dir }) }, icon("back"), "Back to the keys")), form, result);
   load();
 
   /** @returns {Promise<unknown>} */
   async function load() {
-    if (!mayBelow(api, "read", dir)) return fill(result, readable(api).length ? empty("You may not read all keys of this directory") : noAccess(api, "keys"));
-    if (!at && api === "v2") return fill(result, changesCard(dir, signal));
-    if (!at) return fill(result, empty("Enter a time", "You will see the directory as it was then, even if it has been deleted since, and can bring it back. “witanctl v3 changes” lists its revisions."));
+    if (!mayBelow(api, "read", dir)) return fill(result, readable(api).length ? empty("You do not have permission to read all keys in this directory") : noAccess(api, "keys"));
+    if (!at) return fill(result, changesCard(api, dir, signal));
     fill(result, h("p", { class: "empty" }, "Loading…"));
     return fill(result, await findMoment(api, dir, at, signal).then((moment) => listing(api, dir, moment, signal), failure));
   }
@@ -62,12 +61,12 @@ function listing(api, dir, moment, signal) {
   const rows = h("div", { class: "import-changes past-rows", tabindex: -1 }), end = h("div"), gaps = h("div", { class: "stack", hidden: true });
   /** @type {import("./moment.js").Gap[]} */
   const allUnknown = [];
-  const bringBack = h("button", { class: "primary", hidden: true, onclick: () => rollBack(api, dir, moment) }, "Bring back…");
+  const rollBackButton = h("button", { class: "primary", hidden: true, onclick: () => rollBack(api, dir, moment) }, "Roll back…");
   readMore();
   if (api === "v2" && !moment.time) batchNotice(dir, moment.position, signal).then((warning) => warning && gaps.before(warning));
   return h("section", { class: "card" },
-    h("div", { class: "card-header" }, h("nav", { class: "crumbs", "aria-label": "Directory" }, breadcrumbs({ api, dir }, link)), bringBack),
-    h("div", { class: "card-body stack" }, notice("info", `As it was at ${formatMoment(api, moment)}`), gaps, rows, end));
+    h("div", { class: "card-header" }, h("nav", { class: "crumbs", "aria-label": "Directory" }, breadcrumbs({ api, dir }, link)), rollBackButton),
+    h("div", { class: "card-body stack" }, notice("info", `Showing the keys at ${formatMoment(api, moment)}`), gaps, rows, end));
 
   /** @param {string} [after] the last key that is listed */
   async function readMore(after) {
@@ -77,12 +76,12 @@ function listing(api, dir, moment, signal) {
       const only = api === "v2" && { encoding: "base64", hidden: true, maxBytes: 4 << 20 };
       const { entries, next, missing, unknown = [] } = await readPage(api, dir, { ...queryAt(api, moment), after, limit: ROWS, keysOnly: false, ...only }, signal);
       allUnknown.push(...unknown);
-      fill(gaps, unknownNotices(allUnknown, "left out"));
+      fill(gaps, unknownNotices(allUnknown, "not shown"));
       gaps.hidden = !allUnknown.length;
       rows.append(...entries.map(row));
-      bringBack.hidden = !rows.firstChild || !mayBelow(api, "write", dir);
+      rollBackButton.hidden = !rows.firstChild || !mayBelow(api, "write", dir);
       fill(end, next ? h("button", { onclick: () => readMore(next) }, "Show more")
-        : !rows.firstChild && gaps.hidden && empty(missing ? "There was no such directory then" : "There were no keys here then"));
+        : !rows.firstChild && gaps.hidden && empty(missing ? "The directory did not exist at that time" : "The directory was empty at that time"));
     } catch (error) {
       fill(end, failure(error, () => readMore(after)));
     }

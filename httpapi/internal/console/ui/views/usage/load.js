@@ -19,11 +19,11 @@ import { card, empty, notice, table } from "../../core/widgets.js";
 
 const SECONDS = 2;
 const ROWS = 50;
-const ORDERS = { "": "Heaviest first", requests: "Most requests", bytes: "Most bytes", seconds: "Most time", watches: "Most watches" };
+const ORDERS = { "": "Highest load", requests: "Most requests", bytes: "Most bytes", seconds: "Most time", watches: "Most watches" };
 
 /** @type {(report: (error?: unknown) => void, signal: AbortSignal) => HTMLElement} */
 export function loadCard(report, signal) {
-  if (!rootApi()) return empty("Sign in as root to see the load", "It names the users, addresses and keys of all clients.");
+  if (!rootApi()) return empty("Sign in as root to see the load", "This view is restricted because it shows the users, addresses and keys of all clients.");
   const body = h("div", { class: "items usage-load" }, h("p", { class: "empty" }, "Sampling…")), pause = h("button", { onclick: toggle });
   const order = h("select", { "aria-label": "Order", onchange: draw }, Object.entries(ORDERS).map(([value, title]) => h("option", { value }, title)));
   /** @type {Sample | undefined} */

@@ -60,8 +60,8 @@ export async function sizes(api, params, refresh, signal) {
       rows.length ? table(["Name", ...MEASURES.map(([, title]) => title)], rows) : empty("No keys here", elsewhere(api, "usage")),
       h("div", { class: "pager" },
         h("small", {}, `${formatBytes(total.bytes)} in ${formatCount(total.keys, "key")}, and ${formatCount(total.changes, "change")} in the history.`,
-          !mayBelow(api, "read", dir) && " Only keys that you may read are counted.", approximate && " Some figures are approximate."),
-        curlButton(() => call), h("button", { onclick: refresh }, "Count again"))),
+          !mayBelow(api, "read", dir) && " Only keys that you can read are counted.", approximate && " Some figures are approximate."),
+        curlButton(() => call), h("button", { onclick: refresh }, "Refresh"))),
     mostChanged.length > 0 && card("Most changed keys", null, table(["Key", "Changes"], mostChanged.map((part) =>
       [h("a", { class: "mono", href: href("keys", { api, key: keyOf(part), tab: "history" }) }, printable(keyOf(part))), formatCount(part.changes)]))),
   ];

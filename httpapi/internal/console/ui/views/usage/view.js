@@ -20,7 +20,7 @@ export function mount(root, params, signal) {
     const until = (life = new AbortController()).signal, isLoad = now.tab === "load";
     /** @type {(error?: unknown) => void} */
     const report = (error) => redraw(problem, hasStatus(error, 404)
-      ? notice("info", "The member that answers runs an older release, which does not measure this.") : Boolean(error) && errorNotice(error));
+      ? notice("info", "This member runs an older release that does not report usage.") : Boolean(error) && errorNotice(error));
     report();
     if (content.contains(document.activeElement)) root.focus({ preventScroll: true });
     apis.hidden = isLoad;

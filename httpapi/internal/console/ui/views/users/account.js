@@ -43,12 +43,12 @@ export function signInButton(api, look = "primary") {
 export function noAccess(api, what, more) {
   const { user } = callers[api];
   if (isLocked(api)) {
-    return empty(`The keys of ${api} are refused`, h("p", {}, `Only ${otherApi(api)} has auth enabled. Its root can let its users guard these keys with `,
-      h("code", {}, "witanctl unify"), `, or enable auth in ${api} too, under `,
-      h("a", { href: href("users", { api }) }, "Users"), ". Or start the members with ", h("code", {}, `--unprotected-api=${api}`), " to open these keys to everybody."), more);
+    return empty(`Access to ${api} keys is denied`, h("p", {}, `Authentication is enabled only in ${otherApi(api)}. As root, you can share its users between both APIs with `,
+      h("code", {}, "witanctl unify"), `, or enable authentication in ${api} too, under `,
+      h("a", { href: href("users", { api }) }, "Users"), ". Alternatively, start the members with ", h("code", {}, `--unprotected-api=${api}`), " to allow access to these keys without authentication."), more);
   }
   return user
-    ? empty(`No ${what} to show`, h("p", {}, `The roles of ${printable(user)} in ${callers[api].guardedBy ?? api} do not allow reading any.`), more)
+    ? empty(`No ${what} to show`, h("p", {}, `The ${callers[api].guardedBy ?? api} roles of ${printable(user)} do not grant read permission for any of them.`), more)
     : empty(`Sign in to see ${what}`, signInButton(api), more);
 }
 
@@ -62,7 +62,7 @@ export function noAccess(api, what, more) {
 export function elsewhere(api, view = "keys", params = {}) {
   const other = otherApi(api);
   return (readable(other).length > 0 || needsSignIn(other)) &&
-    h("small", {}, "Each API has keys of its own. ", h("a", { href: href(view, { api: other, ...params }) }, `Look in ${other}`));
+    h("small", {}, "Each API has its own keys. ", h("a", { href: href(view, { api: other, ...params }) }, `Switch to ${other}`));
 }
 
 /** @param {Api} [proposed] */
@@ -77,17 +77,17 @@ function openSignIn(proposed) {
     action: "Sign in",
     content: [
       field("User", user),
-      field("Password", password, "Only this tab keeps it, until you reload or close it."),
-      enabled.length > 1 && field("API", where, "Each API has users of its own."),
+      field("Password", password, "The password is kept only in this tab, until you reload or close it."),
+      enabled.length > 1 && field("API", where, "Each API has its own users."),
     ],
     async submit() {
-      if (user.value.includes(":")) throw new Error("A name with a colon cannot sign in with a password");
+      if (user.value.includes(":")) throw new Error("A user whose name contains a colon cannot sign in with a password");
       const apis = enabled.filter((api) => api === (where.value || api));
       const results = await Promise.allSettled(apis.map((api) => signIn(api, user.value, password.value)));
       const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
       if (errors.length === apis.length) {
         password.select();
-        throw errors.find((error) => !hasStatus(error, 401)) ?? new Error("The user or the password is wrong");
+        throw errors.find((error) => !hasStatus(error, 401)) ?? new Error("Incorrect user name or password");
       }
       await refreshSession();
       if (errors.length > 0) toast(`Signed in to ${apis.find((_, i) => results[i].status === "fulfilled")} only`);

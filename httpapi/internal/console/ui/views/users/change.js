@@ -50,7 +50,7 @@ export function newPassword(label, ifEmpty) {
     fields: [field(label, first, ifEmpty), field("Repeat the password", second)],
     isEmpty: () => Boolean(ifEmpty) && !first.value,
     read() {
-      if (first.value !== second.value) throw new Error("The two passwords differ");
+      if (first.value !== second.value) throw new Error("The passwords do not match");
       return first.value;
     },
   };

@@ -23,9 +23,9 @@ export function addUser(admin) {
     content: [field("Name", name), ...password.fields, roles.element],
     password,
     calls(table, secret) {
-      if (name.value.includes(":")) throw new Error("A name with a colon could not sign in");
+      if (name.value.includes(":")) throw new Error("A user name cannot contain a colon, because the user could not sign in");
       // v2 would take the request for a change of that user's password.
-      if (table.users.some((user) => user.name === name.value)) throw new Error(`The user ${printable(name.value)} exists already`);
+      if (table.users.some((user) => user.name === name.value)) throw new Error(`The user ${printable(name.value)} already exists`);
       return admin.dialect.addUser(name.value, secret, roles.chosen());
     },
   });
@@ -41,7 +41,7 @@ export function setPassword(admin, name) {
   openChange(admin, {
     title: `Password of ${printable(name)}`,
     action: "Change password",
-    content: [...password.fields, h("p", { class: "muted" }, "Clients that use the old one are refused at once.")],
+    content: [...password.fields, h("p", { class: "muted" }, "Clients that use the old password will lose access immediately.")],
     password,
     calls: (table, secret) => admin.dialect.setPassword(named(table.users, name).name, secret),
     after: (secret) => own && signIn(admin.api, name, secret),
@@ -73,14 +73,14 @@ export function changeRoles(admin, name) {
  * @param {string} name
  */
 export function deleteUser(admin, name) {
-  const content = h("p", {}, "Clients that sign in as this user are refused at once.");
+  const content = h("p", {}, "Clients that sign in as this user will lose access immediately.");
   openChange(admin, { title: `Delete the user ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
 }
 
 /** @param {Admin} admin */
 export function addRole(admin) {
   const name = textInput();
-  const content = field("Name", name, "It allows nothing until you grant it keys.");
+  const content = field("Name", name, "A new role has no permissions until you grant some.");
   openChange(admin, { title: `New role in ${admin.api}`, action: "Add role", content, calls: () => admin.dialect.addRole(name.value) });
 }
 
@@ -89,7 +89,7 @@ export function addRole(admin) {
  * @param {string} name
  */
 export function deleteRole(admin, name) {
-  const content = h("p", {}, losers(admin, name), " will lose what it allows.");
+  const content = h("p", {}, losers(admin, name), " will lose this role's permissions.");
   openChange(admin, { title: `Delete the role ${printable(name)} from ${admin.api}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
 }
 
@@ -104,7 +104,7 @@ export function grant(admin, name) {
   openChange(admin, {
     title: `Grant to ${printable(name)}`,
     action: "Grant",
-    content: [field("Keys", keys, "One key, or with a * at the end all keys that begin so."), field("Access", access)],
+    content: [field("Keys", keys, "Enter a key, or a prefix followed by *."), field("Access", access)],
     calls: (table) => admin.dialect.grant(named(table.roles, name), { keys: keys.value, read: access.value !== "Write", write: access.value !== "Read" }),
   });
 }
@@ -119,7 +119,7 @@ export function revoke(admin, name, granted) {
     title: `Revoke from ${printable(name)}?`,
     action: "Revoke",
     danger: true,
-    content: h("p", {}, losers(admin, name), ` will lose this role's right to ${accessOf(granted)} `, h("code", {}, printable(granted.keys)), "."),
+    content: h("p", {}, losers(admin, name), ` will lose this role's permission to ${accessOf(granted)} `, h("code", {}, printable(granted.keys)), "."),
     calls: (table) => admin.dialect.revoke(named(table.roles, name), granted),
   });
 }
@@ -141,7 +141,7 @@ function losers({ api, shown }, role) {
  */
 function named(list, name) {
   const found = list.find((item) => item.name === name);
-  if (!found) throw new Error(`${printable(name)} has been deleted meanwhile`);
+  if (!found) throw new Error(`${printable(name)} no longer exists`);
   return found;
 }
 

@@ -12,22 +12,22 @@ export function enableAuth(admin) {
   const { api, dialect } = admin;
   const other = otherApi(api);
   const hasRoot = admin.shown().users.some((user) => user.name === "root");
-  const password = newPassword("Password for root", hasRoot ? "Leave it empty to keep the present one, if you know it." : undefined);
+  const password = newPassword("Password for root", hasRoot ? "Leave this empty to keep the current password, but only if you know it." : undefined);
   const guest = (api === "v2" && admin.shown().roles.find((role) => role.name === "guest")?.grants) || [];
   openChange(admin, {
-    title: `Enable auth in ${api}`,
-    action: "Enable auth",
+    title: `Enable authentication in ${api}`,
+    action: "Enable authentication",
     content: [
       notice("warn", h("ul", { class: "consequences" },
         h("li", {}, guest.length > 0
           ? `Clients without a password can only ${guest.map((grant) => `${accessOf(grant)} ${printable(grant.keys)}`).join(", ")}, as the role guest.`
-          : `Clients of ${api} without a password or certificate are refused at once.`),
+          : `${api} clients without a password or certificate will lose access immediately.`),
         h("li", {}, callers[other].enabled
-          ? `The root of ${other} can no longer manage the users of ${api}, and no user of ${other} has its keys.`
-          : `These users guard the keys of ${other} too if the cluster is unified (witanctl unify). Otherwise those keys are refused, ` +
-            `unless the members run with --unprotected-api=${other}.`,
-        !callers.v2.enabled && api === "v3" && " That includes the services, so DNS needs --dns-user."),
-        h("li", {}, "A lost password of root cannot be recovered."))),
+          ? `The ${other} root user will no longer manage ${api} users, and ${other} users will have no access to ${api} keys.`
+          : `With shared users (witanctl unify), these users also apply to ${other} keys. Otherwise, access to those keys is denied, ` +
+        `unless the members run with --unprotected-api=${other}.`,
+        !callers.v2.enabled && api === "v3" && " This also applies to services, so DNS requires --dns-user."),
+        h("li", {}, "If you lose the root password, it cannot be recovered."))),
       ...password.fields,
     ],
     password,
@@ -50,12 +50,13 @@ export function disableAuth(admin) {
   const { api } = admin;
   const other = otherApi(api);
   openChange(admin, {
-    title: `Disable auth in ${api}?`,
-    action: "Disable auth",
+    title: `Disable authentication in ${api}?`,
+    action: "Disable authentication",
     danger: true,
     content: h("p", {}, callers[other].enabled
-      ? `While ${other} has auth, the keys of ${api} are then guarded by its users if the cluster is unified (witanctl unify), and otherwise refused to everybody, or with --unprotected-api=${api} open to everybody.`
-      : "Everybody who reaches the cluster can then read and write all keys, and change its members.", " Users and roles are kept."),
+      ? `Authentication stays enabled in ${other}. With shared users (witanctl unify), its users will also apply to ${api} keys. ` +
+        `Otherwise, access to those keys will be denied, unless --unprotected-api=${api} opens them to everyone.`
+      : "Anyone who can connect to the cluster will be able to read and write all keys, and to add and remove members.", " Users and roles are kept."),
     calls: () => admin.dialect.switchAuth(false),
   });
 }

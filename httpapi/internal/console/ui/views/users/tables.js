@@ -27,7 +27,7 @@ export function usersCard(admin) {
     ],
   ]);
   return card("Users", h("button", { onclick: () => addUser(admin) }, icon("plus"), "New user"),
-    rows.length > 0 ? table(["User", "Roles", ""], rows) : empty("No users yet", h("p", {}, "Add them before you enable auth, so that no client is refused.")));
+    rows.length > 0 ? table(["User", "Roles", ""], rows) : empty("No users yet", h("p", {}, "Add users before you enable authentication, so that your clients do not lose access.")));
 }
 
 /**

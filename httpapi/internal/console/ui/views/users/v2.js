@@ -14,7 +14,7 @@ const headers = { "X-Witan-Auth-Table": "v2" };
  */
 function change(kind, name, fields) {
   // The name is part of the path, where these would lead to another route.
-  if (/\/|^\.\.?$/.test(name)) throw new Error("In v2 a name cannot have a slash, or be . or ..");
+  if (/\/|^\.\.?$/.test(name)) throw new Error("A v2 name cannot contain a slash, and cannot be . or ..");
   return [{ method: fields ? "PUT" : "DELETE", path: `v2/auth/${kind}s/${percentEncode(name)}`, headers, json: fields && { [kind]: name, ...fields } }];
 }
 
@@ -45,7 +45,7 @@ export const v2 = {
   addRole: (name) => change("role", name, {}),
   deleteRole: (name) => change("role", name),
   grant(role, grant) {
-    if (!/^(\/|\*$)/.test(grant.keys)) throw new Error("In v2 keys begin with a slash, as in /app/*");
+    if (!/^(\/|\*$)/.test(grant.keys)) throw new Error("A v2 key must begin with a slash, for example /app/*");
     return setAccess(role, grant);
   },
   revoke: (role, { keys }) => setAccess(role, { keys, read: false, write: false }),

@@ -20,8 +20,8 @@ function call(path, json = {}) {
  */
 export function patternOf(range) {
   const { key, below, until } = describeRange(range);
-  if (until !== undefined) return until ? `from ${key} to before ${until}` : `from ${key} on`;
-  return below ? `${key}*` : key.endsWith("*") ? `the one key ${key}` : key;
+  if (until !== undefined) return until ? `from ${key} up to but excluding ${until}` : `from ${key} onward`;
+  return below ? `${key}*` : key.endsWith("*") ? `the single key ${key}` : key;
 }
 
 /** @type {import("./model.js").Dialect} */

@@ -23,7 +23,7 @@ export function mount(root, params, signal) {
   const [toggle, failure, lists] = [h("div"), h("div"), h("div", { class: "stack users" })];
   fill(root,
     pageHeader("Users", linkGroup("API", APIS.map((one) => [one, href("users", { api: one }), one === api]), "segments")),
-    card(`Auth in ${api}`, [badge(enabled ? "good" : "warn", enabled ? "Enabled" : "Disabled"), toggle], h("div", { class: "card-body stack" }, identity(api))),
+    card(`Authentication in ${api}`, [badge(enabled ? "good" : "warn", enabled ? "Enabled" : "Disabled"), toggle], h("div", { class: "card-body stack" }, identity(api))),
     failure, lists);
   const as = rootApi(api);
   if (!as) return;
@@ -42,7 +42,7 @@ export function mount(root, params, signal) {
       [table, answered] = [loaded, turn];
       fill(failure);
       const fixed = enabled && callers.v2.clusterKey && !callers[otherApi(api)].enabled;
-      redraw(toggle, !fixed && h("button", { class: enabled ? "danger" : "primary", onclick: () => (enabled ? disableAuth : enableAuth)(admin) }, enabled ? "Disable auth" : "Enable auth"));
+      redraw(toggle, !fixed && h("button", { class: enabled ? "danger" : "primary", onclick: () => (enabled ? disableAuth : enableAuth)(admin) }, enabled ? "Disable authentication" : "Enable authentication"));
       redraw(lists, usersCard(admin), rolesCard(admin));
       return table;
     },
@@ -61,14 +61,14 @@ export function mount(root, params, signal) {
 function identity(api) {
   const { enabled, user, method, roles } = callers[api];
   const other = otherApi(api);
-  if (!enabled && !callers[other].enabled) return h("p", {}, "Everybody who reaches the cluster may do everything. Each API has users and roles of its own.");
+  if (!enabled && !callers[other].enabled) return h("p", {}, "Anyone who can connect to the cluster has full access. Each API has its own users and roles.");
   if (callers[api].guardedBy) {
-    return h("p", {}, `Only ${other} has auth enabled, and its users and roles guard the keys of ${api} too`, !callers.v2.clusterKey && ["; see ", h("code", {}, "witanctl unify")],
-      `. The users of ${api} count only when it has auth enabled itself.`);
+    return h("p", {}, `Authentication is enabled only in ${other}, whose users and roles also apply to ${api} keys`, !callers.v2.clusterKey && ["; see ", h("code", {}, "witanctl unify")],
+      `. The ${api} users take effect only if you enable authentication in ${api}.`);
   }
   if (!enabled) {
-    return h("p", {}, `Only ${other} has auth enabled, so the keys of ${api} are ${isLocked(api) ? "refused to" : "open, by --unprotected-api, to"} everybody. `,
-      `The root of ${other} manages the users of ${api}.`, isLocked(api) && [" To let its users guard these keys, run ", h("code", {}, "witanctl unify"), "."]);
+    return h("p", {}, `Authentication is enabled only in ${other}, so ${isLocked(api) ? `access to ${api} keys is denied` : `--unprotected-api opens ${api} keys to everyone`}. `,
+      `The ${other} root user manages the ${api} users.`, isLocked(api) && [" To share users between both APIs, run ", h("code", {}, "witanctl unify"), "."]);
   }
   const { read, write } = callers.v3.permissions;
   const grants = grantsOf(api === "v2" ? callers.v2.permissions : { read: read.map(patternOf), write: write.map(patternOf) });
@@ -78,5 +78,5 @@ function identity(api) {
       ? [h("strong", { class: "name" }, printable(user)), h("span", { class: "muted" }, `by ${method}`)]
       : [api === "v2" ? "a guest" : "not signed in", signInButton(api)]),
     h("dt", {}, "Roles"), h("dd", {}, roleList(roles)),
-    h("dt", {}, "You may use"), h("dd", {}, roles.includes("root") ? "Everything" : grantList(grants)));
+    h("dt", {}, "Your permissions"), h("dd", {}, roles.includes("root") ? "Everything" : grantList(grants)));
 }

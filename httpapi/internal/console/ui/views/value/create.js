@@ -30,16 +30,16 @@ export async function newKey(api, dir) {
     title: "New key",
     action: "Create",
     content: [
-      field("Key", input, "Any byte can be written as \\xff."),
+      field("Key", input, "To enter an arbitrary byte, use an escape such as \\xff."),
       api === "v2" && h("label", {}, isDir, "A directory"),
       value,
-      field("Time to live", ttl, "In seconds, or as 1h 30m."),
+      field("Time to live", ttl, "Enter seconds, or a duration such as 1h 30m."),
     ],
     aside: curlButton(calls),
     async submit() {
       const key = keyOf(api, input);
       await commit(calls()).catch((error) => {
-        throw error instanceof Conflict ? new Error(`${printable(key)} exists already, and was not changed.`) : error;
+        throw error instanceof Conflict ? new Error(`${printable(key)} already exists, and was not changed.`) : error;
       });
       drafts.delete("new");
       toast("Created");
@@ -49,7 +49,7 @@ export async function newKey(api, dir) {
 
   /** @returns {import("./store.js").Call[]} */
   function calls() {
-    if (input.value === initial && initial.endsWith("/")) throw new Error("The key needs a name.");
+    if (input.value === initial && initial.endsWith("/")) throw new Error("Enter a name for the key.");
     const key = keyOf(api, input), expiry = { ttl: parseTTL(ttl.value) };
     if (isDir.checked) return [{ method: "PUT", path: keyPath(api, key), query: { dir: true, prevExist: "false", ...expiry } }];
     return putCalls(api, key, file ?? toBytes(draft.text), undefined, expiry);

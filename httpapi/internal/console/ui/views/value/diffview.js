@@ -49,9 +49,9 @@ function readableForms(values) {
   const texts = values.map((value) => toText(value));
   let forms;
   if (values.every((value) => !value.length || typeOf(value))) {
-    forms = { texts: values.map((value) => (value.length ? `${objectText(value)}\n` : "")), note: " · compared by the fields that can be shown" };
+    forms = { texts: values.map((value) => (value.length ? `${objectText(value)}\n` : "")), note: " · only decoded fields are compared" };
   } else if (texts.every((text) => text !== undefined) && texts.some((text) => isCompactJSON(text ?? ""))) {
-    forms = { texts: texts.map((text = "") => (isJSON(text) ? `${formatJSON(text)}\n` : text.replace(/[^\n]$/, "$&\n"))), note: " · JSON is compared formatted" };
+    forms = { texts: texts.map((text = "") => (isJSON(text) ? `${formatJSON(text)}\n` : text.replace(/[^\n]$/, "$&\n"))), note: " · JSON is formatted for comparison" };
   }
   return forms && forms.texts[0] !== forms.texts[1] ? forms : undefined;
 }

@@ -61,7 +61,7 @@ function decodeFile(bytes) {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
     const text = new TextDecoder(encoding).decode(bytes);
-    throw new TextError(text, text.indexOf("\ufffd"), `the file is not text in ${encoding}`);
+    throw new TextError(text, text.indexOf("\ufffd"), `the file is not valid ${encoding} text`);
   }
 }
 
@@ -102,11 +102,11 @@ export function readDump(bytes) {
   if (!text.trim()) throw new Error("The file is empty.");
   if (/^["']?format["']?: *["']?witan-dump/m.test(text) && !/^\s*\{/.test(text)) throw new Error("This dump is YAML, and the console reads only JSON. Load it with witanctl load.");
   if (!text.includes("witan-dump")) throw new Error(`The file is not a dump: it has no "format" such as "witan-dump/1". ${USE_WITANCTL}`);
-  if (/^\s*\[/.test(text)) throw new Error("The file is a list, but a dump is one object.");
+  if (/^\s*\[/.test(text)) throw new Error("The file contains a JSON array, but a dump must be an object.");
   const top = readFields(text), format = top.fields.get("format") ?? "";
   const api = format === KINDS.v3.format ? "v3" : "v2", kind = KINDS[api];
   if (format !== kind.format) throw new Error(`The format ${quoted(format)} is unknown. This console reads witan-dump/1 and witan-dump/2.`);
-  if (!top.fields.has(kind.last)) throw new Error(`The dump is cut short: its last field, "${kind.last}", is missing.`);
+  if (!top.fields.has(kind.last)) throw new Error(`The dump is truncated: its last field, "${kind.last}", is missing.`);
   if (!top.nodes && top.fields.get("nodes")) throw new Error('"nodes" must be a list.');
 
   /** @type {(object: {at: number}, cause: string) => TextError} */
@@ -118,7 +118,7 @@ export function readDump(bytes) {
   /** @type {(object: Fields, name: string, encodingName: string) => Uint8Array} */
   const bytesOf = (object, name, encodingName) => {
     const data = object.fields.get(name) ?? "", encoding = object.fields.get(encodingName);
-    if (/\p{Cs}/u.test(data)) throw errorAt(object, `"${name}" has half of a surrogate pair`);
+    if (/\p{Cs}/u.test(data)) throw errorAt(object, `"${name}" contains an unpaired surrogate`);
     if (encoding && encoding !== "base64") throw errorAt(object, `the encoding ${quoted(encoding)} is unknown`);
     try {
       return encoding ? fromBase64(data) : toBytes(data);

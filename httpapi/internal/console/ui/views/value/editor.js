@@ -63,7 +63,7 @@ export function syntaxNotice(draft, area) {
       area.blur(); // a browser scrolls to the selection when the focus comes
       area.focus();
     };
-    fill(element, error && notice("warn", `This is not JSON. ${error.message} `, h("button", { type: "button", class: "link", onclick: show }, "Go there")));
+    fill(element, error && notice("warn", `This is not valid JSON. ${error.message} `, h("button", { type: "button", class: "link", onclick: show }, "Go to the error")));
   };
   area.addEventListener("input", check);
   check();
@@ -103,7 +103,7 @@ export function editor(api, key, draft, done) {
   const compact = h("input", { type: "checkbox", checked: draft.compact });
   compact.onchange = () => (draft.compact = compact.checked);
   const element = h("form", { class: "stack editor", onsubmit: save }, warning, area, syntaxNotice(draft, area), failure,
-    draft.compact !== undefined && h("label", {}, compact, "Save on one line, as it is stored"),
+    draft.compact !== undefined && h("label", {}, compact, "Save on one line, like the stored value"),
     h("div", { class: "row spread" },
       h("div", { class: "row" }, expiry, ttl),
       h("div", { class: "row" }, h("button", { type: "button", onclick: discard }, "Discard"), h("button", { class: "primary", title: "Ctrl+Enter" }, "Review and save"))),
@@ -119,7 +119,7 @@ export function editor(api, key, draft, done) {
     now = entry;
     if (known) return;
     const changed = !sameValue(now?.value, base?.value);
-    fill(warning, changed && notice("warn", now ? "Someone else has changed this key; their version is below." : "This key was deleted or has expired.", " Your text is kept."));
+    fill(warning, changed && notice("warn", now ? "Someone else has changed this key; their version is below." : "This key was deleted or has expired.", " Your edits are still in the editor."));
     fill(theirs, changed && now && version(key, "On the server", now.value));
   }
 
@@ -146,6 +146,6 @@ export function editor(api, key, draft, done) {
 
   /** @returns {Promise<void>} */
   async function discard() {
-    if (!isChanged(draft) || await openDialog({ title: "Discard your changes?", content: h("p", {}, "They are not saved."), action: "Discard", danger: true })) done();
+    if (!isChanged(draft) || await openDialog({ title: "Discard your changes?", content: h("p", {}, "Your changes have not been saved."), action: "Discard", danger: true })) done();
   }
 }

@@ -17,7 +17,7 @@ export function exportDirectory(api, dir) {
     title: `Export ${isRoot ? "all keys" : printable(dir)} from ${api}`,
     action: "Export",
     content: [
-      h("p", {}, `The file has the keys with their values and ${api === "v2" ? "times to live, hidden keys included" : "leases"}. This command writes the same dump:`),
+      h("p", {}, `The file will contain the keys, their values and their ${api === "v2" ? "TTLs, including hidden keys" : "leases"}. This command writes the same dump:`),
       command(`witanctl ${api === "v3" ? "v3 " : ""}dump${isRoot ? "" : ` ${dir[0] === "-" ? "-- " : ""}${quote(dir)}`} > ${quote(name)}`),
       progress,
     ],
@@ -29,7 +29,7 @@ export function exportDirectory(api, dir) {
         const part = toBytes((size && items.length ? "," : "") + items.map(dumpNode).join(",") + (more ? "" : dumpEnd(api, position)));
         parts.push(part);
         size += part.length;
-        if (parts[0].length + size > LARGEST_DUMP) throw new Error(`The console exports ${formatBytes(LARGEST_DUMP)} at most. The command above has no limit.`);
+        if (parts[0].length + size > LARGEST_DUMP) throw new Error(`The console can export up to ${formatBytes(LARGEST_DUMP)}. Use the command above, which has no limit.`);
         keys += items.filter((item) => !item.dir).length;
         fill(progress, `${formatCount(keys, "key")} read`);
       }

@@ -27,7 +27,7 @@ export function typedKey(api, input) {
 /** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} */
 export function keyOf(api, input) {
   const key = typedKey(api, input);
-  if (key === cleanKey(api, "")) throw new Error("The key needs a name.");
+  if (key === cleanKey(api, "")) throw new Error("Enter a name for the key.");
   return key;
 }
 
@@ -39,7 +39,7 @@ export function parseTTL(text) {
     seconds += count * ({ d: 86400, h: 3600, m: 60 }[unit] ?? 1);
     return "";
   });
-  if (rest.trim() || seconds < 1 || seconds > 7e9) throw new Error("A time to live is 1 to 7,000,000,000 seconds, written as 90 or as 1h 30m.");
+  if (rest.trim() || seconds < 1 || seconds > 7e9) throw new Error("The TTL must be between 1 and 7,000,000,000 seconds, for example 90 or 1h 30m.");
   return seconds;
 }
 
@@ -61,7 +61,7 @@ export function fileButton(label, take) {
       if (file.size > LARGEST_FILE) throw new Error(`${formatBytes(file.size)} is too large for a value`);
       take(new Uint8Array(await file.arrayBuffer()), file.name);
     } catch (error) {
-      toast(`The file was not read: ${messageOf(error)}`);
+      toast(`Could not read the file: ${messageOf(error)}`);
     }
   });
 }

@@ -96,12 +96,12 @@ export function historyView({ api, key, link, replace }, signal) {
     const to = find(params.to) ?? versions[0];
     const from = find(params.from) ?? versions[versions.indexOf(to) + 1];
     redraw(list,
-      !to ? empty("No history", "No change of this key is kept.") : h("nav", { class: "versions", "aria-label": "Versions" },
+      !to ? empty("No history", "The history contains no changes to this key.") : h("nav", { class: "versions", "aria-label": "Versions" },
         versions.slice(0, listed).map((v) => row(v, v === to)),
         versions.length > listed && h("button", { class: "quiet", onclick: showOlder }, "Show older")),
       since !== "" && h("small", {}, `The history is complete since ${since}.`),
-      api === "v3" && h("small", {}, "v3 stores no author. Revisions go back to the last compaction."),
-      [params.from, params.to].some((index) => index && !find(index)) && h("small", {}, "A version that this link names is not in the history."));
+      api === "v3" && h("small", {}, "v3 does not record who made a change. Revisions are available back to the last compaction."),
+      [params.from, params.to].some((index) => index && !find(index)) && h("small", {}, "This link refers to a version that is not in the history."));
     const choices = versions.filter((v) => v !== to);
     redraw(bar, to && [
       h("label", { class: "row" }, h("h3", {}, `${unit} ${to.index}`), choices.length > 0 && [h("span", { class: "muted" }, "compared with"),

@@ -16,6 +16,7 @@ import { summaryOf } from "./viewer.js";
 
 /** @typedef {import("./store.js").Api} Api */
 /** @typedef {import("./merge.js").Change} Change */
+/** @typedef {Omit<Change, "old"> & {old?: Partial<Change["old"]>}} Preview a change that is only displayed */
 
 const MOST_LISTED = 200;
 const TYPING_PAUSE = 400; // milliseconds
@@ -24,7 +25,7 @@ const TYPING_PAUSE = 400; // milliseconds
 export async function importFile(api, dir, file) {
   const title = `Import ${printable(file.name)} into ${api}`;
   try {
-    if (file.size > LARGEST_DUMP) throw new Error(`The console imports ${formatBytes(LARGEST_DUMP)} at most. witanctl load has no limit.`);
+    if (file.size > LARGEST_DUMP) throw new Error(`The console can import up to ${formatBytes(LARGEST_DUMP)}. Use witanctl load, which has no limit.`);
     const dump = readDump(new Uint8Array(await file.arrayBuffer()));
     if (dump.api !== api) throw new Error(`This is a dump of ${dump.api}. Switch to ${dump.api} to import it, or convert it with witanctl ${api === "v3" ? "v3 " : ""}load.`);
     return review(title, dump, below(dump.root).startsWith(below(dir)) ? dump.root : dir);
@@ -50,7 +51,7 @@ async function review(title, dump, proposed) {
     title,
     wide: true,
     action: "Import",
-    content: [field("Into", input, `The file has ${dump.root.length > 1 ? `the keys of ${printable(dump.root)}` : "keys from the root on"}.`), preview, progress],
+    content: [field("Into", input, `The file was exported from ${dump.root.length > 1 ? printable(dump.root) : "the root directory"}.`), preview, progress],
     async submit() {
       if (!shown) return false;
       const { dir, changes } = shown;
@@ -103,19 +104,19 @@ function describe(changes, keys) {
   ];
 }
 
-/** @type {(changes: Change[]) => import("../../core/dom.js").Leaf[]} each row opens to its diff */
-export function changeList(changes) {
+/** @type {(changes: Preview[], total?: number) => import("../../core/dom.js").Leaf[]} each row opens to its diff */
+export function changeList(changes, total = changes.length) {
   return [
     changes.length > 0 && h("div", { class: "import-changes" }, changes.slice(0, MOST_LISTED).map(row)),
-    changes.length > MOST_LISTED && h("small", {}, `The first ${MOST_LISTED} of ${formatCount(changes.length)} changes are listed.`),
+    total > MOST_LISTED && h("small", {}, `The first ${MOST_LISTED} of ${formatCount(total)} changes are listed.`),
   ];
 }
 
-/** @type {(change: Change) => HTMLElement} */
+/** @type {(change: Preview) => HTMLElement} */
 function row({ key, dir, value, ttl, lease, old, remove }) {
-  const expiry = lease ? `on the lease ${BigInt(lease).toString(16)}` : ttl ? `expires in ${formatDuration(ttl)}` : (old?.ttl || old?.lease) && "no longer expires";
+  const expiry = lease ? `attached to lease ${BigInt(lease).toString(16)}` : ttl ? `expires in ${formatDuration(ttl)}` : (old?.ttl || old?.lease) && "no longer expires";
   const details = h("details", {}, h("summary", {},
-    remove ? badge("bad", "Deleted") : old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "New"),
+    remove ? badge("bad", "Deleted") : old ? badge("warn", sameValue(value, old.value) ? "Expiry" : "Changed") : badge("good", "Added"),
     h("span", { class: "mono" }, markSpaces(printable(key))),
     h("small", { class: "clip" }, (!remove && expiry) || summaryOf(key, dir ? undefined : value))));
   details.addEventListener("toggle", () => details.append(dir ? h("p", { class: "muted" }, "A directory has no value.") : diffView(key, old?.value, remove ? undefined : value)), { once: true });

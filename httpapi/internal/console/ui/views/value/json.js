@@ -39,9 +39,9 @@ function endOfString(text, start) {
   for (let at = start + 1; ; at += 2) {
     at = matchAt(STRING_STOP, text, at)?.index ?? text.length;
     if (text[at] === '"') return at + 1;
-    if (at === text.length || "\r\n".includes(text[at])) throw new TextError(text, start, "this string has no closing quote in its line");
+    if (at === text.length || "\r\n".includes(text[at])) throw new TextError(text, start, "this string has no closing quote on the same line");
     if (text[at] !== "\\") throw new TextError(text, at, "a control character in a string must be escaped");
-    if (!matchAt(ESCAPE, text, at)) throw new TextError(text, at, "JSON has no such escape; write a backslash as \\\\");
+    if (!matchAt(ESCAPE, text, at)) throw new TextError(text, at, "invalid escape sequence; write a backslash as \\\\");
   }
 }
 

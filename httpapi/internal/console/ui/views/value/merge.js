@@ -27,7 +27,7 @@ export function moved({ api, root, nodes }, target) {
   return nodes.flatMap((node) => {
     const isRoot = !node.key.startsWith(from), key = cleanKey(api, isRoot ? target : below(target) + node.key.slice(from.length));
     if (api === "v2" && key === "/" && node.dir) return [];
-    if (!key || (isRoot && key.endsWith("/"))) throw new Error(`The key ${printable(node.key)} would have no name there. Enter a name without a slash at its end.`);
+    if (!key || (isRoot && key.endsWith("/"))) throw new Error(`The key ${printable(node.key)} would have an empty name. Enter a destination without a trailing slash.`);
     return [{ ...node, key }];
   });
 }
@@ -64,18 +64,18 @@ export async function compare(api, target, nodes, signal) {
     for (const old of items) {
       const node = changes.get(old.key);
       if (node ? node.dir !== Boolean(old.dir) : api === "v2" && !old.dir && hasBelow(nodes, old.key)) {
-        throw new Error(`${printable(old.key)} is a ${old.dir ? "directory" : "key"} here, but a ${old.dir ? "key" : "directory"} in the file. Delete it, or import into another place.`);
+        throw new Error(`${printable(old.key)} is a ${old.dir ? "directory" : "key"} here, but a ${old.dir ? "key" : "directory"} in the file. Delete it, or choose another destination.`);
       }
       if (node && isInPlace(node, old)) changes.delete(old.key);
       else if (node) changes.set(old.key, { ...node, old });
     }
   }
-  for (const key of changes.keys()) if (!may(api, "write", key)) throw new Error(`You may not write ${printable(key)}.`);
+  for (const key of changes.keys()) if (!may(api, "write", key)) throw new Error(`You do not have permission to write ${printable(key)}.`);
   return [...changes.values()];
 }
 
-/** @type {(api: Api, changes: Change[], wrote: (count: number) => void, maySkip?: boolean) => Promise<void>} skips the keys that others have changed, and then fails */
-export async function apply(api, changes, wrote, maySkip = true) {
+/** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} skips the keys that others have changed, and then fails */
+export async function apply(api, changes, wrote) {
   /** @type {Map<string, Promise<string>>} by their id, or for keys that have only a TTL by that */
   const leases = new Map();
   /** @type {(change: Change) => Promise<Change>} */
@@ -96,7 +96,6 @@ export async function apply(api, changes, wrote, maySkip = true) {
       wrote((start += batch.length));
       most = Math.min(most + Math.ceil(most / 8), MOST_CHANGES[api]);
     } catch (error) {
-      if (error instanceof Conflict && !maySkip) throw new Error("Someone else has just changed one of the keys. Try again.");
       if (error instanceof Conflict && batch.length === 1) {
         const { key } = batch[0];
         skipped.push(printable(key));
@@ -105,7 +104,7 @@ export async function apply(api, changes, wrote, maySkip = true) {
         continue;
       }
       if (hasStatus(error, 403) && leased.some(({ lease }) => lease)) {
-        throw new Error(`${messageOf(error)}. A lease may hold other keys, which you must be allowed to write too.`);
+        throw new Error(`${messageOf(error)}. To use a lease, you need write permission for all keys that are attached to it.`);
       }
       if (batch.length === 1) throw new Error(`${printable(batch[0].key)}: ${messageOf(error)}`);
       if (!(error instanceof Conflict) && !hasStatus(error, 400, 413, 429)) throw error;
@@ -114,7 +113,7 @@ export async function apply(api, changes, wrote, maySkip = true) {
   }
   if (skipped.length) {
     const names = skipped.slice(0, MOST_NAMED).join(", ") + (skipped.length > MOST_NAMED ? ", …" : "");
-    throw new Error(`Someone else has changed a key since it was compared, or a lease has ended. Skipped: ${names}`);
+    throw new Error(`Someone else has changed a key since the preview, or a lease has expired. Skipped: ${names}`);
   }
 }
 

@@ -18,7 +18,7 @@ export function relocate(verb, api, from, isDir) {
   return openDialog({
     title: `${verb} ${printable(from)}`,
     action: verb,
-    content: [field("To", input, `It must not exist yet. ${api === "v2" ? "Times to live" : "Leases"} are kept.`), advice],
+    content: [field("To", input, `The destination must not exist yet. ${api === "v2" ? "TTLs" : "Leases"} are preserved.`), advice],
     aside: curlButton(async () => (await plan(api, from, target(), isDir))[moves ? "move" : "copy"]),
     async submit() {
       const to = target();
@@ -27,12 +27,12 @@ export function relocate(verb, api, from, isDir) {
         const steps = await plan(api, from, to, isDir);
         toast(moves ? await move(steps) : await commit(steps.copy).then(() => "Copied"));
       } catch (error) {
-        if (error instanceof Conflict) throw new Error(`Nothing was changed: ${printable(to)} exists already${moves ? ", or the original has just changed" : ""}.`);
+        if (error instanceof Conflict) throw new Error(`Nothing was changed: ${printable(to)} already exists${moves ? ", or the original has just changed" : ""}.`);
         if (!isDir || !isTooLarge(error)) throw error;
         // With a slash at its end, witanctl would put the directory inside the target.
         const paths = [from, api === "v3" ? to.slice(0, -1) : to].map(quote).join(" ");
         fill(advice, command(`witanctl ${api === "v3" ? "v3 " : ""}${moves ? "mv --non-atomic" : "cp -r"} -- ${paths}`));
-        throw new Error("Nothing was changed: this is too much for one request. The command above does it in steps.");
+        throw new Error("Nothing was changed, because the data is too large for one request. Use the command above, which sends several.");
       }
       go(isDir ? href("keys", { api, dir: to }) : keyHref(api, to));
     },
@@ -54,7 +54,7 @@ async function move({ move: both, copy, remove }) {
   }
   await commit(copy);
   await commit(remove).catch((error) => {
-    throw new Error(error instanceof Conflict ? "The copy is made, but the original changed meanwhile, and was kept." : `The copy is made, but removing the original failed: ${messageOf(error)}`);
+    throw new Error(error instanceof Conflict ? "The copy was created, but the original was not deleted because someone has changed it." : `The copy was created, but the original could not be deleted: ${messageOf(error)}`);
   });
   return "Moved in two steps: copied, then removed";
 }

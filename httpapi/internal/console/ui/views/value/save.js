@@ -39,8 +39,8 @@ export async function review(change, now) {
       conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Your version is not saved yet."),
       now && formatsOf(now.value)[0] === "JSON" && formatsOf(value)[0] !== "JSON" && notice("warn", "The value is a JSON object or array, and the new one is not. ",
         errorInJSON(toText(value) ?? "null")?.message),
-      conflict && h("div", { class: "grid" }, now ? version(key, "On the server", now.value) : base && version(key, "Before it went", base.value), version(key, "Yours", value)),
-      conflict && now && h("h3", {}, "What overwriting changes"),
+      conflict && h("div", { class: "grid" }, now ? version(key, "On the server", now.value) : base && version(key, "Last value", base.value), version(key, "Your version", value)),
+      conflict && now && h("h3", {}, "Changes if you overwrite"),
       (!conflict || now) && diffView(key, now?.value, value),
       h("p", { class: "muted" }, expiryText(change, now)),
     ],
@@ -66,5 +66,5 @@ export function version(key, title, value) {
 function expiryText({ expiry }, now) {
   if (expiry?.ttl) return `The key will expire in ${formatDuration(expiry.ttl)}.`;
   if (expiry || !(now?.lease || now?.ttl)) return "The key will not expire.";
-  return now.lease ? "The key stays on its lease." : "The key keeps its time to live.";
+  return now.lease ? "The key stays attached to its lease." : "The key keeps its time to live.";
 }

@@ -94,21 +94,24 @@ export function deleteCalls(api, key, { index }) {
   return [{ method: "DELETE", path: keyPath(api, key), headers: { "If-Match": `"${index}"` } }];
 }
 
-/** @type {(calls: Call[]) => Promise<void>} sends writes in order, and throws a Conflict if a condition fails */
+/** @type {(calls: Call[]) => Promise<any>} sends writes in order, and returns the JSON of the last response, unless it is a PUT. It throws a Conflict if a condition fails */
 export async function commit(calls) {
+  let response;
   for (const call of calls) {
     try {
-      if (call.path !== "v3/kv/txn") await send(call);
-      else if (!(await fetchJSON(call)).succeeded) throw new Conflict();
+      if (call.method === "PUT") await send(call); // the response may be a raw value
+      else response = await fetchJSON(call);
+      if (call.path === "v3/kv/txn" && !response.succeeded) throw new Conflict();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if ([404, 412].includes(error.status) || error.body.errorCode === 108) throw new Conflict(error.message, { cause: error }); // 108: not empty
       if ([0, 500, 502, 503, 504].includes(error.status) && !error.headers.has("Retry-After")) {
-        throw new Error(`It is not known whether the change was made. Read the present value before you try again. (${error.message})`);
+        throw new Error(`The change may or may not have been applied. Check the current value before you try again. (${error.message})`);
       }
       throw error;
     }
   }
+  return response;
 }
 
 /**
@@ -118,19 +121,21 @@ export async function commit(calls) {
  * @param {string} key
  * @param {Entry | undefined} seen
  * @param {(now: Entry | undefined) => Call[]} calls
+ * @param {(response: any) => void} [committed] receives the result of commit
  * @returns {Promise<{now: Entry | undefined} | undefined>} what was found in its place, if nothing was written
  */
-export async function swap(api, key, seen, calls) {
+export async function swap(api, key, seen, calls, committed) {
   for (let tries = 1; ; tries++) {
     const now = await read(api, key);
     if (now?.dir) throw new Error("The key is a directory now.");
     if (!sameValue(now?.value, seen?.value)) return { now };
     try {
-      await commit(calls(now));
+      const response = await commit(calls(now));
+      committed?.(response);
       return undefined;
     } catch (error) {
       if (!(error instanceof Conflict)) throw error;
-      if (tries === 5) throw new Error("Nothing was changed, because others keep writing this key.");
+      if (tries === 5) throw new Error("Nothing was changed, because other clients keep modifying this key.");
     }
   }
 }

@@ -27,7 +27,7 @@ export function unknownIn({ headers }) {
 /** @type {(items: {key: string}[]) => void} for keys of v2, whose names come in JSON */
 export function checkNames(items) {
   const odd = items.find(({ key }) => key.includes("\ufffd"));
-  if (odd) throw new Error(`The name of the key ${odd.key} is not UTF-8, so it cannot be read exactly.`);
+  if (odd) throw new Error(`The console cannot read the key ${odd.key}, because its name is not valid UTF-8.`);
 }
 
 /** @type {Reader} with hidden keys and directories, also dir itself unless it is the root */

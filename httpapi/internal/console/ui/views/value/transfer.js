@@ -15,7 +15,7 @@ export class TooLarge extends Error {}
 /** @type {(api: Api, from: string, to: string, isDir: boolean) => Promise<Plan>} */
 export async function plan(api, from, to, isDir) {
   if (to === from) throw new Error("Choose another name.");
-  if (isDir && to.startsWith(api === "v2" ? `${from}/` : from)) throw new Error("The new place is inside the old one.");
+  if (isDir && to.startsWith(api === "v2" ? `${from}/` : from)) throw new Error("The destination cannot be inside the source directory.");
   const entry = isDir ? undefined : await read(api, from);
   const items = isDir ? await list(api, from) : entry && !entry.dir ? [{ ...entry, key: from }] : [];
   if (!items.length) throw new Error("The original no longer exists.");

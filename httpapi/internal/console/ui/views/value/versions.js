@@ -20,7 +20,7 @@ export async function* v2Versions(key, signal, onStart) {
     /** @type {Response} */
     const response = await send(historyCall(key, after), signal);
     const since = response.headers.get("X-Witan-Since"), sinceTime = response.headers.get("X-Witan-Since-Time");
-    if (since) onStart?.(since === "0" ? "the cluster began" : sinceTime ? formatTime(new Date(sinceTime)) : `index ${since}`);
+    if (since) onStart?.(since === "0" ? "the cluster was created" : sinceTime ? formatTime(new Date(sinceTime)) : `index ${since}`);
     for (const event of (await response.json()).events ?? []) {
       const { action, node, prevNode, time, user } = (oldest = event);
       const gone = /delete|expire/i.test(action);
@@ -31,7 +31,7 @@ export async function* v2Versions(key, signal, onStart) {
   } while (after);
   // One version is known from before the history: that which its oldest event replaced, or else the present one.
   const first = oldest ? oldest.prevNode && entryOf(oldest.prevNode) : await read("v2", key, { signal });
-  if (first && !first.dir) yield { index: first.index, action: "Earliest kept", value: first.value };
+  if (first && !first.dir) yield { index: first.index, action: "Oldest available", value: first.value };
 }
 
 /** @type {Source} Each version leads to the revision before it. Where the key did not exist, the walk goes on at its last deletion. */
@@ -74,7 +74,7 @@ async function deletions(key, from, signal) {
   try {
     for (let rest = ""; ;) {
       const { done, value } = await reader.read();
-      if (done) throw new Error("The server has ended the history early");
+      if (done) throw new Error("The connection closed before the whole history was loaded");
       const lines = (rest + value).split("\n");
       rest = lines.pop() ?? "";
       for (const { result, error } of lines.filter(Boolean).map((line) => JSON.parse(line))) {

@@ -1,0 +1,300 @@
+//go:build e2e
+
+package console_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// putAll sets several keys to a value in one change.
+func (s valueStore) putAll(value string, keys ...string) {
+	s.t.Helper()
+	encode := base64.StdEncoding.EncodeToString
+	var sets, puts []string
+	for _, key := range keys {
+		sets = append(sets, fmt.Sprintf(`{"op":"set","key":%q,"value":%q}`, key, value))
+		puts = append(puts, fmt.Sprintf(`{"request_put":{"key":%q,"value":%q}}`, encode([]byte(key)), encode([]byte(value))))
+	}
+	if s.api == "v2" {
+		send(s.t, http.MethodPost, s.url+"/v2/batch", `{"ops":[`+strings.Join(sets, ",")+`]}`)
+	} else {
+		send(s.t, http.MethodPost, s.url+"/v3/kv/txn", `{"success":[`+strings.Join(puts, ",")+`]}`)
+	}
+}
+
+// eraseHistory erases the old values of a key, as one does after a secret has leaked.
+func (s valueStore) eraseHistory(key string) {
+	s.t.Helper()
+	if s.api == "v2" {
+		send(s.t, http.MethodPost, s.url+"/v2/forget"+key, "")
+		return
+	}
+	var page struct{ Revision int }
+	if err := json.Unmarshal([]byte(send(s.t, http.MethodGet, s.path(key)+"prefix=true", "")), &page); err != nil {
+		s.t.Fatal(err)
+	}
+	send(s.t, http.MethodPost, s.url+"/v3/kv/compaction", fmt.Sprintf(`{"revision":%d}`, page.Revision))
+}
+
+// askToDeleteDirectory opens the dialog that deletes a directory, and waits until it has counted the keys.
+func (p *page) askToDeleteDirectory(api, dir string) {
+	p.t.Helper()
+	p.open("#/keys?api=" + api + "&dir=" + dir)
+	p.click(map[string]string{"v2": "Delete directory", "v3": "Delete prefix"}[api])
+	p.within("dialog").see("will be deleted")
+}
+
+func TestE2EUndoADeletion(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		s.putAll("old", "/app/color", "/app/status")
+		p := newPage(t, s.url)
+		p.expectStatus(http.StatusNotFound, http.StatusConflict)
+		p.askToDeleteDirectory(s.api, "/app/")
+		p.confirm("Delete")
+		s.put("/app/status", "running")
+
+		p.within(".toast").click("Undo")
+		dialog := p.within("dialog")
+		dialog.see("cannot be reverted: /app/status", "1 key will be created, 0 overwritten and 0 deleted")
+		dialog.click("Undo")
+		dialog.see("Nothing was changed", "1 key will be created")
+		s.holds("/app/color", noKey)
+		dialog.click("Skip the changed keys")
+		p.confirm("Undo")
+		s.holds("/app/color", "old")
+		s.holds("/app/status", "running")
+
+		p.click("History")
+		p.see("2 added", "2 deleted", "Added")
+	})
+}
+
+func TestE2EHistoryTable(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		var flags []string
+		for i := range 120 {
+			flags = append(flags, fmt.Sprintf("/shop/flags/f%03d", i))
+		}
+		s.putAll("on", flags...)
+		s.putAll("first", "/shop/db/host", "/shop/status", "/shop/<b>banner")
+		s.put("/shop/db/host", "db2")
+		s.delete("/shop/<b>banner")
+		for i := range 4 {
+			s.put("/shop/status", fmt.Sprint("step ", i))
+		}
+		history := "#/past?dir=/shop&api=" + s.api
+		p := openPage(t, s.url, history)
+		p.see("Changed 4 times status", "Deleted <b>banner", "120 added", "and 117 more")
+		p.click("status")
+		p.waitFor(`document.querySelectorAll(".history .history .history-row").length === 4`)
+		p.click("db/host")
+		p.see("first", "db2")
+		p.shot("history-table-" + s.api)
+		p.click("Undo these 4 changes")
+		dialog := p.within("dialog")
+		dialog.see("1 overwritten")
+		p.confirm("Undo")
+		s.holds("/shop/status", "first")
+		p.see("Changed 5 times")
+
+		for _, step := range []struct{ side, effect, host string }{{"after", "is kept", "db2"}, {"before", "and all later", "first"}} {
+			p.open(history)
+			p.click("db/host")
+			p.click("Roll back to " + step.side + " this change")
+			dialog.see(step.effect, "will be created")
+			p.confirm("Roll back")
+			p.see("New key")
+			s.holds("/shop/db/host", step.host)
+			s.holds("/shop/<b>banner", "first")
+		}
+
+		// A folded row grows when the next page continues it.
+		for i := range 105 {
+			s.put("/counter/n", fmt.Sprint(i))
+		}
+		p.open("#/past?dir=/counter&api=" + s.api)
+		p.click("Show hidden changes")
+		p.see("Changed 100 times")
+		p.click("Show more")
+		p.row("Changed 104 times").click("n")
+		p.click("Undo these 104 changes")
+		dialog.see("1 overwritten")
+		p.confirm("Undo")
+		s.holds("/counter/n", "0")
+	})
+}
+
+func TestE2EHistoryFolding(t *testing.T) {
+	t.Parallel()
+	p := openPage(t, witantest.Start(t).URL, "#/none")
+	// A change is "KEYS ACTION USER MINUTES_AGO", where each letter is a key. The result lists the changes in each row.
+	for changes, want := range map[string]string{
+		"a change u 0,a change u 900,a add u 901":             "0,1 2",
+		"a change u 0,b change u 1,a change u 2,b change u 3": "0,2 1,3",
+		"a change u 0,b change u 1,a change u 60":             "0 1 2",
+		"a change u 0,a change v 1,a change u 2":              "0 1 2",
+		"a change u 0,ab change u 1,a change u 2":             "0 1 2",
+	} {
+		var got string
+		p.eval(`import("./views/past/fold.js").then(({ fold }) => fold(`+quote(changes)+`.split(",").map((text, index) => {
+			const [keys, action, user, age] = text.split(" ");
+			return { index, user, time: new Date(-age * 60000).toISOString(), keys: [...keys].map((key) => ({ key, action })) };
+		})).map((group) => group.map((change) => change.index)).join(" "))`, &got)
+		if got != want {
+			t.Errorf("%s: got %q, want %q", changes, got, want)
+		}
+	}
+}
+
+func TestE2EUndoWholeChange(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		for _, value := range []string{"good", "bad"} {
+			s.putAll(value, "/shop/db/host", "/shop/db/status", "/shop/web/host")
+		}
+		s.put("/shop/db/status", "later")
+		p := openPage(t, s.url, "#/past?dir=/shop/db&api="+s.api)
+		p.click("host")
+		p.click("Undo this change")
+		dialog := p.within("dialog")
+		dialog.see("outside this directory: /shop/web/host", "1 overwritten")
+		p.shot("undo-options-" + s.api)
+		dialog.click("Skip the changed keys")
+		dialog.click("Undo the whole change")
+		dialog.see("2 overwritten")
+		p.confirm("Undo")
+		s.holds("/shop/db/host", "good")
+		s.holds("/shop/web/host", "good")
+		s.holds("/shop/db/status", "later")
+	}, "--groups=4")
+}
+
+func TestE2EUndoOfUnusualDeletions(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		key := map[string]string{"v2": "/odd/a b?&%#", "v3": "/odd/\xff?&%#"}[s.api]
+		s.put(key, "\x00\xfe")
+		p, _ := s.open(key)
+		dialog := p.within("dialog")
+		toast := p.within(".toast")
+		p.click("Delete key")
+		p.confirm("Delete")
+		p.tabTo("Undo")
+		p.shot("undo-toast-" + s.api)
+		toast.click("Undo")
+		dialog.see("1 key will be created")
+		p.confirm("Undo")
+		s.holds(key, "\x00\xfe")
+
+		for batch := range 12 {
+			var keys []string
+			for i := range 100 {
+				keys = append(keys, fmt.Sprintf("/large/%d-%d", batch, i))
+			}
+			s.putAll("v", keys...)
+		}
+		p.askToDeleteDirectory(s.api, "/large/")
+		p.confirm("Delete")
+		toast.click("Undo")
+		dialog.see("not atomic", "The first 200 of 1,20")
+		p.confirm("Undo")
+		s.holds("/large/9-99", "v")
+
+		s.put("/leased/a", "v", "ttl=3600")
+		p.open(s.route("/leased/a"))
+		p.click("Delete key")
+		p.confirm("Delete")
+		if text := toast.text(); text != "Deleted" {
+			t.Errorf("after deleting an expiring key, the message is %q", text)
+		}
+
+		if s.api == "v2" {
+			send(t, http.MethodPut, s.url+"/v2/keys/workers/w1?dir=true&ttl=3600", "")
+			s.put("/workers/w1/address", "v")
+			p.askToDeleteDirectory(s.api, "/workers/")
+			p.confirm("Delete")
+			toast.click("Undo")
+			dialog.see("had a TTL or a lease: /workers/w1")
+			dialog.click("as permanent directories")
+			dialog.see("1 key will be created")
+			p.confirm("Undo")
+			s.holds("/workers/w1/address", "v")
+			return
+		}
+		// If another client deletes the keys first, Undo must not revert that client's change.
+		p.askToDeleteDirectory(s.api, "/odd/")
+		s.delete(key)
+		p.confirm("Delete")
+		if text := toast.text(); text != "Deleted" {
+			t.Errorf("after deleting nothing, the message is %q", text)
+		}
+	}, "--groups=4")
+}
+
+func TestE2EUndoAfterForget(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		s.put("/app/motto", "leaked")
+		s.put("/app/motto", "harmless")
+		p := openPage(t, s.url, "#/past?dir=/app&api="+s.api)
+		p.expectStatus(http.StatusGone)
+		p.click("motto")
+		p.click("Undo this change")
+		dialog := p.within("dialog")
+		dialog.see("1 overwritten")
+		s.eraseHistory("/app/motto")
+		dialog.click("Undo")
+		dialog.see("from a backup")
+		s.holds("/app/motto", "harmless")
+	})
+}
+
+func TestE2ERetriedRollbackOmitsErasedValues(t *testing.T) {
+	inBothAPIs(t, func(t *testing.T, s valueStore) {
+		s.put("/app/host", "db1")
+		s.put("/app/motto", "leaked")
+		p := newPage(t, s.url)
+		p.expectStatus(http.StatusPreconditionFailed, http.StatusGone)
+		then := p.moment()
+		s.putAll("new", "/app/host", "/app/motto")
+		p.open("#/past?dir=/app&api=" + s.api + "&at=" + escapeAll(then))
+		p.click("Roll back…")
+		dialog := p.within("dialog")
+		dialog.see("2 overwritten")
+		s.put("/app/motto", "harmless")
+		dialog.click("Roll back")
+		dialog.see("Stopped after 1 of 2", "1 overwritten")
+
+		s.eraseHistory("/app/motto")
+		dialog.click("Roll back")
+		dialog.see(map[string]string{"v2": "no longer in the history", "v3": "compacted"}[s.api])
+		s.holds("/app/motto", "harmless")
+	})
+}
+
+func TestE2EUndoAsRestrictedUser(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t, "--bcrypt-cost=4")
+	enableAuthWithAlice(t, m.URL)
+	p := openPage(t, witantest.StartGateway(t, m).URL, "#/none")
+	p.expectStatus(http.StatusNotFound)
+	p.signInAs("alice", aliceSecret)
+	for _, c := range []struct{ api, dir, row string }{{"v2", "/app/", "alice Deleted color"}, {"v3", "app/", "Deleted color"}} {
+		s := valueStore{t, asUser(m.URL, "root", rootSecret), c.api}
+		s.put(c.dir+"color", "blue")
+		p.open(s.route(c.dir + "color"))
+		p.click("Delete key")
+		p.confirm("Delete")
+		p.within(".toast").click("Undo")
+		p.within("dialog").see("1 key will be created")
+		p.confirm("Undo")
+		s.holds(c.dir+"color", "blue")
+		p.open("#/past?api=" + c.api + "&dir=" + c.dir)
+		p.see(c.row)
+		p.shot("history-users-" + c.api)
+	}
+}
