@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -63,6 +64,8 @@ func (r *jsonReader) token() (json.Token, error) {
 	return token, nil
 }
 
+var jsonSeparators = regexp.MustCompile(`^\s*[,:]?\s*`)
+
 func (r *jsonReader) explain(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return atLine(r.line, errCutShort)
@@ -70,10 +73,13 @@ func (r *jsonReader) explain(err error) error {
 	if _, invalid := errors.AsType[*json.SyntaxError](err); !invalid {
 		return err
 	}
-	if rest := r.ahead.Bytes(); bytes.HasPrefix(rest, []byte("/")) || bytes.HasPrefix(rest, []byte("#")) {
-		return errorAt(r.line, "not JSON: %w; JSON has no comments", err)
+	// Since Go 1.27, the decoder does not consume the separators in front of an invalid token.
+	separators := jsonSeparators.Find(r.ahead.Bytes())
+	line := r.line + bytes.Count(separators, []byte("\n"))
+	if rest := r.ahead.Bytes()[len(separators):]; bytes.HasPrefix(rest, []byte("/")) || bytes.HasPrefix(rest, []byte("#")) {
+		return errorAt(line, "not JSON: %w; JSON has no comments", err)
 	}
-	return errorAt(r.line, "not JSON: %w", err)
+	return errorAt(line, "not JSON: %w", err)
 }
 
 // wasReplaced reports whether text has a U+FFFD that raw, its JSON, does not spell. The decoder
@@ -90,6 +96,10 @@ func wasReplaced(text string, raw []byte) bool {
 func (r *jsonReader) value(depth int) (value, error) {
 	token, err := r.token()
 	v := value{kind: scalar, line: r.line}
+	_, opens := token.(json.Delim)
+	if depth == maxNesting && (opens || err != nil) { // since Go 1.27, the decoder itself fails at this depth
+		return v, errorAt(r.line, "there are more than %d levels", maxNesting)
+	}
 	switch token := token.(type) {
 	case string:
 		v.text = token
@@ -98,9 +108,6 @@ func (r *jsonReader) value(depth int) (value, error) {
 	case bool:
 		v.text = strconv.FormatBool(token)
 	case json.Delim:
-		if depth == maxNesting {
-			return v, errorAt(r.line, "there are more than %d levels", maxNesting)
-		}
 		if v.kind = list; token == '{' {
 			v.kind = mapping
 		}
