@@ -1979,7 +1979,7 @@ paths:
         '409': { $ref: '#/components/responses/V3Error' }
         '410': { $ref: '#/components/responses/V3Error' }
         '413': { $ref: '#/components/responses/V3Error' }
-        default: { $ref: '#/components/responses/V3Error' }
+        default: { $ref: '#/components/responses/OtherV3Error' }
 
   /v2/forget/{key}:
     parameters:
