@@ -4566,7 +4566,7 @@ components:
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
-    V3Error:
+    V3Error: &v3ErrorResponse
       description: The request failed with a v3 API error.
       headers:
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
@@ -4574,6 +4574,7 @@ components:
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
+    OtherV3Error: *v3ErrorResponse
     FlatReadError:
       description: The key does not exist, or the history does not reach back to the requested revision or time.
       headers:
