@@ -146,6 +146,9 @@ func TestUndo(t *testing.T) {
 		s.write("/new/dir/a=2")
 		s.expect("POST /v2/undo?skipChanged=true&index="+added, 200, `"remove":1,"skipped":1`)
 
+		s.expect("PUT /v2/keys/new/lock?ttl=60", 201, "")
+		s.expect("POST /v2/undo?index="+s.write("-/new"), 200, `"expiring":["/new/lock"]`)
+
 		s.expect("POST /v2/undo/stage?index="+removal, 404, "/v2/changes")
 		s.expect("POST /v2/undo?index=5", 400, "inside the batch from 4 to 6")
 		for _, query := range strings.Fields("dryRun=true index= index=0 index=9..8 index=8.. index=8, index=x index=6&dryrun=true index=6&index=6") {
@@ -239,7 +242,7 @@ func TestLargeUndoSurvivesInterference(t *testing.T) {
 		s.beforeWrite = nil
 		s.expect(undo, 200, `"complete":true`)
 		s.expectTree(before)
-		s.expect("POST /v2/undo?limit=1&index="+s.write("-/big"), 200, "not atomic")
+		s.expect("POST /v2/undo?limit=1&index="+s.write("-/big"), 200, "took 8 batches, so it was not atomic")
 
 		// A program rewrites its key with the same value before each attempt.
 		undo = "POST /v2/undo?index=" + s.write("/big/a0=bad", "/big/a1=bad")
@@ -279,6 +282,7 @@ func TestUndoPermissions(t *testing.T) {
 		s.expect("POST /v2/undo?index="+large, 401, "write /doc/k", ann)
 		s.expect("POST /v2/undo/secret?dryRun=true&index="+mixed, 401, "", ann)
 		s.expectTree(before)
+		shown += s.expect("POST /v2/undo/app?dryRun=true&index="+mixed, 200, "Ask a user who may", ann)
 		shown += s.expect("POST /v2/undo/app?index="+mixed, 200, `"wholeIndex"`, ann)
 		s.expect("POST /v2/undo?index="+own, 200, `"remove":21`, ann)
 		s.expect("GET /v2/changes/app?limit=1", 200, `"user":"ann"`, ann)

@@ -160,10 +160,17 @@ func (sc *changeScan) add(row changelist.Row) {
 			}
 		}
 		sc.work += readWork + size/bytesPerWork
-		return !e.Matters() || value && sc.query.WithoutKey && e.Key == sc.top.path
+		if value && sc.query.WithoutKey && e.Key == sc.top.path {
+			return true
+		}
+		if sc.query.Expiring && e.OnlyExpiring() {
+			row.Expiring = append(row.Expiring, e.Key)
+		}
+		return !e.Matters()
 	})
 	if len(row.Edits) > 0 {
 		slices.SortFunc(row.Edits, func(a, b changelist.Edit) int { return strings.Compare(a.Key, b.Key) })
+		slices.Sort(row.Expiring)
 		sc.page.Rows = append(sc.page.Rows, row)
 	}
 }

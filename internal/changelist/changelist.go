@@ -24,6 +24,8 @@ type Query struct {
 	Limit  int    // the most rows, at least 1
 	All    bool   // also the rows of busy keys
 
+	Expiring bool // fill in Row.Expiring
+
 	// What is left out, for example for permissions: a value at the key itself, or the keys below it.
 	WithoutKey, WithoutBelow bool
 }
@@ -48,6 +50,9 @@ type Row struct {
 	User         string
 	Edits        []Edit // by key
 	Incomplete   bool   // it may have changed more keys
+
+	// Expiring are the changed keys that Edits omits because they expire. Only the event history knows them.
+	Expiring []string
 }
 
 // Edit is what a row did to one key. A nil State means that the key did not exist.
@@ -70,6 +75,11 @@ func (e Edit) Matters() bool {
 		return *e.Old != *e.New || e.Old.Unknown
 	}
 	return lasts(e.Old) || lasts(e.New)
+}
+
+// OnlyExpiring reports whether e changes a value, and is left out of a list because that value expires.
+func (e Edit) OnlyExpiring() bool {
+	return !e.Matters() && !e.OnlyDir() && (e.Old == nil || e.New == nil || *e.Old != *e.New)
 }
 
 // OnlyDir reports whether the key had no value before or after e.

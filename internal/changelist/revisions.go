@@ -33,6 +33,14 @@ func EditOf(event *mvccpb.Event) Edit {
 	return e
 }
 
+// PartOf returns the part of a revision's row that consists of one edit.
+func PartOf(revision uint64, e Edit) Row {
+	if e.OnlyExpiring() {
+		return Row{First: revision, Index: revision, Expiring: []string{e.Key}}
+	}
+	return Row{First: revision, Index: revision, Edits: []Edit{e}}
+}
+
 // Revisions builds a page of v3's changes from the events of watches, which only go forwards. Events have no times,
 // so a key counts as busy by the number of its changes among those that are added.
 type Revisions struct {
@@ -51,8 +59,11 @@ type Revisions struct {
 	pruneAt int // the number of rows at which those of busy keys are dropped next
 }
 
-// Add takes an edit that matters.
+// Add takes an edit, and ignores it unless it matters.
 func (l *Revisions) Add(revision uint64, e Edit) {
+	if !e.Matters() {
+		return
+	}
 	if l.rows == nil {
 		l.rows = map[uint64]*Row{}
 		l.counts = map[string]int{}

@@ -26,10 +26,11 @@ type Change struct {
 	Unverified bool
 
 	source     Source
-	edits      []*edit         // in the order of comparePaths
-	rows       map[uint64]Span // the events of each change that was found, by its index
-	first      uint64          // the index of the earliest event
-	incomplete bool            // the history has lost some keys
+	edits      []*edit             // in the order of comparePaths
+	rows       map[uint64]Span     // the events of each change that was found, by its index
+	expiring   map[uint64][]string // see changelist.Row, by index
+	first      uint64              // the index of the earliest event
+	incomplete bool                // the history has lost some keys
 }
 
 // Outside describes what the same changes did beyond the root.
@@ -37,6 +38,8 @@ type Outside struct {
 	Whole Selection // reverts all of those changes when it is given without a root; nil if nothing is outside
 	Count int       // of the edits that the caller may read
 	Keys  []string  // some of their keys
+
+	Unreadable bool // the caller may not read some values, and so cannot revert Whole
 }
 
 // edit is the net effect on one key.
@@ -50,7 +53,7 @@ type edit struct {
 // Find reads the selected changes. Apart from the errors of the source, it fails with ErrNoChange, ErrUnreadable,
 // a *GoneError or an *InsideBatchError.
 func Find(ctx context.Context, source Source, r Request) (*Change, error) {
-	c := &Change{Request: r, source: source, rows: map[uint64]Span{}}
+	c := &Change{Request: r, source: source, rows: map[uint64]Span{}, expiring: map[uint64][]string{}}
 	byKey := map[string]*edit{}
 	coverage, err := source.History(ctx, Query{Root: r.Root, Selection: r.Selection}, func(row changelist.Row) error {
 		return c.addRow(byKey, row)
@@ -76,6 +79,12 @@ func Find(ctx context.Context, source Source, r Request) (*Change, error) {
 func (c *Change) mayRead(e changelist.Edit) bool { return c.MayRead == nil || c.MayRead(e) }
 
 func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
+	if err := c.addExpiring(row); err != nil {
+		return err
+	}
+	if len(row.Edits) == 0 && len(row.Expiring) > 0 { // expiring keys alone do not count as a change
+		return nil
+	}
 	c.rows[row.Index] = Span{row.First, row.Index}
 	c.incomplete = c.incomplete || row.Incomplete
 	if c.first == 0 || row.First < c.first {
@@ -104,6 +113,21 @@ func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
 			known.contested = known.contested || differ(known.New, e.Old)
 			known.New = e.New
 		}
+	}
+	return nil
+}
+
+func (c *Change) addExpiring(row changelist.Row) error {
+	for _, key := range row.Expiring {
+		if !c.mayRead(changelist.Edit{Key: key, Old: &changelist.State{}}) {
+			continue
+		}
+		if c.Reserve != nil {
+			if err := c.Reserve(keyBytes + len(key)); err != nil {
+				return err
+			}
+		}
+		c.expiring[row.Index] = append(c.expiring[row.Index], key)
 	}
 	return nil
 }
@@ -158,6 +182,7 @@ func (c *Change) findOutside(ctx context.Context) error {
 				continue
 			}
 			found = true
+			c.Outside.Unreadable = c.Outside.Unreadable || !c.mayRead(e) && !e.OnlyDir()
 			if c.mayRead(e) {
 				c.Outside.add(e.Key)
 			}

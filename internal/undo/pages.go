@@ -55,7 +55,7 @@ func (p *pager) readSpan(span Span) error {
 		for _, row := range page.Rows {
 			switch {
 			case row.Index <= span.First:
-			case row.Incomplete: // a list shows less of a large deletion than a request for that change alone
+			case row.Incomplete, slices.ContainsFunc(row.Edits, removesDir): // a list shows less of a deletion than a request for that change alone
 				_, err = p.readOne(row.Index)
 			default:
 				err = p.visit(row)
@@ -70,9 +70,11 @@ func (p *pager) readSpan(span Span) error {
 	return err
 }
 
+func removesDir(e changelist.Edit) bool { return isDir(e.Old) && e.New == nil }
+
 // readOne visits the change with an index. If there is none, it returns the batch that spans the index, if any.
 func (p *pager) readOne(index uint64) (inside *InsideBatchError, _ error) {
-	page, err := p.get(changelist.Query{Index: index, Limit: rowsPerPage})
+	page, err := p.get(changelist.Query{Index: index, Limit: rowsPerPage, Expiring: true})
 	if err != nil {
 		return nil, err
 	}

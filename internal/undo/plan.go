@@ -19,6 +19,9 @@ type Plan struct {
 
 	// Lapsed says that Request.WithoutTTL would restore some of the expiring keys.
 	Lapsed bool
+	// Expired is one of the conflicts, or "": a directory that is gone after the change gave it a TTL. Its keys
+	// belong to the later change that removed it.
+	Expired string
 }
 
 // verdict is what a plan does with one path.
@@ -50,14 +53,26 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 		switch en.verdict {
 		case conflict:
 			plan.Conflicts = append(plan.Conflicts, en.key)
+			if e := en.edit; e != nil && en.now == nil && isDir(e.Old) && isDir(e.New) && e.New.Expires {
+				plan.Expired = en.key
+			}
 		case expiring, lapsed:
 			plan.Expiring = append(plan.Expiring, en.key)
-			plan.Lapsed = plan.Lapsed || en.verdict == lapsed
+			plan.Lapsed = plan.Lapsed || en.verdict == lapsed && !c.WithoutTTL
 		case unknown:
 			plan.Unknown = append(plan.Unknown, en.key)
 		case keep, revert:
 		}
 	}
+	for index := range c.rows {
+		for _, key := range c.expiring[index] {
+			if p.byKey[key] == nil {
+				plan.Expiring = append(plan.Expiring, key)
+			}
+		}
+	}
+	slices.SortFunc(plan.Expiring, comparePaths)
+	plan.Expiring = slices.Compact(plan.Expiring)
 	if c.incomplete {
 		plan.Unknown = []string{c.Root}
 	}
@@ -97,7 +112,7 @@ func (p *present) judgeAdded(en *entry) verdict {
 		return dir.edit == nil && dir.now != nil && dir.now.expires() && dir.now.Index >= p.first
 	}
 	switch {
-	case !p.WithoutTTL && en.below(cameWithTTL):
+	case (!p.WithoutTTL || p.anyLapsed) && en.below(cameWithTTL):
 		return expiring // after a move this is the only copy, since the original is not restored
 	case en.edit.contested, !en.asNew:
 		return conflict

@@ -25,6 +25,7 @@ type entry struct {
 	occupied bool   // it holds a node that stays
 	needed   uint64 // an index at which it held a key that is to be restored, or 0
 	lapsed   bool   // it had a TTL then, and has been deleted or has expired since
+	lifted   bool   // it would be lapsed, but Request.WithoutTTL applies to it
 	verdict  verdict
 }
 
@@ -33,6 +34,8 @@ type present struct {
 	*Change
 	byKey   map[string]*entry
 	entries []*entry // in the order of comparePaths
+
+	anyLapsed bool // some entry is lapsed
 }
 
 func (c *Change) readPresent(ctx context.Context) (*present, error) {
@@ -159,9 +162,14 @@ func (p *present) complete(ctx context.Context, en *entry) (err error) {
 	if en.edit == nil && !en.listed {
 		err = p.lookup(ctx, en.key)
 	}
-	if err == nil && !p.WithoutTTL {
+	if err == nil {
 		en.lapsed, err = p.hasLapsed(ctx, en)
 	}
+	if en.lapsed && p.WithoutTTL && !en.below(func(dir *entry) bool { return dir.lifted }) {
+		en.lapsed = false
+		en.lifted = true
+	}
+	p.anyLapsed = p.anyLapsed || en.lapsed
 	if p.source.IsDenied(err) {
 		en.denied = true
 		return nil

@@ -29,6 +29,7 @@ type Request struct {
 	Selection Selection
 
 	// WithoutTTL also restores keys whose directory had a TTL and is gone. That directory becomes permanent.
+	// Directories inside it that had their own TTL stay deleted.
 	WithoutTTL bool
 
 	// MayRead is for a Source whose History returns more than the caller may read. It may be nil.

@@ -38,6 +38,10 @@ type Change struct {
 	User       string       `json:"user,omitempty"`
 	Keys       []ChangedKey `json:"keys"`
 	Incomplete bool         `json:"incomplete,omitempty"` // it may have changed more keys
+
+	// Expiring are the keys that Keys omits because they have a TTL. It is set only for a recent change that
+	// was requested by its index.
+	Expiring []string `json:"expiring,omitempty"`
 }
 
 // ChangedKey is what a [Change] did to one key.

@@ -25,6 +25,7 @@ type (
 		User       string       `json:"user,omitempty"`
 		Keys       []changedKey `json:"keys"`
 		Incomplete bool         `json:"incomplete,omitempty"`
+		Expiring   []string     `json:"expiring,omitempty"`
 	}
 	changedKey struct {
 		Key       string    `json:"key"`
@@ -48,7 +49,7 @@ type Format struct{ Values, base64 bool }
 func (f Format) Page(p *changelist.Page) ([]byte, error) {
 	page := changePage{Changes: []changeRow{}, Next: p.Next, Since: p.Since, SinceTime: timeOrZero(p.SinceTime), Busy: p.Busy}
 	for _, r := range p.Rows {
-		row := changeRow{Index: r.Index, FirstIndex: r.First, Time: timeOrZero(r.Time), User: r.User, Incomplete: r.Incomplete}
+		row := changeRow{Index: r.Index, FirstIndex: r.First, Time: timeOrZero(r.Time), User: r.User, Incomplete: r.Incomplete, Expiring: r.Expiring}
 		for _, e := range r.Edits {
 			row.Keys = append(row.Keys, f.edit(e))
 		}

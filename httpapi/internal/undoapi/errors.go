@@ -68,10 +68,15 @@ func (r *Run) explain(err error) error {
 	if r.Root != r.Layout.All() {
 		where = " at or below " + r.Root
 	}
-	return refuse(notFound, "there is no change with index %s%s; %s lists the changes that can be undone", r.Selection, where, r.changesRoute())
+	return refuse(notFound, "there is no change with index %s%s, or it is too old for the history of its keys; %s lists the changes that can be undone", r.Selection, where, r.changesRoute())
 }
 
 func (r *Run) refuseConflicts() error {
+	if r.plan.Expired != "" && len(r.batches) == 0 {
+		return refuse(conflict, "nothing was changed, because %s has expired or was deleted since; "+
+			"to restore its keys, undo the index of the expiry with withoutTTL=true; %s lists it",
+			r.plan.Expired, r.changesRoute())
+	}
 	keys := r.plan.Conflicts
 	names := strings.Join(keys[:min(len(keys), maxNamed)], ", ")
 	if len(keys) > maxNamed {

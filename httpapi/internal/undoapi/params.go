@@ -32,6 +32,7 @@ func ParseChanges(q *queryvalue.Strict) (changelist.Query, Format) {
 		Limit:  int(cmp.Or(q.Number("limit", maxRows), defaultRows)),
 		All:    q.Bool("all"),
 	}
+	query.Expiring = query.Index != 0
 	return query, Format{Values: q.Bool("values"), base64: q.Choice("encoding", "base64") != ""}
 }
 

@@ -31,7 +31,7 @@ func (r *Run) Respond(w http.ResponseWriter) {
 	}{{"skipped", r.plan.Conflicts}, {"expiring", r.plan.Expiring}, {"unknown", r.plan.Unknown}, {"outside", r.change.Outside.Keys}}
 	s := summary{
 		DryRun:     r.dryRun,
-		Complete:   r.change.Outside.Whole == nil,
+		Complete:   r.change.Outside.Whole == nil && len(r.change.Busy) == 0,
 		Batches:    len(r.batches),
 		UndoIndex:  undo.Select(r.batches).String(),
 		WholeIndex: r.change.Outside.Whole.String(),
@@ -94,7 +94,10 @@ func (r *Run) warnings() (texts []string) {
 		}
 	}
 	whole := r.change.Outside.Whole
-	warn(whole != nil, "The change also has keys outside %s. To revert all of it: POST %s/undo?index=%s", r.Root, r.api(), whole)
+	unreadable := r.change.Outside.Unreadable
+	warn(unreadable, "The change also has keys that you may not read. If it was a move, this undo deletes the only copy. "+
+		"Ask a user who may read and write all of its keys to undo index %s.", whole)
+	warn(whole != nil && !unreadable, "The change also has keys outside %s. To revert all of it: POST %s/undo?index=%s", r.Root, r.api(), whole)
 	warn(len(r.plan.Conflicts) > 0, "Keys that have changed since are skipped.")
 	warn(len(r.plan.Expiring) > 0, "Keys that had a TTL, a lease or a directory with a TTL are left alone.")
 	warn(r.plan.Lapsed, "To restore a directory that had a TTL as a permanent one, add withoutTTL=true.")

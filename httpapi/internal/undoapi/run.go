@@ -14,6 +14,9 @@ import (
 // maxFutileAttempts is how many plans in a row may fail without getting shorter.
 const maxFutileAttempts = 8
 
+// maxSplitSteps bounds the batches of an undo that cannot be atomic anyway, because other writes wait behind each.
+const maxSplitSteps = 256
+
 // Keyspace is the keys of one API, with the permissions and the name of the caller.
 type Keyspace interface {
 	undo.Source
@@ -108,6 +111,9 @@ func (r *Run) Do(ctx context.Context) (err error) {
 func (r *Run) write(ctx context.Context, steps []undo.Step) (left []undo.Step, _ error) {
 	for len(steps) > 0 {
 		n := r.keys.Fit(steps)
+		if n < len(steps) || len(r.batches) > 0 {
+			n = min(n, maxSplitSteps)
+		}
 		if 1 < n && n < len(steps) && steps[n-1].Key() == steps[n].Key() { // see undo.Step
 			n--
 		}

@@ -57,7 +57,7 @@ func (s *Server) serveUndo(w http.ResponseWriter, r *http.Request) error {
 		}
 	} else if errors.Is(err, undo.ErrUnreadable) {
 		denial := reply.V2(access.Denied())
-		denial.Cause += ": " + err.Error() + "; name a directory to undo only a part of it"
+		denial.Cause += ": " + err.Error() + "; ask a user who may read and write all of them to undo it"
 		err = denial
 	}
 	failure := *s.config.Failures.V2(r, err)

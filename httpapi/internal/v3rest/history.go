@@ -92,7 +92,7 @@ func (h *history) compacted() (uint64, error) {
 	return 0, err
 }
 
-// replay visits the edits that matter at and below root in a span of revisions, oldest first and in bounded memory.
+// replay visits the effective edits at and below root in a span of revisions, oldest first and in bounded memory.
 func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, span undo.Span, visit func(uint64, changelist.Edit) error) error {
 	if span.First > span.Last {
 		return nil
@@ -107,7 +107,7 @@ func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, 
 	largerev.Accept(w)
 	visitAll := func(events []*mvccpb.Event) error {
 		for _, event := range events {
-			if e := changelist.EditOf(event); e.Matters() && undo.Within(e.Key, root) {
+			if e := changelist.EditOf(event); (e.Matters() || e.OnlyExpiring()) && undo.Within(e.Key, root) {
 				if err := visit(uint64(event.Kv.ModRevision), e); err != nil {
 					return err
 				}

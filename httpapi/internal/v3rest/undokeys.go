@@ -48,7 +48,7 @@ func (k *undoKeys) History(ctx context.Context, q undo.Query, visit func(changel
 		if !q.Selection.Contains(revision) {
 			return nil
 		}
-		return visit(changelist.Row{First: revision, Index: revision, Edits: []changelist.Edit{e}})
+		return visit(changelist.PartOf(revision, e))
 	})
 }
 

@@ -38,7 +38,7 @@ func (s *v3) Changes(ctx context.Context, root string, o client.ChangesOptions) 
 	return page, nil
 }
 
-// replayRoot visits the edits that matter at and below root, in those revisions of a span that are not compacted.
+// replayRoot visits the effective edits at and below root, in those revisions of a span that are not compacted.
 func (s *v3) replayRoot(ctx context.Context, root string, span undo.Span, visit func(uint64, changelist.Edit) error) (*client.HistoryStart, error) {
 	parts, present, err := s.readableRanges(ctx, root)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *v3) replay(ctx context.Context, part keyrange.Range, from, until int64,
 			reports = 0
 			revision := event.Kv.ModRevision
 			ended = revision >= until
-			if e := changelist.EditOf(event); revision <= until && e.Matters() {
+			if e := changelist.EditOf(event); revision <= until && (e.Matters() || e.OnlyExpiring()) {
 				if err := visit(uint64(revision), e); err != nil {
 					return err
 				}

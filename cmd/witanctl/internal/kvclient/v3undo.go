@@ -16,7 +16,7 @@ func (s *v3) readChanges(ctx context.Context, q undo.Query, visit func(changelis
 		if !q.Selection.Contains(revision) {
 			return nil
 		}
-		return visit(changelist.Row{First: revision, Index: revision, Edits: []changelist.Edit{e}})
+		return visit(changelist.PartOf(revision, e))
 	})
 	if err != nil {
 		return undo.Coverage{}, err

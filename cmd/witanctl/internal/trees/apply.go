@@ -67,15 +67,27 @@ const maxListedBatches = 200
 func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclient.Change], batches []undo.Span) {
 	what := "all that were made"
 	selection := undo.Select(batches)
-	if len(selection) > maxListedBatches {
+	exact := len(selection) <= maxListedBatches
+	if !exact {
 		what += ", together with what other clients wrote there meanwhile"
 		selection = undo.Selection{selection.Bounds()}
 	}
 	args := []string{selection.String()}
-	if root := commonRoot(layout, changes); root != layout.All() { // the user may not be allowed to read more
+	root := commonRoot(layout, changes)
+	needsWhole := exact && createsDir(changes, root) // "undo DIR" removes neither DIR nor its parents
+	if root != layout.All() && !needsWhole {         // the user may not be allowed to read more
 		args = []string{root, args[0]}
 	}
 	app.Warnf("The changes were split into several batches. To revert %s, run: %s", what, app.OtherCommandLine("undo", args...))
+}
+
+func createsDir(changes iter.Seq[kvclient.Change], key string) bool {
+	for c := range changes {
+		if c.Key() == key {
+			return c.Old == nil && c.New.Dir
+		}
+	}
+	return false
 }
 
 func commonRoot(layout undo.Layout, changes iter.Seq[kvclient.Change]) (root string) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"path"
 
 	"github.com/spf13/cobra"
 
@@ -56,6 +57,9 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	p.LeaveUnknown(wanted)
 	warnOfUnknown(r.app, "left alone", wanted)
 	warnOfLeftovers(r.app, p)
+	if (r.ownPast || r.unedited) && plan.Count(p.ByKey()) > 0 {
+		r.warnOfParents(ctx, s, wanted)
+	}
 	var misnamed []string
 	if r.ownPast {
 		misnamed = p.LeaveMisnamed(ctx, s)
@@ -64,6 +68,28 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 		return nil
 	}
 	return cmp.Or(r.carryOut(ctx, s, p), failIfMisnamed(misnamed))
+}
+
+// warnOfParents names the nearest missing directory above the tree that may have had a TTL, because writing the tree
+// creates it without one. The warning is only advice, so a failed read is not reported.
+func (r *review) warnOfParents(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) {
+	if s.Layout() != treefile.V2 {
+		return
+	}
+	source := kvclient.UndoSource(s)
+	for dir := path.Dir(wanted.Root); len(dir) > 1; dir = path.Dir(dir) {
+		if now, err := source.Lookup(ctx, dir, 0); err != nil || now != nil {
+			return
+		}
+		if r.ownPast {
+			if then, _ := source.Lookup(ctx, dir, wanted.Index); then != nil && then.TTL == 0 {
+				continue
+			}
+		}
+		r.app.Warnf("Warning: %s does not exist, and will be created as a permanent directory, as will any missing parent. "+
+			"If it had a TTL, set that again with 'witanctl updatedir --ttl'.", cli.Printable(dir))
+		return
+	}
 }
 
 // changeSet is a plan of any command; see plan.Plan.

@@ -47,7 +47,12 @@ repeat, for example after an interruption. You can also undo an undo.`,
 		Example:           "  witanctl undo 812\n  witanctl undo --dry-run /app 812..815\n  witanctl undo --skip-changed /app 812",
 		Args:              undoArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE:              withSpace(app, u.undo),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := app.RememberPassword(cmd.Context()); err != nil { // askServer connects a second time
+				return err
+			}
+			return withSpace(app, u.undo)(cmd, args)
+		},
 	}
 	u.write = u.writeSteps
 	u.bind(cmd)
@@ -78,7 +83,14 @@ func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) err
 	if err != nil {
 		return err
 	}
-	u.warnOfScope(change)
+	if err := u.checkScope(ctx, change, p); err != nil {
+		return err
+	}
+	if p.Expired != "" && !u.skipChanged {
+		return cli.WithHint(fmt.Errorf("nothing was changed, because of later changes of %s", listKeys(p.Conflicts)),
+			fmt.Sprintf("%s has expired or was deleted since. To restore its keys, undo the index of the expiry with --without-ttl; see: %s",
+				cli.Printable(p.Expired), u.changesCommand()))
+	}
 	if len(p.Conflicts) > 0 && !u.skipChanged {
 		// The advice has no directory for the second undo, which might otherwise revert half of a batch.
 		return cli.WithHint(fmt.Errorf("nothing was changed, because of later changes of %s", listKeys(p.Conflicts)),
@@ -143,28 +155,15 @@ func (u *undoer) explain(err error) error {
 	}
 	switch missing := errors.Is(err, undo.ErrNoChange); {
 	case missing && u.isWhole():
-		return cli.Usagef("found no change with %s %s; see: %s", app.IndexName(), u.Selection, u.changesCommand())
+		return cli.Usagef("found no change with %s %s; it may be too old for the history of its keys; see: %s",
+			app.IndexName(), u.Selection, u.changesCommand())
 	case missing:
-		return cli.Usagef("%s has no change with %s %s; see: %s", cli.Printable(u.Root), app.IndexName(), u.Selection, u.changesCommand())
+		return cli.Usagef("%s has no change with %s %s; it may be too old for the history of its keys; see: %s",
+			cli.Printable(u.Root), app.IndexName(), u.Selection, u.changesCommand())
 	case kvclient.IsDenied(err) && u.isWhole():
 		return cli.WithHint(err, fmt.Sprintf("name a directory that you may read, as in: %s undo DIR %s", app.Program(), u.Selection))
 	}
 	return err
-}
-
-// warnOfScope says which parts of the change the plan does not cover.
-func (u *undoer) warnOfScope(change *undo.Change) {
-	u.app.WarnUnknown(change.Busy, "left alone")
-	if outside := change.Outside; outside.Whole != nil {
-		names := listKeys(outside.Keys)
-		if more := outside.Count - len(outside.Keys); more > 0 {
-			names += fmt.Sprintf(" and %d more", more)
-		}
-		u.app.Warnf("Warning: this is only a part of the change, which also has keys outside %s: %s", cli.Printable(u.Root), names)
-		u.app.Warnf("To revert the whole change, run: %s", u.app.OtherCommandLine("undo", outside.Whole.String()))
-	} else if change.Unverified {
-		u.app.Warnf("Note: you may not read all keys, so witanctl cannot tell whether the change has more than these.")
-	}
 }
 
 func (u *undoer) writeSteps(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {

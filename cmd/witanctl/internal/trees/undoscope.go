@@ -1,0 +1,126 @@
+package trees
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/undo"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// checkScope says which parts of the change the plan does not cover. Only the server knows that if the user may not
+// read all keys. An undo without a directory must cover everything, because half of a move deletes the only copy.
+func (u *undoer) checkScope(ctx context.Context, change *undo.Change, p *undo.Plan) error {
+	u.app.WarnUnknown(change.Busy, "left alone")
+	switch {
+	case !change.Unverified:
+		u.warnOfOutside(change.Outside)
+	case u.isWhole():
+		return u.verifyWhole(ctx, p)
+	default:
+		u.warnOfUnseen(ctx, change.Outside)
+	}
+	return nil
+}
+
+func (u *undoer) warnOfOutside(outside undo.Outside) {
+	if outside.Whole == nil {
+		return
+	}
+	names := listKeys(outside.Keys)
+	if more := outside.Count - len(outside.Keys); more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	command := u.app.OtherCommandLine("undo", outside.Whole.String())
+	if u.dryRun {
+		command += " --dry-run"
+	}
+	u.app.Warnf("Warning: this is only a part of the change, which also has keys outside %s: %s", cli.Printable(u.Root), names)
+	u.app.Warnf("To revert the whole change, run: %s", command)
+}
+
+// warnOfUnseen is warnOfOutside for a user who may have seen only some of the keys outside the directory.
+func (u *undoer) warnOfUnseen(ctx context.Context, seen undo.Outside) {
+	part, err := u.askServer(ctx, u.Root, u.Selection.String())
+	if err != nil {
+		u.warnOfOutside(seen)
+		u.app.Warnf("Note: you may not read all keys, so witanctl cannot tell whether the change has more than these.")
+		return
+	}
+	if part.WholeIndex == "" {
+		return
+	}
+	if _, err := u.askServer(ctx, u.Layout.All(), part.WholeIndex); !isForbidden(err) && seen.Whole != nil {
+		u.warnOfOutside(seen)
+		return
+	}
+	u.app.Warnf("Warning: this is only a part of the change, which also has keys that you may not read. If it was a move, "+
+		"this undo deletes the only copy. Ask a user who may read and write all of its keys to undo %s.", part.WholeIndex)
+}
+
+// verifyWhole fails unless the server confirms that p has every key of the change.
+func (u *undoer) verifyWhole(ctx context.Context, p *undo.Plan) error {
+	const cure = "ask a user who may read and write all keys to undo it"
+	whole, err := u.askServer(ctx, u.Root, u.Selection.String())
+	if isForbidden(err) {
+		return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because the change has keys that you may not read"), cure)
+	}
+	if err == nil && covers(p, whole) {
+		return nil
+	}
+	reason := "it has keys that witanctl cannot list with your roles"
+	if err != nil {
+		reason = "the server cannot tell whether it has keys that are hidden from you: " + cli.Message(err)
+	}
+	return cli.WithHint(cli.Failf(cli.ExitServer, "the change was not reverted, because %s", reason),
+		fmt.Sprintf("%s. Or, if you know that all of it is in one directory, run: %s undo DIR %s", cure, u.app.Program(), u.Selection))
+}
+
+// covers reports whether p has every value of the server's plan. A role such as /app* allows reading /apple, where
+// witanctl does not search.
+func covers(p *undo.Plan, server *client.UndoResult) bool {
+	asInJSON := func(key string) string { return string([]rune(key)) } // replaces each byte that is not UTF-8
+	planned := map[string]bool{}
+	for _, key := range slices.Concat(p.Conflicts, p.Unknown) {
+		planned[asInJSON(key)] = true
+	}
+	for _, step := range p.Steps {
+		planned[asInJSON(step.Key())] = true
+	}
+	needed := slices.Concat(server.Skipped, server.Unknown)
+	for _, c := range server.Changes {
+		if c.Old != nil && !c.Old.Dir || c.New != nil && !c.New.Dir {
+			needed = append(needed, c.Key)
+		}
+	}
+	return !slices.ContainsFunc(needed, func(key string) bool { return !planned[key] })
+}
+
+// askServer returns the server's plan for an undo, without values. It changes nothing.
+func (u *undoer) askServer(ctx context.Context, root, selection string) (*client.UndoResult, error) {
+	c, err := u.app.BulkClient(ctx)
+	if err != nil {
+		return nil, err
+	}
+	query := url.Values{"index": {selection}, "dryRun": {"true"}, "skipChanged": {"true"}, "keysOnly": {"true"}}
+	target := url.URL{Path: "/v3/undo"}
+	if u.Layout == undo.V2 {
+		target.Path = "/v2/undo" + root
+		query.Set("withoutTTL", fmt.Sprint(u.WithoutTTL))
+	} else if root != "" {
+		query.Set("key", root)
+	}
+	target.RawQuery = query.Encode()
+	result := &client.UndoResult{}
+	return result, c.Call(ctx, http.MethodPost, target.String(), nil, result)
+}
+
+func isForbidden(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
+}
