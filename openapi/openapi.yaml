@@ -1859,7 +1859,7 @@ paths:
           schema: { type: boolean }
         - name: withoutTTL
           in: query
-          description: Also restore the keys of a deleted or expired directory that had a TTL. The directory becomes permanent.
+          description: Also restore the keys of a deleted or expired directory that had a TTL. The directory becomes permanent. Directories inside it that had their own TTL stay deleted.
           schema: { type: boolean }
         - &undoLimit
           name: limit
@@ -4689,6 +4689,10 @@ components:
           type: array
           items: { $ref: '#/components/schemas/ChangedKey' }
         incomplete: { type: boolean, description: True if the change may have affected more keys than `keys` lists. }
+        expiring:
+          type: array
+          description: The v2 keys that `keys` omits because they have a TTL. Present only if you request the change by its `index`, and it is still in the event history.
+          items: { type: string }
     ChangedKey:
       type: object
       required: [key, action]
@@ -4703,7 +4707,7 @@ components:
       required: [dryRun, complete, batches, counts, changes, skipped, expiring, unknown, outside]
       properties:
         dryRun: { type: boolean }
-        complete: { type: boolean, description: "False if some keys are skipped, expiring, unknown or outside the given key." }
+        complete: { type: boolean, description: "False if some keys are skipped, expiring, unknown or outside the given key, or change too often to have a history." }
         batches: { type: integer, description: "The number of atomic writes. If it is above 1, clients may have seen a partial undo." }
         undoIndex: { type: string, description: The `index` that reverts this undo. It is absent if nothing was written. }
         wholeIndex: { type: string, description: Present if the change also has keys outside the given key. Pass it as `index` without a key to revert all of them. }
