@@ -125,12 +125,20 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 }
 
 // explainListenError adds the cure to the error of any listener whose address belongs to another machine.
-func explainListenError(err error) error {
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "listen" && errors.Is(op, syscall.EADDRNOTAVAIL) {
-		return fmt.Errorf("%w; this machine does not have that address. Listen on one of its own addresses, or on 0.0.0.0 for all of them. "+
-			"Behind NAT or in a container, the outer address belongs only in --advertise-client-urls and --initial-advertise-peer-urls", err)
+// address is the value of --address.
+func explainListenError(err error, address string) error {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok || op.Op != "listen" || !errors.Is(op, syscall.EADDRNOTAVAIL) {
+		return err
 	}
-	return err
+	isName := address != "" && net.ParseIP(address) == nil
+	if isName && strings.Contains(err.Error(), "//"+address+":") {
+		return fmt.Errorf("--address %s resolves to an IP address that this machine does not have: %w. "+
+			"If the machine has moved, correct its DNS record and start the member again. "+
+			"To start without that, or behind NAT, set --listen-client-urls and --listen-peer-urls to one of the machine's own addresses, or to 0.0.0.0 for all of them", address, op)
+	}
+	return fmt.Errorf("%w; this machine does not have that address. Listen on one of its own addresses, or on 0.0.0.0 for all of them. "+
+		"Behind NAT or in a container, the outer address belongs only in --advertise-client-urls and --initial-advertise-peer-urls", err)
 }
 
 func listenOn(ctx context.Context, p cluster.Port) (net.Listener, error) {

@@ -46,7 +46,7 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 	}
 	s := service{cfg: &c, log: log}
 	if err := s.serve(ctx); err != nil {
-		settinglog.Of(log).Error().Err(explainListenError(err)).Msg("witan stops")
+		settinglog.Of(log).Error().Err(explainListenError(err, c.Address)).Msg("witan stops")
 		return command.ExitFailed
 	}
 	log.Info().Msg("witan has stopped")
