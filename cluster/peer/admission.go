@@ -89,6 +89,10 @@ func unexpectedResponse(resp *http.Response) error {
 	if detail, ok := strings.CutPrefix(reason, ErrProxied.Error()); ok {
 		return fmt.Errorf("%w%s", ErrProxied, detail)
 	}
+	// Releases up to 0.7.0 take a missing header for another protocol, but every member sends that header.
+	if strings.Contains(reason, `not ""; the two releases have no peer protocol in common`) {
+		return fmt.Errorf("%w; the header Upgrade is missing", ErrProxied)
+	}
 	return fmt.Errorf("refused: %s: %s", resp.Status, reason)
 }
 

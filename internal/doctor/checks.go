@@ -133,7 +133,9 @@ func (f *Findings) checkState(m *Member, members []*Member) {
 	}
 	switch m.State {
 	case StateUnstarted:
-		f.add(Warning, m.label()+" was added but has never started", roomHint(members)+"Start it, or remove it if you no longer need it: witanctl member remove "+shell.Quote(m.ID))
+		f.add(Warning, m.label()+" was added but has never started", roomHint(members)+
+			"Start it. If it is already running, check its log: data from an earlier start may have made it a cluster of its own. "+
+			"If you no longer need it, remove it: witanctl member remove "+shell.Quote(m.ID))
 	case StateUnreachable:
 		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case StateUnready:

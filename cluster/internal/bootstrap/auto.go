@@ -122,11 +122,12 @@ func (w *waiter) allEmpty(id *datadir.Identity, others []peer.Member, responses 
 // whyNotEmpty returns why a response, which shows no established cluster, is not an initial member's word
 // that it is empty, and what to do. Both are "" if it is.
 func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help string) {
+	var unrecognized unrecognizedError
 	switch {
 	case errors.Is(r.err, peer.ErrScheme):
 		return healthlog.ShortReason(r.err), "give each member the same scheme in --listen-peer-urls and in --initial-cluster"
-	case errors.As(r.err, new(unrecognizedError)):
-		return r.err.Error(), unrecognizedAdvice
+	case errors.As(r.err, &unrecognized):
+		return r.err.Error(), unrecognized.advice()
 	case errors.Is(r.err, peer.ErrNotPeerPort):
 		return healthlog.ShortReason(r.err), healthlog.PeerPortAdvice
 	case r.err != nil:

@@ -17,13 +17,22 @@ import (
 // So the cluster's own list of members must agree with the flags.
 
 const unrecognizedAdvice = "if a DNS record is stale, this member continues when it is corrected; " +
-	"to join that cluster, list its members in --initial-cluster with the names and peer URLs that witanctl member list shows"
+	"to join that cluster, list its members in --initial-cluster with the names and peer URLs that witanctl member list shows, " +
+	"or first register this member with witanctl member add"
 
 // unrecognizedError replaces the response of a cluster that the flags do not describe.
 type unrecognizedError struct{ members []peer.Member }
 
 func (e unrecognizedError) Error() string {
 	return fmt.Sprintf("another cluster responds there, with the members %s", describeMembers(e.members))
+}
+
+func (e unrecognizedError) advice() string {
+	if len(e.members) != 1 {
+		return unrecognizedAdvice
+	}
+	return "if that machine was started once before it was configured, it is a cluster of its own: " +
+		"stop it, move its data directory aside, and start it again; " + unrecognizedAdvice
 }
 
 // recognizes reports whether a response comes from the cluster that InitialCluster describes.
