@@ -45,6 +45,11 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 		id.Forced = true // it was just restored and is alone already, so it keeps the numbers of the restore
 		return id, nil
 	}
+	if id != nil {
+		if err := id.CheckRestoreNotRefused(c.DataDir); err != nil {
+			return nil, err
+		}
+	}
 	log.Warn().Msg("--force-new-cluster: this member goes on alone; all other members are removed for good")
 	next, err := forcedIdentity(ctx, &c, id, lock)
 	if err != nil {

@@ -61,6 +61,9 @@ func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Re
 		return r, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
+	if err := id.CheckRestoreNotRefused(c.DataDir); err != nil {
+		return r, err
+	}
 	m, next, err := openForRecovery(ctx, &c, id, lock)
 	if err != nil {
 		return r, fmt.Errorf("cluster: recover: %w", err)

@@ -45,8 +45,9 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() || !c.recognizes(s.response) })
 	reject := func(s *foreignMember, advice string) error {
 		if id.Lineage != "" {
-			advice = keptAdvice
-		} else if s.Groups != 0 && s.Groups != id.Groups {
+			return restoredBeside(id, s, running)
+		}
+		if s.Groups != 0 && s.Groups != id.Groups {
 			advice = fmt.Sprintf("it has %d groups, this member %d; %s", s.Groups, id.Groups, advice)
 		}
 		return fmt.Errorf("cluster: %s is a member of a running cluster (%s), %w than that of --initial-cluster here (%s); %s",
@@ -62,6 +63,28 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 		return reject(&running[0], joinAdvice)
 	}
 	return nil
+}
+
+// LiveClusterError means that a member with restored data has stopped for a cluster that has a quorum.
+type LiveClusterError struct{ error }
+
+func (e LiveClusterError) Unwrap() error { return e.error }
+
+// restoredBeside returns the error of checkForeign for a member with restored data. other is one of running.
+func restoredBeside(id *datadir.Identity, other *foreignMember, running []foreignMember) error {
+	err := fmt.Errorf("cluster: %s is a member of %w (ID %s: %s); a restore creates a new cluster (here ID %x), even with the same names and URLs; %s",
+		other.url, peer.ErrOtherCluster, other.Cluster, describeMembers(other.Members), id.ClusterID, keptAdvice)
+	var responses []response
+	for _, m := range running {
+		if m.Cluster == other.Cluster {
+			responses = append(responses, m.response)
+		}
+	}
+	// A member still reports a leader for a moment after it has lost its quorum, so a majority must respond too.
+	if slices.ContainsFunc(responses, func(r response) bool { return r.InSync && r.isAboutToServe(responses) }) {
+		return LiveClusterError{err}
+	}
+	return err
 }
 
 // checkOneBootstrap returns an error if members of one cluster id are of different bootstraps. Only the

@@ -59,16 +59,16 @@ func (h *RejectionHandler) Refused(by uint64, err error) {
 	}
 }
 
-// Run logs foreign members until ctx ends. It may fail this member because of them (see
+// Run logs foreign members until ctx ends. It returns an error if this member must stop because of them (see
 // checkForeign), but only if the member has never published itself.
-func (h *RejectionHandler) Run(ctx context.Context) {
+func (h *RejectionHandler) Run(ctx context.Context) error {
 	logged := map[uint64]string{}
 	for {
 		var r rejection
 		select {
 		case r = <-h.foreign:
 		case <-ctx.Done():
-			return
+			return nil
 		}
 		if errors.Is(r.err, peer.ErrRecovered) {
 			h.checkRecovered(ctx)
@@ -78,15 +78,14 @@ func (h *RejectionHandler) Run(ctx context.Context) {
 		pause := foreignRecheck
 		if !h.directory.Published() {
 			if err != nil {
-				h.life.Fail(err)
-				return
+				return err
 			}
 			pause = queryPause
 		}
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return
+			return nil
 		}
 	}
 }

@@ -28,14 +28,16 @@ func (d *Claimed) RefuseRestore(reason error) error {
 	return d.recordLocked(restoreRefusedFile, reason)
 }
 
-// CheckRestoreNotRefused returns an error if an earlier start has called RefuseRestore.
-func (d *Claimed) CheckRestoreNotRefused() error {
-	record, err := os.ReadFile(d.RestoreRefusedPath())
+// CheckRestoreNotRefused returns an error if an earlier start has called RefuseRestore. A recovery must check this
+// first, because the record does not apply to the new lineage.
+func (id *Identity) CheckRestoreNotRefused(dir string) error {
+	path := filepath.Join(dir, restoreRefusedFile)
+	record, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cluster: %w", err)
 	}
-	if reason, holds := strings.CutPrefix(string(record), d.Identity.rejectedSubject()); holds {
-		return fmt.Errorf("%s (found earlier, and recorded in %s)", strings.TrimSpace(reason), d.RestoreRefusedPath())
+	if reason, holds := strings.CutPrefix(string(record), id.rejectedSubject()); holds {
+		return fmt.Errorf("%s (found earlier, and recorded in %s)", strings.TrimSpace(reason), path)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	if err := s.dir.CheckNotRejected(); err != nil { // after Save, which lets --force-new-cluster count again
 		return err
 	}
-	if err := s.dir.CheckRestoreNotRefused(); err != nil {
+	if err := s.id.CheckRestoreNotRefused(dir); err != nil {
 		return err
 	}
 	if s.id.Published {

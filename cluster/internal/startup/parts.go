@@ -91,7 +91,7 @@ func (s *starter) startBackground() {
 	table, transport, replicas := s.Members.State, s.Members.Transport, s.Groups.Replicas
 	s.Groups.Start(ctx)
 	s.wg.Go(func() { s.Members.WatchRemovals(ctx) })
-	s.wg.Go(func() { s.rejections.Run(ctx) })
+	s.wg.Go(func() { s.watchForeignMembers(ctx) })
 	s.wg.Go(func() { s.hearStrangers(ctx) })
 	s.wg.Go(func() { s.appealToQuorum(ctx) })
 	s.wg.Go(func() { s.locateMembers(ctx) })

@@ -41,6 +41,20 @@ func (s *starter) checkNoLiveCluster(ctx context.Context, minSize int) error {
 	return s.refuseRestore(s.cfg.CheckNoLiveCluster(ctx, s.id, minSize, s.cfg.Join == joinOnly))
 }
 
+// watchForeignMembers stops this member if another cluster runs in place of its peers. That is how a member
+// that was restored as one of several finds its live cluster.
+func (s *starter) watchForeignMembers(ctx context.Context) {
+	err := s.rejections.Run(ctx)
+	if err == nil {
+		return
+	}
+	guarded := s.cfg.GuardRestore && s.isRestored() && !s.id.Joined
+	if guarded && errors.As(err, new(bootstrap.LiveClusterError)) {
+		err = s.dir.RefuseRestore(fmt.Errorf("%w; the other cluster has a quorum, so this directory does not start again until you delete the file %s", err, s.dir.RestoreRefusedPath()))
+	}
+	s.Life.Fail(err)
+}
+
 // refuseRestore adds advice to bootstrap.ErrRestoredBeside and records it. Other errors pass unchanged.
 func (s *starter) refuseRestore(err error) error {
 	if !errors.Is(err, bootstrap.ErrRestoredBeside) {
