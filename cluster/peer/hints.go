@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"net"
 	"net/http"
 	"net/netip"
@@ -72,11 +73,19 @@ func (t *Transport) noteCaller(member uint64, r *http.Request) []string {
 	return ips
 }
 
-// noteSwap handles a call to another member that has reached the caller itself. If the two have swapped their
-// addresses, this member's own name leads to the other.
-func (t *Transport) noteSwap(member uint64) {
+// TryOwnName asks who responds at this member's own DNS names. If a record is stale and another member has taken
+// over the address, the name becomes a hint for that member. It may be the only record that leads there.
+func (t *Transport) TryOwnName(ctx context.Context) {
 	for _, u := range tcpURLs(t.cfg.URLs) {
-		t.hint(member, u.Hostname())
+		if net.ParseIP(u.Hostname()) != nil {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		d, err := t.cfg.Dialer.Describe(ctx, u.String())
+		cancel()
+		if err == nil && d.Cluster == Target(t.cfg.Cluster) && d.Member != t.cfg.Self {
+			t.hint(d.Member, u.Hostname())
+		}
 	}
 }
 

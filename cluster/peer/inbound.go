@@ -79,7 +79,7 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 	// another member now has the address that it called.
 	if sender.from == t.cfg.Self {
 		if sender.claim.RunsFrom(t.cfg.Origin.Instance) {
-			t.noteSwap(sender.to)
+			return nil, errors.New("the URL leads back to this member itself; its DNS record is stale, or two members have the same address")
 		}
 		return nil, fmt.Errorf("%x is not another member of this cluster", sender.from)
 	}

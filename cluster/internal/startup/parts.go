@@ -95,6 +95,7 @@ func (s *starter) startBackground() {
 	s.wg.Go(func() { s.hearStrangers(ctx) })
 	s.wg.Go(func() { s.appealToQuorum(ctx) })
 	s.wg.Go(func() { s.locateMembers(ctx) })
+	s.wg.Go(func() { s.watchOwnName(ctx) })
 	s.wg.Go(func() { s.watchForRival(ctx) })
 	s.wg.Go(func() { s.Peers.Hashes.Run(ctx) })
 	s.wg.Go(func() { s.runUpgrader(ctx) })
