@@ -36,10 +36,10 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	// With a leftover directory, witanctl member update would only hide the symptoms.
+	// With a leftover directory, witanctl member update alone would hide the symptoms, so the cause comes first.
 	advise := func(usual string) string {
 		if m.findLeftover(ctx) != NoLeftover {
-			return leftoverAdvice
+			return leftoverAdvice + "; only if you keep its keys: " + usual
 		}
 		return usual
 	}
