@@ -65,7 +65,7 @@ func Init() command.Command {
 		Usage:   []string{"--address HOST [SETTINGS]"},
 		Text: `Run this command once, with the first member's settings, such as --data-dir. The command
 prepares that member's data directory, and writes the three files below to the current
-directory. If you set --cluster-key, the files go to the directory of that path instead.
+directory. With --cluster-key DIR/cluster.key, all three files go to DIR instead.
 Existing files are never overwritten.
 
 - cluster.key is needed by every member. Anyone who has it controls the cluster.
