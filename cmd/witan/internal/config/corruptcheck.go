@@ -22,8 +22,8 @@ type CorruptCheck struct {
 type corruptCheckFlags struct {
 	_ section `title:"Comparison of the members' data" env:"WITAN ETCD"`
 
-	Interval string `flag:"corrupt-check-time" help:"how often the members compare their data to detect corruption; 0 disables the check (default 1m). CompactHashCheck=true in --feature-gates lowers it to --compact-hash-check-time"`
-	AtStart  bool   `flag:"initial-corrupt-check" help:"compare this member's data with the others' before serving; the same as InitialCorruptCheck in --feature-gates"`
+	Interval string `flag:"corrupt-check-time" help:"how often the members compare their data to detect corruption; 0 disables the check (default 1m)"`
+	AtStart  bool   `flag:"initial-corrupt-check" help:"compare this member's data with the others' before serving; the same as etcd's feature gate InitialCorruptCheck"`
 }
 
 // shownFlags returns the flags of c for output, which include corruptCheckFlags.

@@ -25,8 +25,8 @@ type DNS struct {
 	PasswordFile string `flag:"dns-password-file" help:"file with the password of --dns-user; only a gateway needs it"`
 
 	MaxStale     time.Duration `flag:"dns-max-stale" help:"answer SERVFAIL after this long without a quorum, such as 5s; with 0, DNS keeps answering"`
-	MaxRecords   int           `flag:"dns-max-records" validate:"min=0,max=1000" help:"maximum number of records in an answer, chosen at random by weight; 0 means no limit"`
-	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"maximum number of A or AAAA records in an answer; 0 means the same as --dns-max-records. Use 1 to make glibc clients follow the weights"`
+	MaxRecords   int           `flag:"dns-max-records" validate:"min=0,max=1000" help:"maximum number of records in an answer, chosen at random according to the weights of the service instances; 0 means no limit"`
+	MaxAddresses int           `flag:"dns-max-addresses" validate:"min=0,max=1000" help:"maximum number of A or AAAA records in an answer; 0 means the same as --dns-max-records. Use 1 to spread the load of glibc clients, which sort the addresses and may all pick the same one"`
 }
 
 // dnsGuest is the --dns-user that stands for a caller without credentials.

@@ -44,7 +44,7 @@ type Config struct {
 	ListenClient    List   `flag:"listen-client-urls" default:"http://localhost:2379" help:"URLs to listen on for client requests"`
 	AdvertiseClient List   `flag:"advertise-client-urls" default:"http://localhost:2379" help:"URLs at which clients can reach this member; published in the member list"`
 	ListenMetrics   List   `flag:"listen-metrics-urls" help:"additional URLs that serve only /metrics, /health, /livez, /readyz and /version"`
-	MetricsUser     string `flag:"metrics-user" help:"when authentication is enabled, /metrics names only the queues, topics and services that this user may read; if empty, guest permissions apply"`
+	MetricsUser     string `flag:"metrics-user" help:"when authentication is enabled, /metrics reports only on the queues, topics and services that this user may read; if empty, guest permissions apply"`
 	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to listen on for connections from other members"`
 	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" help:"number of Raft log entries between snapshots"`
 	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
@@ -97,8 +97,8 @@ type Config struct {
 
 	_ section `title:"Access" env:"WITAN"`
 
-	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access given to guests (clients without credentials) when authentication is first enabled: none, read or all"`
-	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"v2 or v3: leave this API's keys open to everybody while only the other API has authentication enabled (by default the other API's users and roles apply; see witanctl unify)"`
+	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access that clients without credentials get when you first enable v2 authentication: none, read or all; does not open a cluster created with witan init"`
+	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"API whose keys everybody may read and write: v2 or v3; has no effect if you enable authentication in that API. By default, enabling authentication in one API protects both"`
 	Console        bool   `flag:"console" default:"true" help:"serve the web console at /ui/"`
 	AuditLog       string `flag:"audit-log" path:"true" help:"file for the audit log, which records who did what, or - for standard output (default none)"`
 
@@ -106,10 +106,10 @@ type Config struct {
 
 	_ section `title:"Beyond etcd" env:"WITAN"`
 
-	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"encrypt scheduled backups to these age or SSH public keys; may be repeated"`
+	BackupRecipient      PublicKeys `flag:"backup-recipient" help:"public key for encrypting scheduled backups: an SSH key, or a key from the tool age-keygen; may be repeated"`
 	BackupRecipientsFile string     `flag:"backup-recipients-file" help:"encrypt scheduled backups to the public keys in this file, one per line"`
 
-	EtcdVersion      string        `flag:"etcd-version" help:"etcd version to report at /version (default 3.7.4, or 2.3.8 in a cluster that was created without the v3 API)"`
+	EtcdVersion      string        `flag:"etcd-version" help:"etcd version to report at /version (default 3.7.4, or 2.3.8 in a cluster that began at cluster version 1, as with witan 0.1.0 and 0.2.0)"`
 	BackupDir        string        `flag:"backup-dir" help:"directory for scheduled backups (by default none are made)"`
 	BackupTo         string        `flag:"backup-to" path:"true" help:"S3 location for scheduled backups: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval   time.Duration `flag:"backup-interval" default:"24h" help:"time between scheduled backups, such as 6h30m or 1d; 0 disables them"`

@@ -14,7 +14,7 @@ type V3 struct {
 	_ section `title:"Keys of the v3 API" env:"WITAN ETCD"`
 
 	CompactionMode      string `flag:"auto-compaction-mode" default:"periodic" validate:"omitempty,oneof=periodic revision" help:"how --auto-compaction-retention is measured: periodic (in time) or revision (in revisions)"`
-	CompactionRetention string `flag:"auto-compaction-retention" alias:"experimental-auto-compaction-retention" help:"how much history to keep: a number of hours, a duration such as 30m, or a number of revisions; 0 keeps all history (default an hour and 100000 revisions)"`
+	CompactionRetention string `flag:"auto-compaction-retention" alias:"experimental-auto-compaction-retention" help:"how much history to keep: a number of hours, a duration such as 30m, or a number of revisions; 0 keeps all history (default one hour or 100000 revisions, whichever is more)"`
 	QuotaBytes          int    `flag:"quota-backend-bytes" help:"reject puts when the keys and values exceed this size; with 0, only the disk limits them"`
 	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"maximum number of operations in a transaction"`
 
