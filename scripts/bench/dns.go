@@ -203,7 +203,7 @@ func (t *target) showChange(ctx context.Context) (time.Duration, error) {
 
 // dnsTables returns the table of the loads, and that of the changes.
 func (r report) dnsTables() []*table {
-	loads := &table{header: []string{"queries", "per second", "server CPU", "p50", "p99"}}
+	loads := &table{header: []string{"queries", "per second", "server CPU", "p50", "p90"}}
 	changes := &table{header: []string{"changes", "measured"}}
 	for _, w := range r.options.selected() {
 		cell := func(figure func(sample) float64, format func(float64) string) string {
@@ -214,7 +214,7 @@ func (r report) dnsTables() []*table {
 			continue
 		}
 		loads.add(w.label+", "+counted(w.connections, "client"), cell(rateOf, whole), cell(costOf, inMicroseconds),
-			cell(p50Of, inMicroseconds), cell(func(s sample) float64 { return s.P99 }, inMicroseconds))
+			cell(p50Of, inMicroseconds), cell(p90Of, inMicroseconds))
 	}
 	return []*table{loads, changes}
 }

@@ -16,6 +16,7 @@
 //	make bench-v3 ARGS=--everyday               few writes in both APIs, a slow disk and an idle lease
 //	make bench-v3 ARGS=--typical                three members with TLS, auth, leases, watchers and few requests
 //	make bench ARGS=--typical-v2                the same for REST, with TTLs and long polls
+//	make bench ARGS="--typical-v2 --no-tls"     the same without TLS
 //	make bench-dns                              DNS queries, and the time until a change shows
 //	make bench-uses                             locks and queues over HTTP, beside etcd 3.7 and NATS
 //	make bench ARGS=--replace                   replace a member with 10 GB amid writes

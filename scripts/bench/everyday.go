@@ -141,10 +141,10 @@ func (t *target) bytesWritten() (int64, error) {
 
 // everydayTable returns the table of --everyday, with a row for each workload and server.
 func (r report) everydayTable() *table {
-	t := &table{header: []string{"measurement", "server", "written", "syncs", "CPU", "p50", "p99"}}
+	t := &table{header: []string{"measurement", "server", "written", "syncs", "CPU", "p50", "p90"}}
 	figures := []func(sample) float64{
 		func(s sample) float64 { return s.Written }, func(s sample) float64 { return s.Syncs },
-		costOf, p50Of, func(s sample) float64 { return s.P99 },
+		costOf, p50Of, p90Of,
 	}
 	for _, w := range r.options.selected() {
 		formats := []func(float64) string{inBytes, decimals(1), inMicroseconds, inMicroseconds, inMicroseconds}

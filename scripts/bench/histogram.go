@@ -9,6 +9,12 @@ import (
 
 const maxDuration = 1<<40 - 1 // ns, 18 minutes
 
+// A table shows a percentile only if at least ten events lie above it.
+const (
+	eventsForP90 = 100
+	eventsForP99 = 1000
+)
+
 // histogram counts durations with an error of at most 1/128, which is below the measurement noise.
 // It is not safe for concurrent use: each connection has its own, merged in the end.
 type histogram struct{ *hdrhistogram.Histogram }

@@ -112,7 +112,7 @@ func measureFsync(dir string) (times fsyncTimes, err error) {
 	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
 	h := newHistogram()
 	block := make([]byte, 512)
-	for range 300 {
+	for range eventsForP99 {
 		started := time.Now()
 		if _, err := file.Write(block); err != nil {
 			return times, err

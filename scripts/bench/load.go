@@ -139,11 +139,16 @@ func newLoadSample(latency *histogram, elapsed time.Duration, before, after cpuT
 	}
 	client := after.client - before.client
 	machine := float64(after.at.Sub(before.at)) * float64(runtime.NumCPU())
+	var p90 time.Duration
+	if latency.TotalCount() >= eventsForP90 {
+		p90 = latency.quantile(0.9)
+	}
 	return sample{
 		Cost:    microseconds(servers) / float64(latency.TotalCount()),
 		Busiest: microseconds(busiest) / float64(latency.TotalCount()),
 		Rate:    float64(latency.TotalCount()) / elapsed.Seconds(),
 		P50:     microseconds(latency.quantile(0.5)),
+		P90:     microseconds(p90),
 		P99:     microseconds(latency.quantile(0.99)),
 		Others:  max(0, float64(after.machine.busy-before.machine.busy-servers-client)/machine),
 		Stolen:  float64(after.machine.stolen-before.machine.stolen) / machine,

@@ -29,6 +29,7 @@ type options struct {
 	replacing         bool
 	everyday, typical bool
 	typicalV2         bool // implies typical
+	noTLS             bool // only with typicalV2
 	archive, usage    bool
 	sizes             []int  // numbers of keys, for sizing
 	profiles          string // directory; "" = none
@@ -77,6 +78,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.BoolVar(&o.everyday, "everyday", false, "measure 3 and 100 writes a second, a slow disk and an idle lease, beside etcd 3.7")
 	fs.BoolVar(&o.typical, "typical", false, "measure a typical small cluster with TLS, auth, leases and watchers, beside etcd 3.7")
 	fs.BoolVar(&o.typicalV2, "typical-v2", false, "measure that cluster as a user of REST runs it, with TLS, TTLs and long polls, beside etcd 3.4")
+	fs.BoolVar(&o.noTLS, "no-tls", false, "run the cluster of --typical-v2 without TLS")
 	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.uses, "uses", false, "measure locks and queues over HTTP, beside plain PUTs, small sizes, NATS JetStream and etcd 3.7's Lock")
 	fs.BoolVar(&o.replacing, "replace", false, "replace a member of witan amid v3 writes; --volume is the size of the keys, and --callers the writes a second")
@@ -87,7 +89,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
 	fs.StringVar(&o.dir, "dir", "", "the `directory` for the servers' data, on the disk to measure (default the system's for temporary files)")
 	fs.BoolVar(&o.json, "json", false, "print a JSON line for each sample, no table")
-	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too, and that of --typical to "+readmeFile)
+	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too, and those of --typical and --no-tls to "+readmeFile)
 	fs.DurationVar(&o.timeout, "timeout", 45*time.Minute, "give up after this time")
 	if err := fs.Parse(args); err != nil {
 		return o, err
@@ -176,6 +178,7 @@ func (o options) validate() error {
 		"--replace measures witan alone, with three members or more")
 	check(!o.everyday || !o.auth && !o.replacing && o.replace.members <= 1, "--everyday measures one member, with its own workloads")
 	check(!o.typical || !o.auth && !o.replacing && !o.everyday && !o.restart, "--typical has its own workload, without a restart")
+	check(!o.noTLS || o.typicalV2, "--no-tls needs --typical-v2")
 	check(!o.typicalV2 || !o.v3 && !o.uses, "--typical-v2 measures the v2 API, beside etcd 3.4")
 	check(!o.typical || !o.write || o.replace == parameters{} && o.scale == 1, "--write: the table of --typical cannot show other sizes")
 	if o.archive || o.usage {
@@ -239,6 +242,8 @@ func (o options) section() string {
 		return "sizing"
 	case o.replacing:
 		return "replace"
+	case o.noTLS:
+		return typicalPlain
 	case o.typicalV2:
 		return typicalName + "-v2"
 	case o.typical:

@@ -16,9 +16,6 @@ const (
 // machineSection is the section of reportFile that describes the machine for all tables.
 const machineSection = "machine"
 
-// typicalHeadline is the section of readmeFile with the table of --typical.
-const typicalHeadline = "headline-typical"
-
 // summaries has the picture of each section of reportFile that has one.
 var summaries = map[string]struct{ title, picture string }{
 	"result": {"The v2 API: witan's cost, divided by that of etcd 3.4", "docs/performance-v2.svg"},
@@ -38,8 +35,8 @@ func (r report) writePages() error {
 	if err := replaceSection(reportFile, machineSection, bulleted(r.host.facts())); err != nil {
 		return err
 	}
-	if r.options.section() == typicalName && slices.Equal(r.options.servers, []string{etcdName, witanName}) {
-		return replaceSection(readmeFile, typicalHeadline, strings.TrimSuffix(text.String(), "\n"))
+	if r.options.typical && slices.Equal(r.options.servers, []string{etcdName, witanName}) {
+		return writeHeadline()
 	}
 	p, has := summaries[r.options.section()]
 	picture := r.picture(p.title)
@@ -57,13 +54,17 @@ func bulleted(facts [][2]string) string {
 	return text.String()
 }
 
+func sectionMarks(section string) (begin, end string) {
+	return "<!-- begin " + section + ": written by scripts/bench -->\n", "<!-- end " + section + " -->\n"
+}
+
 // splitPage returns the text of the page at path before and after a section, its marks included.
 func splitPage(path, section string) (before, after string, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return "", "", err
 	}
-	begin, end := "<!-- begin "+section+": written by scripts/bench -->\n", "<!-- end "+section+" -->\n"
+	begin, end := sectionMarks(section)
 	before, rest, _ := strings.Cut(string(text), begin)
 	_, after, found := strings.Cut(rest, end)
 	if !found {

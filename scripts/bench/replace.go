@@ -38,7 +38,7 @@ type replacement struct {
 	Slow      int64 `json:"slow"`
 }
 
-// replaceWorkloads returns the row of --replace. Each caller puts a key once a second.
+// replaceWorkloads returns the row of --replace. Each caller puts a key at a random time in each second.
 func replaceWorkloads() []workload {
 	return []workload{{name: "replace", parameters: parameters{members: 3, callers: 500, valueSize: 4000, volume: 10_000_000_000},
 		prepare: restoreAllButLast, measure: measureReplace, once: true}}
@@ -111,8 +111,7 @@ func (r *replacement) startWrites(ctx context.Context, callers []*caller) (stop 
 	result, put := make(chan *histogram), putV3(v3Keys)
 	go func() {
 		latency, _ := together(callers, func(c *caller) error {
-			due := time.Now().Add(time.Second * time.Duration(c.number) / time.Duration(len(callers)))
-			for ; pause(writing, time.Until(due)) == nil; due = due.Add(time.Second) {
+			for second := time.Now(); pause(writing, time.Until(second)+c.randomDelay(time.Second)) == nil; second = second.Add(time.Second) {
 				sent := time.Now()
 				if put(ctx, c) != nil {
 					atomic.AddInt64(&r.Failed, 1)
@@ -230,8 +229,12 @@ func (r report) replaceTable() *table {
 	gigabytes := func(n int64) string { return decimals(1)(float64(n)/1e9) + " GB" }
 	for _, s := range r.samples {
 		f := s.Replacement
+		p99 := "–"
+		if writes := s.Rate * s.Cost; writes >= eventsForP99 {
+			p99 = inMilliseconds(s.P99 / 1e6)
+		}
 		t.add(gigabytes(int64(r.options.selected()[0].volume)), whole(s.Cost)+" s", strconv.Itoa(f.Transfers), gigabytes(f.SentBytes),
-			inBytes(float64(f.Memory)), inBytes(float64(f.Resident)), whole(s.Rate), inMilliseconds(s.P99/1e6), whole(float64(f.Slow)), whole(float64(f.Failed)))
+			inBytes(float64(f.Memory)), inBytes(float64(f.Resident)), whole(s.Rate), p99, whole(float64(f.Slow)), whole(float64(f.Failed)))
 	}
 	return t
 }

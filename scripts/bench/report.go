@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 )
@@ -104,6 +106,7 @@ func costOf(s sample) float64 { return s.Cost }
 func rateOf(s sample) float64 { return s.Rate }
 func anonOf(s sample) float64 { return s.Anon }
 func p50Of(s sample) float64  { return s.P50 }
+func p90Of(s sample) float64  { return cmp.Or(s.P90, math.NaN()) }
 
 // comparison returns the table with a row for each workload that all servers have finished. Ratios
 // are to the first of etcd, the other witan and witan that was measured.

@@ -44,7 +44,7 @@ type product struct {
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name, v3: o.v3 || o.archive || o.usage || o.uses && name == etcdName, dns: o.dns, tls: o.typical}
+		p := product{name: name, v3: o.v3 || o.archive || o.usage || o.uses && name == etcdName, dns: o.dns, tls: o.typical && !o.noTLS}
 		if o.memoryLimit != "" && name != etcdName {
 			p.flags = []string{"--memory-limit", o.memoryLimit}
 		}

@@ -22,6 +22,7 @@ type sample struct {
 	Busiest float64 `json:"busiest,omitempty"` // the part of Cost that the busiest member had
 	Rate    float64 `json:"rate,omitempty"`    // per second
 	P50     float64 `json:"p50_us,omitempty"`
+	P90     float64 `json:"p90_us,omitempty"` // 0 if the round had too few events
 	P99     float64 `json:"p99_us,omitempty"`
 	Others  float64 `json:"others,omitempty"` // share of the machine that other processes took, 0 to 1
 	Stolen  float64 `json:"stolen,omitempty"` // share of steal time, 0 to 1
@@ -29,6 +30,8 @@ type sample struct {
 	WithoutAuth float64 `json:"without_auth,omitempty"` // with --auth: the Cost of the same load while auth is disabled
 
 	Replacement *replacement `json:"replacement,omitempty"` // with --replace
+
+	delays *histogram // with --typical: from each put to its watcher
 
 	diskUse // with --everyday and --typical
 	task    // with --archive and --usage; rows of memory have Anon
@@ -55,6 +58,11 @@ type session struct {
 }
 
 func (s *session) runAll(ctx context.Context) (err error) {
+	for _, p := range s.products {
+		if err := evictFromPageCache(p.binary); err != nil {
+			return fmt.Errorf("evict %s from the page cache: %w", p.binary, err)
+		}
+	}
 	if s.host, err = describeHost(ctx, s.products, s.dir); err != nil {
 		return err
 	}

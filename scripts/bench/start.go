@@ -37,7 +37,7 @@ func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 			return getOnce(ctx, procs.Address(m.Client), c.dialOptions...)
 		}
 		if c.product.tls {
-			client := newRESTClient(procs.Address(m.Client))
+			client := newRESTClient(m.Client)
 			defer client.CloseIdleConnections()
 			return client.catchUp(ctx)
 		}

@@ -90,8 +90,14 @@ func inBytes(n float64) string {
 
 func inSeconds(v float64) string            { return decimals(2)(v) + " s" }
 func inMilliseconds(seconds float64) string { return whole(1000*seconds) + " ms" }
-func inMicroseconds(v float64) string       { return whole(v) + " µs" }
 func inPercent(share float64) string        { return decimals(1)(100*share) + " %" }
+
+func inMicroseconds(v float64) string {
+	if math.IsNaN(v) {
+		return "–"
+	}
+	return whole(v) + " µs"
+}
 
 // counted returns a number with a noun in the singular or plural.
 func counted(n int, noun string) string {

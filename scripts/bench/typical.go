@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -10,9 +11,9 @@ import (
 // The load of --typical and --typical-v2. Each connection holds one lease or key with a TTL, and renews it as often as etcd's client does.
 const (
 	typicalName  = "typical"
-	typicalRound = 20 * time.Second // the default of --duration
+	typicalRound = 35 * time.Second // the default of --duration; three rounds have enough puts for a p99
 	typicalTTL   = 10               // seconds
-	typicalPuts  = 3                // a second
+	typicalPuts  = 10               // a second
 	typicalReads = 30               // a second
 )
 
@@ -24,36 +25,50 @@ func typicalWorkloads(v2 bool) []workload {
 	return []workload{{name: typicalName, prepare: enableAuth, measure: measureTypical, parameters: p}}
 }
 
-// typicalLoad is the requests of one API. put returns when the key's watcher has the event.
+// typicalLoad is the requests of one API.
 type typicalLoad struct {
-	callers          func(n int, p parameters, seed int) []*caller
-	read, renew, put operation
+	callers     func(n int, p parameters, seed int) []*caller
+	read, renew operation
+	put         func(ctx context.Context, from *caller, key int) error // key is an index of watched
+	watched     []*watchedKey
 }
 
-// events has an element for each response to a watcher.
-type events chan error
+// watchedKey connects the writers of a key with its watcher.
+type watchedKey struct {
+	writing   sync.Mutex // held from a put until its event, so that no event is taken for that of another put
+	responses chan watchResponse
+}
 
-func (e events) report(ctx context.Context, err error) {
+type watchResponse struct {
+	arrived time.Time
+	err     error
+}
+
+func newWatchedKey() *watchedKey { return &watchedKey{responses: make(chan watchResponse, 1)} }
+
+// report must be called as soon as the watcher has a response.
+func (k *watchedKey) report(ctx context.Context, err error) {
 	select {
-	case e <- err:
+	case k.responses <- watchResponse{time.Now(), err}:
 	case <-ctx.Done():
 	}
 }
 
-func (e events) await(ctx context.Context) error {
+func (k *watchedKey) await(ctx context.Context) (arrived time.Time, err error) {
 	select {
-	case err := <-e:
-		return err
+	case r := <-k.responses:
+		return r.arrived, r.err
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return time.Time{}, context.Cause(ctx)
 	}
 }
 
 // measureTypicalLoad measures the share of a core that all members use. The disk's figures are for one member and second.
 func (t *target) measureTypicalLoad(ctx context.Context, u turn, load typicalLoad) (sample, error) {
 	var used diskUse
+	var puts *histogram
 	t.busy = true
-	s, err := t.measure(ctx, u, func(ctx context.Context, until time.Time) (puts *histogram, err error) {
+	s, err := t.measure(ctx, u, func(ctx context.Context, until time.Time) (_ *histogram, err error) {
 		used, err = t.diskUseOf(0, func() (_ float64, err error) {
 			begun := time.Now()
 			puts, err = load.run(ctx, u, until)
@@ -64,63 +79,74 @@ func (t *target) measureTypicalLoad(ctx context.Context, u turn, load typicalLoa
 	if err != nil {
 		return s, err
 	}
+	s.delays = puts
 	held, err := measureMemory(ctx, t, turn{})
 	s.Cost, s.Busiest, s.diskUse = s.Cost*s.Rate/1e6, s.Busiest*s.Rate/1e6, used
 	s.RSS, s.Anon = held.Cost/float64(len(t.Members)), held.Anon/float64(len(t.Members))
 	return s, err
 }
 
-// run sends the load, at least one request of each caller, and returns the latencies of the puts.
-func (l typicalLoad) run(ctx context.Context, u turn, until time.Time) (puts *histogram, err error) {
-	// The offsets keep requests of different kinds apart. Otherwise they would share wake-ups and syncs.
-	paced := func(n int, interval, offset time.Duration, op operation) (*histogram, error) {
-		callers := l.callers(n, u.parameters, u.round)
-		for _, from := range callers {
-			from.interval = min(interval, u.duration)
-		}
-		time.Sleep(offset)
-		return repeat(ctx, callers, op, until)
+// run sends the load, at least one request of each kind, and returns the times from the puts to their watchers.
+func (l typicalLoad) run(ctx context.Context, u turn, until time.Time) (*histogram, error) {
+	// A deadline would be sent with each gRPC call, and cost the server a timer.
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	span := time.Until(until).Round(10 * time.Millisecond)
+	defer time.AfterFunc(span+requestTimeout, func() { cancel(errors.New("a response or an event did not arrive")) }).Stop()
+
+	renewers := l.callers(u.connections, u.parameters, u.round)
+	for _, from := range renewers {
+		from.interval = min(typicalTTL*time.Second/3, u.duration)
 	}
+	// Each read and each put has a caller of its own, so that a slow request does not postpone the next.
+	reads := max(1, int(typicalReads*span.Seconds()))
+	puts := max(1, int(typicalPuts*span.Seconds()))
+	callers := l.callers(reads+puts, u.parameters, u.round)
+
 	var wg sync.WaitGroup
 	var reading, renewing error
-	wg.Go(func() { _, reading = paced(typicalReads, time.Second, 0, l.read) })
-	wg.Go(func() { _, renewing = paced(u.connections, typicalTTL*time.Second/3, 5*time.Millisecond, l.renew) })
-	puts, err = paced(typicalPuts, time.Second, 50*time.Millisecond, l.put)
+	wg.Go(func() { _, renewing = repeat(ctx, renewers, l.renew, until) })
+	wg.Go(func() { reading = atRandomTimes(ctx, callers[:reads], span, l.read) })
+	var mu sync.Mutex
+	delays := newHistogram()
+	putting := atRandomTimes(ctx, callers[reads:], span, func(ctx context.Context, from *caller) error {
+		delay, err := l.timePut(ctx, from)
+		mu.Lock()
+		defer mu.Unlock()
+		delays.add(delay)
+		return err
+	})
 	wg.Wait()
-	return puts, errors.Join(err, reading, renewing)
+	return delays, errors.Join(putting, reading, renewing)
 }
 
-// typicalTable returns the table of --typical, with a column for each server and the ratio of the first to the last.
-func (r report) typicalTable() *table {
-	t := &table{header: []string{""}}
-	var servers []string
-	for _, name := range []string{witanName, otherName, etcdName} {
-		if len(r.figures(typicalName, name, costOf)) > 0 {
-			servers, t.header = append(servers, name), append(t.header, r.title(name))
-		}
+// timePut writes a watched key, and returns the time until its watcher had the event.
+func (l typicalLoad) timePut(ctx context.Context, from *caller) (time.Duration, error) {
+	n := from.random.IntN(len(l.watched))
+	key := l.watched[n]
+	key.writing.Lock()
+	defer key.writing.Unlock()
+	sent := time.Now()
+	if err := l.put(ctx, from, n); err != nil {
+		return 0, err
 	}
-	compared := len(servers) > 1
-	if compared {
-		t.header = append(t.header, t.header[1]+"/"+t.header[len(servers)])
+	arrived, err := key.await(ctx)
+	return arrived.Sub(sent), err
+}
+
+// atRandomTimes calls op once for each caller, at a random time within span, and returns the first error.
+// Requests at fixed intervals would always meet a server's own timers, or always miss them.
+func atRandomTimes(ctx context.Context, callers []*caller, span time.Duration, op operation) error {
+	errs := make([]error, len(callers))
+	var wg sync.WaitGroup
+	for i, from := range callers {
+		wg.Go(func() {
+			errs[i] = pause(ctx, from.randomDelay(span))
+			if errs[i] == nil {
+				errs[i] = op(ctx, from)
+			}
+		})
 	}
-	for _, c := range []taskColumn{
-		{"CPU of all members, share of a core", costOf, inPercent},
-		{"syncs a second, per member", func(s sample) float64 { return s.Syncs }, decimals(1)},
-		{"written a second, per member", func(s sample) float64 { return s.Written }, inBytes},
-		{"resident memory per member", func(s sample) float64 { return s.RSS }, inBytes},
-		{"anonymous memory per member", anonOf, inBytes},
-		{"from a put to its watcher, p50", p50Of, inMicroseconds},
-		{"from a put to its watcher, p99", func(s sample) float64 { return s.P99 }, inMicroseconds},
-	} {
-		row := []string{c.title}
-		for _, name := range servers {
-			row = append(row, c.format(spreadOf(r.figures(typicalName, name, c.figure)).Median))
-		}
-		if compared {
-			times := ratioOf(r.figures(typicalName, servers[0], c.figure), r.figures(typicalName, servers[len(servers)-1], c.figure))
-			row = append(row, marked(withRange(times, ratio), times.Median > 1))
-		}
-		t.add(row...)
-	}
-	return t
+	wg.Wait()
+	return cmp.Or(errs...)
 }

@@ -12,20 +12,20 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
-// restClient calls one member's v2 API with HTTP/1.1 and TLS, and keeps its connections.
+// restClient calls one member's v2 API with HTTP/1.1, and keeps its connections.
 type restClient struct {
 	http.Client
-	address string
+	url string
 }
 
-func newRESTClient(address string) *restClient {
+func newRESTClient(url string) *restClient {
 	transport := &http.Transport{TLSClientConfig: secure.ClientTLS(), DisableCompression: true, MaxIdleConnsPerHost: 8}
-	return &restClient{http.Client{Transport: transport}, address}
+	return &restClient{http.Client{Transport: transport}, url}
 }
 
 // call sends a request for a path below /v2/keys, and returns the index of the node in the response.
 func (c *restClient) call(ctx context.Context, method, path, form string) (modified uint64, err error) {
-	request, err := http.NewRequestWithContext(ctx, method, "https://"+c.address+"/v2/keys"+path, strings.NewReader(form))
+	request, err := http.NewRequestWithContext(ctx, method, c.url+"/v2/keys"+path, strings.NewReader(form))
 	if err != nil {
 		return 0, err
 	}
@@ -57,11 +57,11 @@ func (c *restClient) catchUp(ctx context.Context) error {
 }
 
 // follow sends long polls for the changes of a key after an index, until ctx ends.
-func (c *restClient) follow(ctx context.Context, key string, index uint64, events events) {
+func (c *restClient) follow(ctx context.Context, key string, index uint64, watched *watchedKey) {
 	defer c.CloseIdleConnections()
 	for err := error(nil); err == nil; {
 		index, err = c.call(ctx, http.MethodGet, fmt.Sprint(key, "?wait=true&waitIndex=", index+1), "")
-		events.report(ctx, err)
+		watched.report(ctx, err)
 	}
 }
 
@@ -71,30 +71,31 @@ func instanceKey(n int) string { return fmt.Sprint("/instances/key-", n) }
 // typicalV2Clients are the clients of one turn of --typical-v2. Each long poll has a further connection.
 type typicalV2Clients struct {
 	clients []*restClient
-	events  events
+	watched []*watchedKey
 }
 
 func measureTypicalV2(ctx context.Context, t *target, u turn) (sample, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c, addrs := &typicalV2Clients{events: make(events)}, t.addrs()
+	c := new(typicalV2Clients)
 	for n := range u.connections {
-		c.clients = append(c.clients, newRESTClient(addrs[n%len(addrs)]))
+		c.clients = append(c.clients, newRESTClient(t.Members[n%len(t.Members)].Client))
 		context.AfterFunc(ctx, c.clients[n].CloseIdleConnections)
 	}
 	for n := range u.watchers {
-		watcher := newRESTClient(addrs[n%len(addrs)])
+		watcher := newRESTClient(t.Members[n%len(t.Members)].Client)
 		index, err := watcher.call(ctx, http.MethodPut, settingKey(n), "value="+randomValue(u.valueSize))
 		if err != nil {
 			return sample{}, err
 		}
-		go watcher.follow(ctx, settingKey(n), index, c.events)
+		c.watched = append(c.watched, newWatchedKey())
+		go watcher.follow(ctx, settingKey(n), index, c.watched[n])
 	}
 	// After its write, a client's member has the keys above too.
 	if err := c.eachInstance(ctx, http.MethodPut, fmt.Sprint("value=10.0.0.1:8080&ttl=", typicalTTL)); err != nil {
 		return sample{}, err
 	}
-	s, err := t.measureTypicalLoad(ctx, u, typicalLoad{callers: plainCallers, read: c.read, renew: c.refresh, put: c.put})
+	s, err := t.measureTypicalLoad(ctx, u, typicalLoad{callers: plainCallers, read: c.read, renew: c.refresh, put: c.put, watched: c.watched})
 	if err != nil {
 		return s, err
 	}
@@ -124,10 +125,6 @@ func (c *typicalV2Clients) refresh(ctx context.Context, from *caller) error {
 	return c.send(ctx, from, http.MethodPut, instanceKey(from.number), fmt.Sprint("refresh=true&prevExist=true&ttl=", typicalTTL))
 }
 
-// put writes a key, and waits until its long poll has the event.
-func (c *typicalV2Clients) put(ctx context.Context, from *caller) error {
-	if err := c.send(ctx, from, http.MethodPut, settingKey(from.random.IntN(from.watchers)), "value="+string(from.value())); err != nil {
-		return err
-	}
-	return c.events.await(ctx)
+func (c *typicalV2Clients) put(ctx context.Context, from *caller, key int) error {
+	return c.send(ctx, from, http.MethodPut, settingKey(key), "value="+string(from.value()))
 }

@@ -28,7 +28,7 @@ type typicalClients struct {
 	channels channels
 	leases   []int64
 	renewals []pb.Lease_LeaseKeepAliveClient
-	events   events
+	watched  []*watchedKey
 }
 
 func measureTypical(ctx context.Context, t *target, u turn) (sample, error) {
@@ -43,11 +43,11 @@ func measureTypical(ctx context.Context, t *target, u turn) (sample, error) {
 	}
 	ctx, cancel := context.WithCancel(withToken(ctx, token))
 	defer cancel()
-	c := &typicalClients{turn: u, channels: cs, events: make(events)}
+	c := &typicalClients{turn: u, channels: cs}
 	if err := errors.Join(c.watch(ctx), c.grant(ctx)); err != nil {
 		return sample{}, err
 	}
-	s, err := t.measureTypicalLoad(ctx, u, typicalLoad{callers: cs.callers, read: getV3(false), renew: c.renew, put: c.put})
+	s, err := t.measureTypicalLoad(ctx, u, typicalLoad{callers: cs.callers, read: getV3(false), renew: c.renew, put: c.put, watched: c.watched})
 	if err != nil {
 		return s, err
 	}
@@ -84,31 +84,28 @@ func (c *typicalClients) watch(ctx context.Context) error {
 		if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}); err != nil {
 			return err
 		}
-		go c.follow(ctx, stream)
-		if err := c.events.await(ctx); err != nil {
+		c.watched = append(c.watched, newWatchedKey())
+		go followStream(ctx, stream, c.watched[n])
+		if _, err := c.watched[n].await(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *typicalClients) follow(ctx context.Context, stream pb.Watch_WatchClient) {
+func followStream(ctx context.Context, stream pb.Watch_WatchClient, watched *watchedKey) {
 	for ctx.Err() == nil {
 		r, err := stream.Recv()
 		if r.GetCanceled() {
 			err = fmt.Errorf("a watch has ended: %s", r.GetCancelReason())
 		}
-		c.events.report(ctx, err)
+		watched.report(ctx, err)
 	}
 }
 
-// put writes a key, and waits until its watcher has the event.
-func (c *typicalClients) put(ctx context.Context, from *caller) error {
-	key := v3Key(v3Keys, 1+from.random.Uint64N(uint64(c.watchers)))
-	if _, err := from.kv.Put(ctx, &pb.PutRequest{Key: key, Value: from.value()}); err != nil {
-		return err
-	}
-	return c.events.await(ctx)
+func (c *typicalClients) put(ctx context.Context, from *caller, key int) error {
+	_, err := from.kv.Put(ctx, &pb.PutRequest{Key: v3Key(v3Keys, uint64(1+key)), Value: from.value()})
+	return err
 }
 
 func (c *typicalClients) renew(_ context.Context, from *caller) error {

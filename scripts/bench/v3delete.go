@@ -13,7 +13,7 @@ const (
 	v3Deleted = "/registry/deleted/"
 
 	bystanders     = 10                    // callers beside a large delete; half put, half get
-	bystanderPause = 10 * time.Millisecond // from one call of a bystander to its next
+	bystanderPause = 10 * time.Millisecond // from one call of a bystander to its next, on average
 	keysPerTxn     = 100
 )
 
@@ -72,14 +72,14 @@ func (t *target) fillInTxns(ctx context.Context, p parameters, lease int64) erro
 	})
 }
 
-// standBy calls on a fixed schedule for a second. Latency counts from when a call was due, so a stall
+// standBy makes 1,000 calls at random times in a second. Latency counts from when a call was due, so a stall
 // shows in every call that it has held up, and not only in the one that was in flight.
 func standBy(ctx context.Context, callers []*caller) (*histogram, error) {
 	start := time.Now()
 	return together(callers, func(c *caller) error {
 		op := [...]operation{putV3(v3Keys), getV3(false)}[c.number%2]
-		for after := bystanderPause * time.Duration(c.number) / bystanders; after < time.Second; after += bystanderPause {
-			due := start.Add(after)
+		for after := time.Duration(0); after < time.Second; after += bystanderPause {
+			due := start.Add(after + c.randomDelay(bystanderPause))
 			if err := cmp.Or(pause(ctx, time.Until(due)), op(ctx, c)); err != nil {
 				return err
 			}

@@ -35,6 +35,11 @@ var values = sync.OnceValue(func() []byte { return []byte(randomValue(2 << 20)) 
 
 func (c *caller) value() []byte { return values()[c.random.IntN(1<<20):][:c.valueSize] }
 
+// randomDelay returns a duration below limit.
+func (c *caller) randomDelay(limit time.Duration) time.Duration {
+	return time.Duration(c.random.Float64() * float64(limit))
+}
+
 func (c *caller) anyKey(prefix string) []byte {
 	return v3Key(prefix, 1+c.random.Uint64N(uint64(c.keys)))
 }
