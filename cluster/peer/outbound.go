@@ -156,7 +156,10 @@ func (c *messageConn) sendBatch(l lane, batch pb.MessageBatch) {
 	if cap(c.buf) < need {
 		c.buf = make([]byte, need)
 	}
-	n := len(pb.MustMarshalTo(&batch, c.buf[frameHeader:need]))
+	n, err := batch.MarshalTo(c.buf[frameHeader:need]) // pb.MustMarshalTo would move the batch to the heap
+	if err != nil {
+		panic(err)
+	}
 	frame := c.buf[:frameHeader+n]
 	putFrameHeader(frame, frameMessages)
 	c.t.appends.sending(c.to.id, &batch)
