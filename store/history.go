@@ -167,10 +167,20 @@ func (s *Store) removedAt(index uint64) func(Key) bool {
 	}
 }
 
+// trimArguments holds copies of what TrimHistory takes by pointer. It is called through an interface, so a
+// pointer into the caller's transaction would make Go allocate every transaction on the heap.
+type trimArguments struct {
+	view   mvcc.View
+	bounds mvcc.Bounds
+}
+
 // trimHistory shortens the history in h to Options.History events. staged holds the unpublished
 // mutations. The caller holds applyMu.
 func (s *Store) trimHistory(v *view, h *head, staged []mvcc.Mutation) error {
-	err := s.base.TrimHistory(&v.View, &h.Bounds, s.opt.History, staged)
+	s.trimming = trimArguments{view: v.View, bounds: h.Bounds}
+	err := s.base.TrimHistory(&s.trimming.view, &s.trimming.bounds, s.opt.History, staged)
+	h.Bounds = s.trimming.bounds
+	s.trimming = trimArguments{}
 	h.removals = h.removals.needed(h.Base())
 	return err
 }

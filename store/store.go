@@ -25,6 +25,7 @@ type Store struct {
 	sessions *replicated.Sessions
 	digest   *replicated.Digest
 	staged   []mvcc.Mutation // buffer that transactions reuse
+	trimming trimArguments
 	keeper   keeper
 
 	sweeperWake chan struct{}

@@ -40,6 +40,7 @@ type DB struct {
 	threshold     int          // values of at least this size go to the value log
 	leastLogged   int64        // no smaller value is in the value log, whatever threshold was
 	tableAtOpen   uint64       // highest table number in the manifest before Badger opened it
+	polled        polledFields
 
 	failure     *firstError
 	compactions *compactionGuard

@@ -124,6 +124,39 @@ func field[T any](owner any, path ...string) *T {
 	return private(owner, path...).Addr().Interface().(*T)
 }
 
+// lockedField points to a private field and to the lock that guards it.
+type lockedField[T any] struct {
+	lock  *sync.RWMutex
+	value *T
+}
+
+func (l lockedField[T]) read(f func(T)) {
+	l.lock.RLock()
+	defer l.lock.RUnlock()
+	f(*l.value)
+}
+
+// polledFields are the private fields that Poll reads on every call. They are looked up once, because
+// a lookup by name is slow, and Badger never moves them.
+type polledFields struct {
+	tables         []lockedField[[]*table.Table] // by level
+	activeValueLog lockedField[uint32]
+}
+
+func findPolledFields(db *badger.DB) polledFields {
+	found := polledFields{activeValueLog: lockedField[uint32]{
+		lock:  field[sync.RWMutex](db, "vlog", "filesLock"),
+		value: field[uint32](db, "vlog", "maxFid"),
+	}}
+	for _, level := range private(db, "lc", "levels").Seq2() {
+		found.tables = append(found.tables, lockedField[[]*table.Table]{
+			lock:  field[sync.RWMutex](level.Interface(), "RWMutex"),
+			value: field[[]*table.Table](level.Interface(), "tables"),
+		})
+	}
+	return found
+}
+
 func (d *DB) levelsController() *levelsController {
 	return (*levelsController)(private(d.Badger, "lc").UnsafePointer())
 }
@@ -135,11 +168,7 @@ func (d *DB) levelHandler(level int) *levelHandler {
 // withTables calls f with the tables of a level: on level 0 the oldest first, on the others in the
 // order of their keys. They stay open during the call, and afterwards while compactions are stopped.
 func (d *DB) withTables(level int, f func([]*table.Table)) {
-	handler := private(d.Badger, "lc", "levels").Index(level).Interface()
-	lock := field[sync.RWMutex](handler, "RWMutex")
-	lock.RLock()
-	defer lock.RUnlock()
-	f(*field[[]*table.Table](handler, "tables"))
+	d.polled.tables[level].read(f)
 }
 
 // tablesOf returns the tables of a level. Compactions must be stopped.
@@ -189,11 +218,9 @@ func (d *DB) discardTs() uint64 {
 }
 
 // activeValueLog returns the number of the value log that is being written.
-func (d *DB) activeValueLog() uint32 {
-	lock := field[sync.RWMutex](d.Badger, "vlog", "filesLock")
-	lock.RLock()
-	defer lock.RUnlock()
-	return *field[uint32](d.Badger, "vlog", "maxFid")
+func (d *DB) activeValueLog() (number uint32) {
+	d.polled.activeValueLog.read(func(n uint32) { number = n })
+	return number
 }
 
 // withCompleteLogs calls f with the memory map of each value log that is no longer written, if there are

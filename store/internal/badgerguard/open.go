@@ -109,6 +109,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
 		return nil, classifyOpenError(d.dir, err)
 	}
+	d.polled = findPolledFields(d.Badger)
 	if !testseam.KeepArenas {
 		d.releaseArena()
 	}

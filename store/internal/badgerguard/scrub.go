@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/table"
 )
 
 // PollInterval is how often the owner of a DB should call Poll.
@@ -17,7 +17,7 @@ const PollInterval = 100 * time.Millisecond
 
 // Intervals in calls of Poll.
 const (
-	recordEvery  = 10  // the newest table is recorded even if the manifest seems unchanged, or the database rests
+	recordEvery  = 10  // the newest table is recorded even if the database rests
 	releaseEvery = 100 // the pages of value logs are released; those in use then cost a page fault each
 	scrubEvery   = 200 // one table and scrubValueBytes are verified
 )
@@ -30,16 +30,14 @@ const scrubValueBytes = 4 << 20
 
 // pollState is the state that Poll keeps between calls.
 type pollState struct {
-	mu           sync.Mutex
-	calls        int
-	manifestSize int64
-	justChanged  bool   // the previous call saw a new manifestSize
-	scrubbed     uint64 // number of the table that was verified last
-	nextValue    []byte // key from which values are verified next
-	unverified   []byte // key at which VerifyValues has stopped, or nil
-	faults       uint64 // of the process, when pages were last released
-	activeLog    uint32 // the active value log, when readahead was last restored
-	releasedLog  uint32 // the active value log, when pages were last released
+	mu          sync.Mutex
+	calls       int
+	scrubbed    uint64 // number of the table that was verified last
+	nextValue   []byte // key from which values are verified next
+	unverified  []byte // key at which VerifyValues has stopped, or nil
+	faults      uint64 // of the process, when pages were last released
+	activeLog   uint32 // the active value log, when readahead was last restored
+	releasedLog uint32 // the active value log, when pages were last released
 }
 
 // Poll does the periodic checks: it records new tables in the high-water mark, and every 20
@@ -56,8 +54,7 @@ func (d *DB) Poll() (err error) {
 	p.calls++
 	d.rate.add(-drainBytes)
 	due := p.calls%recordEvery == 0
-	look := due || !d.resting.Load() // system calls are most of what an idle member does
-	if look && p.manifestChangedLocked(d.dir) || due {
+	if due || !d.resting.Load() {
 		d.recordProgress(progress{table: d.newestTable()})
 	}
 	if d.Badger.IsClosed() {
@@ -83,25 +80,18 @@ func (d *DB) Poll() (err error) {
 	return err
 }
 
-// manifestChangedLocked reports each change of the manifest in two consecutive calls, because
-// Badger lists a new table only after it has synced the change.
-func (p *pollState) manifestChangedLocked(dir string) bool {
-	info, err := os.Stat(manifestPath(dir))
-	if err != nil {
-		return false // Badger is replacing it
-	}
-	again := p.justChanged
-	p.manifestSize, p.justChanged = info.Size(), info.Size() != p.manifestSize
-	return p.justChanged || again
-}
-
-// newestTable returns the highest number of a table that is in use.
+// newestTable returns the highest number of a table that is in use. Badger uses a table only after it
+// has synced the manifest, so the number is safe to record.
 func (d *DB) newestTable() (highest uint64) {
 	if d.Badger.IsClosed() {
 		return 0
 	}
-	for _, t := range d.Badger.Tables() {
-		highest = max(highest, t.ID)
+	for level := range d.levels {
+		d.withTables(level, func(tables []*table.Table) {
+			for _, t := range tables {
+				highest = max(highest, t.ID())
+			}
+		})
 	}
 	return highest
 }
