@@ -24,7 +24,7 @@ image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	install -m 0644 "$(or $(CA_FILE),$(error no CA certificates found; name their file with CA_FILE))" $</rootfs/etc/ssl/certs/ca-certificates.crt
 	cp -RPf deployments/links $</
 	chmod 0755 $</*
-	$(QUICK) go run ./scripts/notices $</NOTICES.txt $(<F)
+	$(QUICK_BUILD) go run ./scripts/notices $</NOTICES.txt $(<F)
 	chmod 0644 $</NOTICES.txt
 	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 
@@ -62,7 +62,7 @@ deploytest: ## run the packages, docs/operations.md, the Compose demo, the pods 
 
 .PHONY: manifests
 manifests: ## check the Kubernetes manifests against the types of k8s.io/api
-	$(QUICK) go -C scripts/kubeschema test -count=1 -vet=off .
+	$(QUICK_BUILD) go -C scripts/kubeschema test -count=1 -vet=off .
 
 .PHONY: $(PLATFORMS)
 $(PLATFORMS): bin/%:
@@ -91,8 +91,8 @@ bin/share: build
 .PHONY: bin/doc
 bin/doc:
 	rm -rf $@
-	umask 022; $(QUICK) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT:-dirty=)) $@
-	umask 022; $(QUICK) go run ./scripts/notices $@/package/NOTICES.txt $(notdir $(PLATFORMS)) windows-amd64
+	umask 022; $(QUICK_BUILD) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT:-dirty=)) $@
+	umask 022; $(QUICK_BUILD) go run ./scripts/notices $@/package/NOTICES.txt $(notdir $(PLATFORMS)) windows-amd64
 	cp -p $@/package/NOTICES.txt $@/archive
 
 # Dates in packages and manual pages are those of the commit, so that builds are reproducible.
@@ -100,10 +100,10 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date +%s)
 packages bin/share: export SOURCE_DATE_EPOCH := $(SOURCE_DATE_EPOCH)
 
 bin/tools/nfpm:
-	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
+	$(QUICK_BUILD) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
 
 bin/tools/goreleaser:
-	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7
+	$(QUICK_BUILD) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7
 
 bin/tools/cyclonedx-gomod:
-	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
+	$(QUICK_BUILD) GOBIN="$(CURDIR)/$(@D)" go install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
