@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/undo"
 )
 
 // Layout says how a key space names its keys.
@@ -39,10 +41,7 @@ func Below(root string) string {
 }
 
 // Within reports whether key is root or lies below it.
-func Within(key, root string) bool {
-	rest, found := strings.CutPrefix(key, root)
-	return found && (rest == "" || root == "" || rest[0] == '/' || root[len(root)-1] == '/')
-}
+func Within(key, root string) bool { return undo.Within(key, root) }
 
 // LastName returns what follows the last slash of a key.
 func LastName(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
