@@ -85,7 +85,7 @@ func (c *typicalClients) watch(ctx context.Context) error {
 			return err
 		}
 		c.watched = append(c.watched, newWatchedKey())
-		go followStream(ctx, stream, c.watched[n])
+		go reportResponses(ctx, stream, c.watched[n])
 		if _, err := c.watched[n].await(ctx); err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func (c *typicalClients) watch(ctx context.Context) error {
 	return nil
 }
 
-func followStream(ctx context.Context, stream pb.Watch_WatchClient, watched *watchedKey) {
+func reportResponses(ctx context.Context, stream pb.Watch_WatchClient, watched *watchedKey) {
 	for ctx.Err() == nil {
 		r, err := stream.Recv()
 		if r.GetCanceled() {
