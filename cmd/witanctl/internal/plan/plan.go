@@ -22,6 +22,8 @@ type Plan struct {
 
 	// Leftovers has each wanted list in which a merge leaves old nodes, and the key of the first such node.
 	Leftovers map[string]string
+	// Spellings has warnings about the first few nodes that a merge leaves, and that conflict with a wanted key in env.
+	Spellings []string
 }
 
 // ConflictError says that a merge would have to turn a key into a directory, or back.
@@ -41,6 +43,7 @@ type differ struct {
 	unchanged []bool
 	old       treefile.Builder
 	leftovers map[string]string
+	spellings []string
 }
 
 func newDiffer(wanted *treefile.Tree, prune bool) *differ {
@@ -53,8 +56,8 @@ func (d *differ) add(old treefile.Node) error {
 	if !found {
 		if d.prune {
 			d.old.Add(old)
-		} else if list, ok := d.wanted.ListAbove(old.Key); ok && d.leftovers[list] == "" {
-			d.leftovers[list] = old.Key
+		} else {
+			d.leave(old)
 		}
 		return nil
 	}
@@ -69,6 +72,16 @@ func (d *differ) add(old treefile.Node) error {
 		d.unchanged[i] = true
 	}
 	return nil
+}
+
+// leave records the warnings about a current node that a merge does not touch.
+func (d *differ) leave(old treefile.Node) {
+	if list, ok := d.wanted.ListAbove(old.Key); ok && d.leftovers[list] == "" {
+		d.leftovers[list] = old.Key
+	}
+	if warning := d.wanted.SpellingConflict(old); warning != "" && len(d.spellings) < treefile.MaxConflictWarnings {
+		d.spellings = append(d.spellings, warning)
+	}
 }
 
 // ttlSlack is the seconds by which a TTL may run down between the reads of two trees.
@@ -87,7 +100,7 @@ func expireAlike(a, b treefile.Node) bool {
 }
 
 func (d *differ) plan() *Plan {
-	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Leftovers: d.leftovers}
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root), Leftovers: d.leftovers, Spellings: d.spellings}
 }
 
 // Replace returns the plan that makes current equal to wanted.

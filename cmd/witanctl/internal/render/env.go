@@ -51,7 +51,8 @@ shell syntax, which load accepts as a .env file.
 
 Use --check to validate new variables before they are used. If the check fails,
 the command and the cache keep the old variables. If it fails at startup, a cache
-that shares a value with the rejected variables must pass the check too.
+that shares a value with the rejected variables must pass the check too. The cache
+is also checked if PREFIX is missing or its keys cannot become variables.
 
 With --cache, the command can start during an outage. If witanctl cannot read the
 keys within --total-timeout, it warns and uses the cached variables. It does not
@@ -169,22 +170,28 @@ func (e *envRun) first(ctx context.Context) (variables, error) {
 		}
 		return nil, err
 	}
-	if !s.found && !e.allowMissing && fallBack(s.missing().Error()) {
-		return cached, nil
+	replace := func(rejected variables, why error) (variables, error) {
+		if cached != nil && !e.canReplace(ctx, cached, rejected) {
+			cached = nil
+			unusable = errors.New("its variables fail the check")
+		}
+		if ctx.Err() == nil && fallBack(why.Error()) {
+			return cached, nil
+		}
+		return nil, why
+	}
+	if !s.found && !e.allowMissing {
+		if cached != nil {
+			return replace(nil, s.missing())
+		}
+		fallBack(s.missing().Error()) // only says why there is no cache
 	}
 	vars, err := newVariables(e.namePrefix, s.values)
 	if err == nil {
 		err = e.check(ctx, vars)
-		if err != nil && cached != nil && !e.canReplace(ctx, cached, vars) {
-			cached = nil
-			unusable = errors.New("its variables fail the check too")
-		}
 	}
 	if err != nil {
-		if err = fmt.Errorf("%s: %w", e.dir, err); ctx.Err() == nil && fallBack(err.Error()) {
-			return cached, nil
-		}
-		return nil, err
+		return replace(vars, fmt.Errorf("%s: %w", e.dir, err))
 	}
 	if len(vars) == 0 {
 		e.app.Warnf("there are no keys below %s", e.dir)

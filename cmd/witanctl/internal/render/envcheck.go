@@ -28,8 +28,11 @@ func (e *envRun) check(ctx context.Context, vars variables) error {
 
 // canReplace reports whether the command may start with cached variables instead of those that check has rejected.
 // The cache may be older than the check, and a check does not say which value it rejects, so any value that both
-// have in common is suspect.
+// have in common is suspect. If the keys gave no variables to compare with, the cache is always checked.
 func (e *envRun) canReplace(ctx context.Context, cached, rejected variables) bool {
+	if len(rejected) == 0 {
+		return e.check(ctx, cached) == nil
+	}
 	if maps.Equal(cached, rejected) {
 		return false
 	}

@@ -42,6 +42,7 @@ var (
 
 // decodeEnv reads a .env file. The last value of a name counts.
 func (l *loader) decodeEnv(text string) (map[string]value, error) {
+	guessed := l.encoding == nil && !utf8.ValidString(text)
 	text = normalizeEnv(text)
 	if err := checkQuotes(text); err != nil {
 		return nil, err
@@ -72,6 +73,8 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 		}
 		if !utf8.ValidString(content) {
 			l.note(name, "values that are not UTF-8 are stored byte for byte; "+encodingAdvice)
+		} else if guessed && !isASCII(name+content) {
+			l.noteGuess(name, "UTF-8 anyway")
 		}
 	}
 	for _, match := range innerHash.FindAllStringSubmatch(text, -1) {

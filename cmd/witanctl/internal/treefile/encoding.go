@@ -17,7 +17,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
-const encodingAdvice = "save the file as UTF-8, or name its encoding, as in load --encoding gbk"
+const encodingAdvice = "save the file as UTF-8, or name its encoding, for example with load --encoding windows-1252 " +
+	"if the text is Western European, or --encoding gbk if it is Simplified Chinese"
 
 // encodingAliases are names from Windows and Python that neither IANA nor the WHATWG lists.
 var encodingAliases = map[string]string{"cp932": "shift_jis", "cp949": "euc-kr", "cp950": "big5", "latin-1": "latin1"}
@@ -59,6 +60,11 @@ func (l *loader) toUTF8(in io.Reader) (io.Reader, error) {
 		l.warnf("the file is read as %v, but looks like UTF-8; check --encoding", l.encoding)
 	}
 	return bytes.NewReader(text), nil
+}
+
+// noteGuess warns that the name or the value of a setting depends on a guessed encoding.
+func (l *loader) noteGuess(name, guess string) {
+	l.note(name, "the file is not valid UTF-8, and its settings are read as "+guess+", which may garble them; "+encodingAdvice)
 }
 
 func isASCII(text string) bool {

@@ -106,7 +106,8 @@ func (e *expander) resolve(token, after string, depth int) (replacement, rest st
 	}
 	replacement, found := e.defined[token]
 	if !found { // the name is not shown, since it may be the rest of a password
-		return "", "", errors.New("no earlier line defines the name after its $; " + literalAdvice)
+		return "", "", errors.New("it may refer to an undefined variable, and the environment is not used; " +
+			"define each $NAME with NAME=value on an earlier line, or, " + literalAdvice)
 	}
 	return replacement, after, nil
 }

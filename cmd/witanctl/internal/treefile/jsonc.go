@@ -3,6 +3,7 @@ package treefile
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -16,6 +17,8 @@ var (
 	jsoncName = regexp.MustCompile(`^(.*\.)?appsettings([._-].*)?\.json$|\.jsonc$`)
 	// jsoncText matches strings and comments.
 	jsoncText = regexp.MustCompile(`(?s)"(?:\\.|[^"\\])*"|//[^\n]*|/\*.*?\*/`)
+	// jsoncUnclosed is jsoncText with a group for the start of a string or a comment that never ends.
+	jsoncUnclosed = regexp.MustCompile(jsoncText.String() + `|("|/\*)`)
 )
 
 // standardizeJSON replaces comments and trailing commas with spaces, so that line numbers stay the same.
@@ -39,14 +42,29 @@ func standardizeJSON(in io.Reader) (io.Reader, error) {
 		}
 		return bytes.ToValidUTF8(match, []byte("?"))
 	})
-	data, err = hujson.Standardize(append(data, '\n'))
+	standard, err := hujson.Standardize(append(data, '\n'))
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, explainEarlyEnd(data)
+	}
 	if err != nil {
 		// Only the position is kept, because the message may quote a value.
 		var line, column int
 		_, _ = fmt.Sscanf(err.Error(), "hujson: line %d, column %d", &line, &column)
 		return nil, errorAt(line, "not JSON: check the quotes, backslashes, commas and brackets near column %d", column)
 	}
-	return bytes.NewReader(data), nil
+	return bytes.NewReader(standard), nil
+}
+
+// explainEarlyEnd names the line on which an unclosed string or comment begins, or else the last line with text.
+// The library reports a position after the end of the file.
+func explainEarlyEnd(data []byte) error {
+	text := string(bytes.TrimRight(data, " \t\n"))
+	for _, at := range jsoncUnclosed.FindAllStringSubmatchIndex(text, -1) {
+		if at[2] >= 0 {
+			return errorAt(lineAt(text, at[2]), "not JSON: a string or a comment is not closed")
+		}
+	}
+	return atLine(lineAt(text, len(text)), errCutShort)
 }
 
 func bracketDepth(structure []byte) (deepest int) {

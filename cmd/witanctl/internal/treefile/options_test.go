@@ -141,3 +141,34 @@ func TestErrorsNamePastedCharacters(t *testing.T) {
 		{input: "a.yml|a:\n\tb: 1", err: "not tabs"},
 	})
 }
+
+func TestUnfinishedJSONWithComments(t *testing.T) {
+	checkFiles(t, Options{}, []fileCase{
+		{input: "appsettings.json|{\n\"p\":\"secret\n}\n", err: "line 2: not JSON"},
+		{input: "appsettings.json|{\n\"p\":\"secret,\n\"q\":1}\n", err: "line 2: not JSON"},
+		{input: "appsettings.json|{\n\"p\":1\n", err: "line 2: not JSON: unexpected end of input"},
+		{input: "appsettings.json|{/* \"\n*/\n\"p\":\"/*\",\n\"q\"", err: "line 4: not JSON: unexpected end of input"},
+		{input: "appsettings.json|{\n/* c\n\"p\":1}\n", err: "line 2: not JSON"},
+	})
+}
+
+func TestExpandSuggestsSyntaxOnlyForUnknownFormats(t *testing.T) {
+	for o, want := range map[Options]bool{{Name: "a.YAML"}: false, {Name: "a.properties"}: false, {Syntax: "yaml"}: false, {Name: "-"}: true} {
+		o.Expand = true
+		_, err := Parse(strings.NewReader("a=1"), o)
+		if err == nil || strings.Contains(err.Error(), "--syntax env") != want {
+			t.Errorf("%+v: %v", o, err)
+		}
+	}
+}
+
+func TestAdviceForEnvFiles(t *testing.T) {
+	checkFiles(t, Options{Expand: true}, []fileCase{
+		{input: ".env|A=\xe9", want: "/A=\xe9", warning: "windows-1252"},
+		{input: ".env|#\xd6\xd0\nA=\xc4\xa3\xca\xbd", want: "/A=ģʽ", warning: "read as UTF-8"},
+		{input: ".env|#\xd6\xd0\nA=é", encoding: "utf-8", want: "/A=é"},
+		{input: ".env|#\xd6\xd0\nA=1", want: "/A=1"},
+		{input: ".env|U=$secret:$PORT", err: "NAME=value on an earlier line"},
+		{input: ".env|a=1\nA=2", want: "/A=2 /a=1", warning: "--prune"},
+	})
+}

@@ -95,7 +95,11 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 	}
 	switch {
 	case chosen != "env" && o.Expand:
-		return nil, fmt.Errorf("--expand is only for .env files, and the file is read as %s; remove it, or add --syntax env", chosen)
+		advice := "remove --expand"
+		if chosen == "yaml" && o.Syntax == "" && syntaxOfExtension(strings.ToLower(o.Name)) == "" { // YAML is only the default
+			advice += ", or add --syntax env if it is a .env file"
+		}
+		return nil, fmt.Errorf("--expand is only for .env files, and the file is read as %s; %s", chosen, advice)
 	case chosen == "properties":
 		return l.readSettings(in, l.decodeProperties)
 	case chosen != "yaml" && o.Document > 1:

@@ -56,7 +56,7 @@ func (l *loader) decodeProperties(text string) (map[string]value, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(contents[i])) {
 		if guessed[contents[i][name].line] {
-			l.note(name, "the file is not valid UTF-8, and its settings are read as "+guess+", which may garble them; "+encodingAdvice)
+			l.noteGuess(name, guess)
 		}
 	}
 	return contents[i], nil

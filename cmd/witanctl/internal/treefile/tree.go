@@ -34,6 +34,8 @@ type Tree struct {
 
 	lists    map[string]bool // what the keys in each list of a plain document begin with, after listRoot
 	listRoot string
+
+	variables map[string]setting // the first key, after listRoot, of each variable of a small plain document
 }
 
 // New returns an empty tree.

@@ -1,6 +1,8 @@
 package treefile
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -8,8 +10,10 @@ import (
 const (
 	// maxComparedNodes keeps large files from paying for warnOfConflicts. They do not fit into an environment.
 	maxComparedNodes = 50_000
-	// maxConflictWarnings is low, because a file with many conflicts is probably not meant for env.
-	maxConflictWarnings = 5
+	// MaxConflictWarnings is low, because a file with many conflicts is probably not meant for env.
+	MaxConflictWarnings = 5
+
+	conflictAdvice = "delete that key, or use --prune if the file has all keys of the directory"
 )
 
 // notInName matches what a shell does not accept in the name of a variable, and lower case.
@@ -24,35 +28,67 @@ func VariableName(key string) string {
 	return name
 }
 
-// warnOfConflicts names the keys that would give one variable different values.
+// variableOf returns the variable that env makes of a node, or "" if env omits it. key is the node's relative key.
+func (t *Tree) variableOf(n Node, key string) string {
+	hidden := t.Layout == V2 && strings.Contains("/"+key, "/_")
+	if n.Dir || hidden || key == "" {
+		return ""
+	}
+	return VariableName(key)
+}
+
+// warnOfConflicts names the keys that would give one variable different values. It also fills t.variables.
 func (l *loader) warnOfConflicts(t *Tree) {
 	if t.Len() > maxComparedNodes {
 		return
 	}
-	first := map[string]int{} // positions in t, by variable
+	t.variables = map[string]setting{}
 	conflicts := 0
-	for i := range t.Len() {
-		n := t.At(i)
+	for n := range t.All() {
 		key := strings.TrimPrefix(n.Key, "/")
-		hidden := t.Layout == V2 && strings.Contains(n.Key, "/_")
-		if n.Dir || hidden || key == "" {
+		name := t.variableOf(n, key)
+		if name == "" {
 			continue
 		}
-		name := VariableName(key)
-		position, taken := first[name]
+		other, taken := t.variables[name]
 		if !taken {
-			first[name] = i
+			t.variables[name] = setting{key: key, valueHash: hashValue(n)}
 			continue
 		}
-		other := t.At(position)
-		if other.Value == n.Value {
+		if other.valueHash == hashValue(n) {
 			continue
 		}
 		conflicts++
-		if conflicts > maxConflictWarnings {
+		if conflicts > MaxConflictWarnings {
 			l.unlisted++
 			continue
 		}
-		l.warnf("env will refuse these keys, because both %q and %q become %s and their values differ; remove one", strings.TrimPrefix(other.Key, "/"), key, name)
+		l.warnf("%s; remove one from the file, and once it is stored, %s", describeConflict(other.key, key), conflictAdvice)
 	}
 }
+
+// SpellingConflict returns a warning if a stored node that the tree lacks would give one of the tree's variables
+// another value. Otherwise it returns "".
+func (t *Tree) SpellingConflict(stored Node) string {
+	key, below := strings.CutPrefix(stored.Key, t.listRoot)
+	if !below || len(t.variables) == 0 {
+		return ""
+	}
+	loaded, taken := t.variables[t.variableOf(stored, key)]
+	if !taken || loaded.valueHash == hashValue(stored) {
+		return ""
+	}
+	return fmt.Sprintf("%s; %q is already stored, so %s", describeConflict(key, loaded.key), stored.Key, conflictAdvice)
+}
+
+func describeConflict(a, b string) string {
+	return fmt.Sprintf("env will refuse these keys, because both %q and %q become %s and their values differ", a, b, VariableName(a))
+}
+
+// setting is a relative key and a hash of its value. Copies of the values would double the memory of a tree.
+type setting struct {
+	key       string
+	valueHash [sha256.Size]byte
+}
+
+func hashValue(n Node) [sha256.Size]byte { return sha256.Sum256([]byte(n.Value)) }

@@ -164,8 +164,11 @@ func warn(app *cli.App, file *treefile.File) {
 	}
 }
 
-// warnOfLeftovers names the lists that a merge turns into a mix of old and new items.
+// warnOfLeftovers names the old keys that a merge leaves in a list, or beside another spelling of the same setting.
 func warnOfLeftovers(app *cli.App, p *plan.Plan) {
+	for _, warning := range p.Spellings {
+		app.Warnf("Warning: %s.", warning)
+	}
 	for _, list := range slices.Sorted(maps.Keys(p.Leftovers)) {
 		app.Warnf("Warning: the list %q keeps keys that the file lacks, such as %q; to replace the list, remove it first, or use --prune if the file has all keys of the directory.", list, p.Leftovers[list])
 	}
