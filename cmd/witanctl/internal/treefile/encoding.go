@@ -34,6 +34,10 @@ func (o *Options) SetEncoding(name string) error {
 	if err != nil || found == encoding.Replacement {
 		return errors.New("unknown encoding; use a name such as utf-8, gbk, big5, shift_jis, euc-kr, windows-1252 or iso-8859-1")
 	}
+	// The standard reads UTF-16 without a byte order mark as big-endian, which would garble a file from Windows.
+	if found == unicode.UTF16(unicode.BigEndian, unicode.UseBOM) {
+		found = unicode.UTF16(unicode.BigEndian, unicode.ExpectBOM)
+	}
 	o.encoding = found
 	return nil
 }
@@ -49,6 +53,9 @@ func (l *loader) toUTF8(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(l.encoding.NewDecoder()), data)
+	if errors.Is(err, unicode.ErrMissingBOM) {
+		return nil, errors.New("the file has no byte order mark; use --encoding utf-16le, which is usual on Windows, or --encoding utf-16be")
+	}
 	if err != nil {
 		return nil, err
 	}
