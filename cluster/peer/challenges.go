@@ -21,16 +21,23 @@ const maxChallenges = 1024
 var ErrProxied = errors.New("the handshake was altered on its way, probably by an HTTP proxy in front of a peer port; " +
 	"forward that port as plain TCP, or upgrade all members beyond 0.7.0 and let the proxy pass requests unchanged")
 
+// issuedNonce is shared by the list of challenges and by the connection that it was sent on, so that redeeming it
+// through one also spends it for the other.
+type issuedNonce struct {
+	value string
+	spent bool // guarded by challenges.mu
+}
+
 // challenges holds the latest nonces that were sent and not yet used.
 type challenges struct {
 	mu     sync.Mutex
-	unused []string // the oldest first
+	unused []*issuedNonce // the oldest first
 }
 
 // issue returns a new nonce. The connection remembers it too, so no flood of requests can displace the nonce of a
 // member that connects directly.
 func (c *challenges) issue(r *http.Request) string {
-	nonce := newNonce()
+	nonce := &issuedNonce{value: newNonce()}
 	swapConnNonce(r, nonce)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,33 +45,27 @@ func (c *challenges) issue(r *http.Request) string {
 		c.unused = c.unused[1:]
 	}
 	c.unused = append(c.unused, nonce)
-	return nonce
+	return nonce.value
 }
 
 // redeem returns the nonce against which to verify a request.
 func (c *challenges) redeem(r *http.Request) (string, error) {
-	ofConn := swapConnNonce(r, "")
+	nonce := swapConnNonce(r, nil)
 	repeated := r.Header.Get(headerChallenge)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.IndexFunc(c.unused, func(n *issuedNonce) bool { return n.value == repeated }); i >= 0 {
+		nonce = c.unused[i]
+	}
 	switch {
-	case c.remove(repeated):
-		return repeated, nil
-	case ofConn != "":
-		c.remove(ofConn)
-		return ofConn, nil
+	case nonce != nil && !nonce.spent:
+		nonce.spent = true
+		c.unused = slices.DeleteFunc(c.unused, func(n *issuedNonce) bool { return n.spent })
+		return nonce.value, nil
 	case repeated == "":
 		return "", ErrProxied
 	}
 	return newNonce(), nil // a replay, or a nonce from before a restart: no proof can match
-}
-
-func (c *challenges) remove(nonce string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	i := slices.Index(c.unused, nonce)
-	if i >= 0 {
-		c.unused = slices.Delete(c.unused, i, i+1)
-	}
-	return i >= 0
 }
 
 // admitIntact is admit, but does not blame a member's data for an altered handshake. A member with a new data

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -42,6 +43,27 @@ func TestAlteredHandshakeAccusesNobody(t *testing.T) {
 			where[bob] = proxy.URL
 			if err := a.Probe(t.Context(), bob); !errors.Is(err, ErrProxied) {
 				t.Errorf("got %v", err)
+			}
+		})
+	}
+}
+
+func TestNonceIsRedeemedOnce(t *testing.T) {
+	for name, order := range map[string][2]int{"its own connection first": {0, 1}, "another connection first": {1, 0}} {
+		t.Run(name, func(t *testing.T) {
+			var requests [2]*http.Request
+			for i := range requests {
+				ctx := context.WithValue(t.Context(), httpConnKey{}, &httpConn{})
+				requests[i] = httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)
+			}
+			var c challenges
+			nonce := c.issue(requests[0])
+			for attempt, i := range order {
+				requests[i].Header.Set(headerChallenge, nonce)
+				got, err := c.redeem(requests[i])
+				if accepted := got == nonce; err != nil || accepted != (attempt == 0) {
+					t.Errorf("attempt %d: accepted is %v, error %v", attempt, accepted, err)
+				}
 			}
 		})
 	}

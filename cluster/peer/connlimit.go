@@ -22,9 +22,9 @@ type connLimiter struct {
 // httpConn is a connection that has not been upgraded.
 type httpConn struct {
 	l      *connLimiter
-	number uint64 // ascending
-	nonce  string // of the handshake in progress; only the handlers of the connection use it
-	busy   bool   // its request holds a semaphore, so it is not evicted
+	number uint64       // ascending
+	nonce  *issuedNonce // of the handshake in progress; only the handlers of the connection use it
+	busy   bool         // its request holds a semaphore, so it is not evicted
 }
 
 func newConnLimiter() *connLimiter { return &connLimiter{conns: map[net.Conn]*httpConn{}} }
@@ -77,7 +77,7 @@ func setBusy(r *http.Request, busy bool) {
 }
 
 // swapConnNonce replaces the nonce of a request's connection, and returns the previous one.
-func swapConnNonce(r *http.Request, nonce string) (previous string) {
+func swapConnNonce(r *http.Request, nonce *issuedNonce) (previous *issuedNonce) {
 	if v, ok := r.Context().Value(httpConnKey{}).(*httpConn); ok {
 		previous = v.nonce
 		v.nonce = nonce
