@@ -53,9 +53,6 @@ An idle member writes to its archive only once a minute, so set --max-age above 
 	}
 }
 
-// archiveTerms explains the words of an archive's report, which cannot change because scripts may read it.
-const archiveTerms = "(A founding is a timeline, a base is a snapshot, a piece is a log segment, and a chain is an unbroken series of them from one member.)"
-
 func defineVerify(flags *flag.FlagSet) command.Run {
 	c := verifyCommand{started: time.Now()}
 	flags.Func("identity", identityHelp, appendTo(&c.identityFiles))
@@ -126,7 +123,6 @@ func (c *verifyCommand) verifyArchive(ctx context.Context, stdout, stderr io.Wri
 	source := archiveSource{from: c.path, identityFiles: c.identityFiles}
 	return source.read(ctx, scratchDir(), stderr, func(ctx context.Context, r *archive.Reader) error {
 		fmt.Fprintf(stdout, "%s: a continuous backup\n", r.Target.Path(""))
-		fmt.Fprintln(stdout, archiveTerms)
 		if err := r.Verify(ctx, stdout); err != nil {
 			return err
 		}
