@@ -298,3 +298,24 @@ func TestE2EUndoAsRestrictedUser(t *testing.T) {
 		p.shot("history-users-" + c.api)
 	}
 }
+
+func TestE2EUndoWarnsOfUnreadableKeys(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t)
+	s := valueStore{t, m.URL, "v2"}
+	s.put("/private/motto", "v")
+	s.put("/public/other", "v")
+	send(t, http.MethodPost, m.URL+"/v2/batch", `{"ops":[{"op":"set","key":"/public/motto","value":"v"},{"op":"delete","key":"/private/motto"}]}`)
+	send(t, http.MethodPut, m.URL+"/v2/auth/users/root", `{"user":"root","password":"secret"}`)
+	send(t, http.MethodPut, m.URL+"/v2/auth/roles/guest", `{"role":"guest","permissions":{"kv":{"read":["/public*"],"write":["/public*"]}}}`)
+	send(t, http.MethodPut, m.URL+"/v2/auth/enable", "")
+	p := openPage(t, m.URL, "#/past?dir=/public&api=v2")
+	p.click("motto")
+	p.click("Undo this change")
+	dialog := p.within("dialog")
+	dialog.see("this undo deletes the only copy")
+	p.shot("undo-unreadable")
+	if strings.Contains(dialog.text(), "Undo the whole change") {
+		t.Error("the dialog offers an undo that this user may not make")
+	}
+}

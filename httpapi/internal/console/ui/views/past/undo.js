@@ -69,7 +69,7 @@ export async function undo(api, dir, index, title, refresh) {
       shown = result;
       wholeIndex = result.wholeIndex ?? wholeIndex;
       if (result.counts.skipped) skip.label.hidden = false;
-      if (result.wholeIndex) whole.label.hidden = false;
+      if (result.wholeIndex && !unreadableWarning(result)) whole.label.hidden = false;
       if (result.warnings?.some((text) => text.includes("withoutTTL"))) withoutTTL.label.hidden = false;
       fill(preview, warnings(result), describe(api, result));
     } catch (error) {
@@ -118,6 +118,14 @@ function outcome({ batches, complete, counts }) {
   return (complete ? "Undone" : "Partly undone") + (batches > 1 ? ` in ${batches} batches` : "") + (skipped ? `: ${formatCount(skipped, "key")} skipped` : "");
 }
 
+/**
+ * @param {UndoResult} result
+ * @returns {string | undefined} the server's warning if the change also has keys that are hidden from the user
+ */
+function unreadableWarning(result) {
+  return result.warnings?.find((text) => text.startsWith("The change also has keys that you may not read"));
+}
+
 /** @type {(result: UndoResult) => import("../../core/dom.js").Leaf[]} */
 function warnings(result) {
   const { counts } = result;
@@ -125,11 +133,13 @@ function warnings(result) {
   const names = (list) => result[list].slice(0, MAX_NAMED).map(printable).join(", ") + (counts[list] > MAX_NAMED ? ` and ${formatCount(counts[list] - MAX_NAMED)} more` : "");
   // These two warnings have no field of their own in the response.
   const others = result.warnings?.filter((text) => /too often|not atomic/.test(text)) ?? [];
+  const unreadable = unreadableWarning(result);
   return [
+    unreadable && notice("bad", unreadable),
     counts.skipped > 0 && notice("bad", `These keys were changed again later, so they cannot be reverted: ${names("skipped")}`),
     counts.unknown > 0 && notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names("unknown")}`),
     counts.expiring > 0 && notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names("expiring")}`),
-    result.wholeIndex && notice("warn", "This reverts only part of the change, which also affected keys outside this directory", result.outside.length ? `: ${names("outside")}` : "."),
+    result.wholeIndex && !unreadable && notice("warn", "This reverts only part of the change, which also affected keys outside this directory", result.outside.length ? `: ${names("outside")}` : "."),
     ...others.map((text) => notice("warn", text)),
   ];
 }
