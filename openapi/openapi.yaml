@@ -4729,7 +4729,7 @@ components:
           items: { type: string }
         expiring:
           type: array
-          description: Keys that are left alone because they had a TTL, a lease or a directory with a TTL.
+          description: Keys that are left alone because they had a TTL, a lease or a directory with a TTL. A v2 key with its own TTL may be missing if its change is in the middle of a range, or has left the event history. `complete` can then still be true.
           items: { type: string }
         unknown:
           type: array
