@@ -27,6 +27,16 @@ func deployedDefault(variables map[string]string, variable string) string {
 	return variables[variable]
 }
 
+// dropCopyOfDefault removes the ETCD_DATA_DIR that the systemd units set beside their default. That copy is for
+// releases up to 0.7.0, which would start empty without it, and for drop-ins that refer to the variable. The units
+// spell it with "./" before the last element, so that an operator's own setting of the same directory still counts.
+func dropCopyOfDefault(variables map[string]string) {
+	parent, name := filepath.Split(variables[defaultDataDirVariable])
+	if name != "" && variables["ETCD_DATA_DIR"] == parent+"./"+name {
+		delete(variables, "ETCD_DATA_DIR")
+	}
+}
+
 // fromVolume is the source of a data directory that a mounted volume has selected.
 const fromVolume = "default, from a mounted volume"
 

@@ -117,5 +117,6 @@ func ownVariables(env []string) map[string]string {
 			values[name] = cmp.Or(value, values[name])
 		}
 	}
+	dropCopyOfDefault(values)
 	return values
 }
