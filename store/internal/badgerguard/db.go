@@ -102,7 +102,7 @@ func (d *DB) stop() (err error) {
 		return d.Err()
 	}
 	if d.compactions.beforeClose() {
-		err = d.closeBadger()
+		err = d.awaitBadger(d.Badger.Close)
 		d.compactions.afterClose()
 	}
 	return errors.Join(err, d.compactions.err())
@@ -117,15 +117,15 @@ func (d *DB) releaseFiles() error {
 	return d.highWater.close()
 }
 
-// closeTimeout limits how long Close waits for Badger after a failure.
-const closeTimeout = 5 * time.Second
+// failureTimeout limits how long Open and Close wait for Badger after a failure.
+const failureTimeout = 5 * time.Second
 
-// closeBadger closes Badger, which writes its last memtable to a table. If that fails, for
-// example on a full disk, Badger retries forever. It is safe to stop waiting: the next Open
-// replays the log of the memtable.
-func (d *DB) closeBadger() error {
+// awaitBadger runs call, which opens or closes Badger and may wait until a memtable is written to a
+// table. If that fails, for example on a full disk, Badger retries forever. It is safe to stop
+// waiting: the next Open replays the log of the memtable.
+func (d *DB) awaitBadger(call func() error) error {
 	done := make(chan error, 1)
-	go func() { done <- d.Badger.Close() }()
+	go func() { done <- call() }()
 	select {
 	case err := <-done:
 		return err
@@ -134,7 +134,7 @@ func (d *DB) closeBadger() error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(closeTimeout):
+	case <-time.After(failureTimeout):
 		return d.Err()
 	}
 }

@@ -80,13 +80,11 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 		d.headroom = func() int64 { return math.MaxInt64 }
 	}
 	defer func() {
-		if r := recover(); r != nil { // Badger panics on some kinds of damage
-			err = classifyOpenError(d.dir, fmt.Errorf("%v", r))
-		}
 		if err != nil && d.unregister != nil {
 			d.unregister()
 		}
 	}()
+	defer recoverOpenError(d.dir, &err)
 	if err = d.recoverFiles(opt.Logger); err != nil {
 		return nil, err
 	}
@@ -106,8 +104,8 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	d.memtableSize, d.levels = o.MemTableSize, o.MaxLevels
 	d.compactions = newCompactionGuard(d.dir, d.failure, opt.Room)
 	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions, valueWrites: d.valueWrites}
-	if d.Badger, err = badger.OpenManaged(o); err != nil {
-		return nil, classifyOpenError(d.dir, err)
+	if err = d.awaitBadger(func() error { return d.openBadger(o) }); err != nil {
+		return nil, err
 	}
 	d.polled = findPolledFields(d.Badger)
 	if !testseam.KeepArenas {
@@ -117,13 +115,28 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	d.active.file, d.quickOpen = newestMemtable(d.dir), opt.QuickOpen
 	d.values.rotateAt, d.values.excluded = o.ValueLogFileSize, map[valueLog]bool{}
 	if d.values.uncounted, d.values.active, err = listValueLogs(d.dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("store: %w", err), d.Badger.Close())
+		return nil, errors.Join(fmt.Errorf("store: %w", err), d.awaitBadger(d.Badger.Close))
 	}
 	d.values.firstInMemtable, d.values.deferred = d.values.active, map[valueLog]uint64{}
 	if d.highWater, err = openHighWater(d.dir); err != nil {
-		return nil, errors.Join(err, d.Badger.Close())
+		return nil, errors.Join(err, d.awaitBadger(d.Badger.Close))
 	}
 	return d, nil
+}
+
+func (d *DB) openBadger(o badger.Options) (err error) {
+	defer recoverOpenError(d.dir, &err)
+	if d.Badger, err = badger.OpenManaged(o); err != nil {
+		return classifyOpenError(d.dir, err)
+	}
+	return nil
+}
+
+// recoverOpenError turns a panic into *err, because Badger panics on some kinds of damage. It must be deferred.
+func recoverOpenError(dir string, err *error) {
+	if r := recover(); r != nil {
+		*err = classifyOpenError(dir, fmt.Errorf("%v", r))
+	}
 }
 
 // VerifyComplete returns ErrDamaged if the database has lost a memtable, the end of its newest
