@@ -27,12 +27,14 @@ func deployedDefault(variables map[string]string, variable string) string {
 	return variables[variable]
 }
 
-// dropCopyOfDefault removes the ETCD_DATA_DIR that the systemd units set beside their default. That copy is for
-// releases up to 0.7.0, which would start empty without it, and for drop-ins that refer to the variable. The units
-// spell it with "./" before the last element, so that an operator's own setting of the same directory still counts.
+// copyOfDefault is the ETCD_DATA_DIR that the image and the systemd units set beside their default. It is for
+// releases up to 0.7.0, which would start empty without it, and for scripts and drop-ins that refer to the variable.
+// The "/./" distinguishes it from an operator's own setting of the same directory.
+const copyOfDefault = "/var/lib/witan/./data"
+
+// dropCopyOfDefault removes that variable, so that it does not override the configuration file.
 func dropCopyOfDefault(variables map[string]string) {
-	parent, name := filepath.Split(variables[defaultDataDirVariable])
-	if name != "" && variables["ETCD_DATA_DIR"] == parent+"./"+name {
+	if variables[defaultDataDirVariable] != "" && variables["ETCD_DATA_DIR"] == copyOfDefault {
 		delete(variables, "ETCD_DATA_DIR")
 	}
 }
