@@ -79,22 +79,51 @@ func (r *Reconciler) reconcile(ctx context.Context) (pause time.Duration, err er
 func (r *Reconciler) step(ctx context.Context) (s step, pause time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, max(stepTimeout, 2*r.Group.ElectionTimeout))
 	defer cancel()
-	if err := r.Manager.MetaGroup.ReadIndex(ctx); err != nil { // never act on a stale table
+	have, p, err := observe(ctx, r.readGroup, r.readPlan)
+	if err != nil {
 		return step{}, 0, err
 	}
-	table := r.Manager.State.Table()
-	p := table.plan(r.Group.Entry)
-	have, err := r.Group.Host.SyncGetShardMembership(ctx, r.Group.Shard)
-	if err != nil {
-		return step{}, 0, fmt.Errorf("cluster: read the membership of group %s: %w", r.Group.Name(), err)
-	}
-	if r.deferPromotions(ctx, &p, have) {
+	if r.deferPromotions(ctx, p, have) {
 		pause = learnerRetry
 	}
 	if s = p.next(have, r.Group.Self); s.kind != stepNone {
 		err = r.execute(ctx, s, have, p.change)
 	}
 	return s, pause, err
+}
+
+// observe reads the group's membership before the plan, because another leader may act between the two reads. Raft
+// rejects a step that is based on an outdated membership, but cannot detect an outdated plan. Such a plan would
+// remove a member that has just been added, and raft never accepts that member again.
+func observe(
+	ctx context.Context,
+	readGroup func(context.Context) (*dragonboat.Membership, error),
+	readPlan func(context.Context) (*plan, error),
+) (*dragonboat.Membership, *plan, error) {
+	have, err := readGroup(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := readPlan(ctx)
+	return have, p, err
+}
+
+// readGroup reads the group's raft membership linearizably.
+func (r *Reconciler) readGroup(ctx context.Context) (*dragonboat.Membership, error) {
+	have, err := r.Group.Host.SyncGetShardMembership(ctx, r.Group.Shard)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: read the membership of group %s: %w", r.Group.Name(), err)
+	}
+	return have, nil
+}
+
+// readPlan reads the group's desired membership from the table linearizably.
+func (r *Reconciler) readPlan(ctx context.Context) (*plan, error) {
+	if err := r.Manager.MetaGroup.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	table := r.Manager.State.Table()
+	return new(table.plan(r.Group.Entry)), nil
 }
 
 // deferPromotions marks unreachable learners as not ready, because a voter that is down makes every
