@@ -29,10 +29,9 @@ func TestOpenDoesNotWaitForAFailingFlush(t *testing.T) {
 	// Each directory makes one attempt to flush fail, and badLog prevents Badger from opening the value logs.
 	var obstacles []string
 	for id := range uint64(30) {
-		obstacles = append(obstacles, table.NewFilename(id+1, crashed))
-	}
-	for _, path := range obstacles {
+		path := table.NewFilename(id+1, crashed)
 		must(t, os.Mkdir(path, 0o700))
+		obstacles = append(obstacles, path)
 	}
 	badLog := filepath.Join(crashed, "unnumbered.vlog")
 	must(t, os.WriteFile(badLog, []byte("x"), 0o600))

@@ -30,7 +30,6 @@ func TestMisplacedData(t *testing.T) {
 		{"the unit's copy", "--config-file kv.yml", deployed + " ETCD_DATA_DIR=/var/lib/witan/./data", 0, "", "configured", ""},
 		{"the unit's copy, with data", "--config-file kv.yml", deployed + " ETCD_DATA_DIR=/var/lib/witan/./data", 0, "deployed/raft", "deployed", "configured is not used"},
 		{"the operator repeats the default", "--config-file kv.yml", deployed + " ETCD_DATA_DIR=deployed", 0, "", "deployed", "ETCD_DATA_DIR"},
-		{"no default to copy", "", "ETCD_DATA_DIR=/var/lib/witan/./data", 0, "", "/var/lib/witan/./data", ""},
 		{"a drop-in changes only the default", "", deployed + " ETCD_DATA_DIR=/var/lib/witan/./data", 0, "", "deployed", ""},
 		{"empty flag", "--data-dir=", deployed, 0, "default.etcd/raft", "default.etcd", "deployed is not used"},
 		{"empty flag and variable", "--data-dir=", deployed + " ETCD_DATA_DIR=x", 0, "", "deployed", "ETCD_DATA_DIR has no effect"},
@@ -58,6 +57,14 @@ func TestMisplacedData(t *testing.T) {
 			}
 			wantMessage(t, messages, tt.message)
 		})
+	}
+}
+
+// This is not a row of TestMisplacedData, because ParseStart would inspect the machine's own /var/lib/witan.
+func TestCopyOfDefaultAppliesWithoutADefault(t *testing.T) {
+	variables := ownVariables([]string{"ETCD_DATA_DIR=" + copyOfDefault})
+	if got := variables["ETCD_DATA_DIR"]; got != copyOfDefault {
+		t.Errorf("got the directory %q, want %q", got, copyOfDefault)
 	}
 }
 
