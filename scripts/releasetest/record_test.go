@@ -79,6 +79,9 @@ func TestRecord(t *testing.T) {
 	if r.has("forget") {
 		recordForget(t, r, witan)
 	}
+	if r.has("markers") {
+		recordRefusedRestore(t, r, witan)
+	}
 }
 
 func save(t *testing.T, file, content string) {

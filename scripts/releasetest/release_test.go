@@ -2,6 +2,7 @@ package releasetest
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -29,14 +30,20 @@ func (r release) has(promise string) bool { return slices.Contains(r.promises, p
 
 func (r release) file(name string) string { return filepath.Join("testdata", r.commit, name) }
 
-// clusterVersion returns the newest cluster version that the release supports.
+// clusterVersion returns the newest cluster version that the release supports. Not every release adds a format.
 func (r release) clusterVersion() (version int) {
 	for _, f := range formats.All {
-		if f.Release == r.name {
-			version = f.Cluster
+		if slices.Compare(numbersOf(f.Release), numbersOf(r.name)) <= 0 {
+			version = max(version, f.Cluster)
 		}
 	}
 	return version
+}
+
+func numbersOf(release string) []int {
+	n := make([]int, 3)
+	_, _ = fmt.Sscanf(release, "%d.%d.%d", &n[0], &n[1], &n[2])
+	return n
 }
 
 // releases returns those that make a promise. There is at least one.
