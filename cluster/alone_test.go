@@ -103,15 +103,6 @@ func TestLoneCloneHoldsUpNoEstablishedMember(t *testing.T) {
 func TestLoneMemberGoesOn(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(*testing.T, *clustertest.Cluster){
-		"restored": func(t *testing.T, c *clustertest.Cluster) {
-			file, _ := clustertest.Backup(t, c.Nodes[0])
-			c.PutData(2, "")
-			c.Config(2).InitialCluster = []cluster.Peer{{Name: c.Config(2).Name, URLs: c.Config(2).AdvertisePeerURLs}}
-			mustRestore(t, c.Config(2), file)
-			c.Restart(2) // before it has served, it would give way
-			c.Stop(2)
-			joinAll(c, 2)
-		},
 		"recovered": func(_ *testing.T, c *clustertest.Cluster) {
 			c.Restart(2)
 			c.Stop(2)

@@ -70,8 +70,9 @@ type Config struct {
 	// password if there is none. The member then rejects a change that would leave both APIs without auth.
 	RequireAuth bool
 
-	// GuardRestore makes a restored member look for its former cluster until it has a peer, and records a refusal
-	// in the data directory. Without it, only the first start under JoinOnly looks. The program witan always sets it.
+	// GuardRestore has no effect.
+	//
+	// Deprecated: A restored member always looks for its former cluster until it has a peer.
 	GuardRestore bool
 
 	// StrictReconfig rejects membership changes after which the started
@@ -218,7 +219,8 @@ func (c *Config) startup() *startup.Config {
 	return &startup.Config{
 		Config: bootstrap.Config{
 			Name: c.Name, PeerURLs: c.AdvertisePeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups,
-			DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ElectionTimeout: c.ElectionTimeout,
+			TokenGiven: c.Token != DefaultConfig().Token && c.Token != "",
+			DataDir:    c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ElectionTimeout: c.ElectionTimeout,
 			Dialer: peer.Dialer{
 				TLS: c.PeerTLS, Network: c.PeerNetwork, Ranks: leadrank.New(c.LeaderPriority),
 				LastAddresses: lastaddr.New(c.Logger.With().Str("component", "peer").Logger()),
@@ -234,11 +236,10 @@ func (c *Config) startup() *startup.Config {
 
 			KeepVersions: c.KeepVersions,
 		},
-		Join: startup.JoinMode(c.Join), TokenGiven: c.Token != DefaultConfig().Token && c.Token != "",
+		Join:            startup.JoinMode(c.Join),
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
 
-		GuardRestore:   c.GuardRestore,
 		HashCheck:      hashcheck.Config{Interval: c.CorruptCheckInterval, SkipStart: c.SkipInitialCorruptCheck},
 		OfferedVersion: min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.Cluster),
 		RequestTimeout: cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout), // as in etcd (docs/internals/v2-contract.md §1.13)

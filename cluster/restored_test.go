@@ -39,6 +39,7 @@ func TestRestoredMemberGivesWayToQuorum(t *testing.T) {
 		t.Log("the others have yet to elect a leader, and --join names one of them")
 		c.Stop(1)
 		c.Stop(2)
+		restoreAlone(t, c, 0, file)
 		c.Config(0).InitialCluster = c.Config(0).InitialCluster[:2]
 		first, second := begin(t, c, 1), begin(t, c, 2)
 		time.Sleep(100 * time.Millisecond)
@@ -47,6 +48,7 @@ func TestRestoredMemberGivesWayToQuorum(t *testing.T) {
 
 		t.Log("a minority and a silent machine hold up nobody")
 		second.stop()
+		restoreAlone(t, c, 0, file)
 		simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(2)})
 		time.Sleep(5 * time.Second)
 		begun := time.Now()
@@ -100,7 +102,6 @@ func TestRestoredMemberRemembersItsRefusal(t *testing.T) {
 		file, _ := clustertest.Backup(t, c.Nodes[0])
 		c.Stop(0)
 		restoreAlone(t, c, 0, file)
-		c.Config(0).GuardRestore = true
 		record := filepath.Join(c.Config(0).DataDir, "restore-refused")
 		begin(t, c, 0).failsWith("delete the file " + record)
 		c.Stop(1)
@@ -138,7 +139,6 @@ func TestRestoredPodStopsOnlyForItsOwnCluster(t *testing.T) {
 		alone := *p.Config(0)
 		alone.InitialCluster = alone.InitialCluster[:1]
 		mustRestore(t, &alone, file)
-		p.Config(0).GuardRestore = true
 		p.setRecord(1, simtest.Record{Host: other.Host(0)})
 		p.setRecord(2, simtest.Record{})
 		p.start(0, p.Host(0))

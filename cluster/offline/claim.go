@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 )
@@ -43,7 +44,7 @@ func giveToService(dir string) {
 	}
 }
 
-// lockUnused creates and locks an empty data directory for a command.
+// lockUnused creates and locks an empty data directory for a command, and marks it as intended.
 func lockUnused(dir, command string) (*datadir.Lock, error) {
 	_, missing := splitMissing(dir)
 	if err := datadir.Create(dir); err != nil {
@@ -65,7 +66,7 @@ func lockUnused(dir, command string) (*datadir.Lock, error) {
 	if err := datadir.CheckUnused(dir); err != nil { // and under it, since undoRestore deletes stores
 		return nil, errors.Join(fmt.Errorf("cluster: %s: %w", command, err), lock.Close())
 	}
-	if err := datadir.ForgetInstance(dir); err != nil {
+	if err := errors.Join(datadir.ForgetInstance(dir), datafiles.MarkIntended(dir)); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return lock, nil
@@ -89,7 +90,7 @@ func undoRestore(dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, datadir.LockFile)) {
+	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, datafiles.Intended), filepath.Join(dir, datadir.LockFile)) {
 		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("cluster: restore: %w", err)
 		}

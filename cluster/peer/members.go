@@ -21,6 +21,8 @@ const (
 	headerInSync    = "X-Witan-In-Sync"
 	headerResting   = "X-Witan-Resting"
 	headerDisputed  = "X-Witan-Disputed"
+	headerUnused    = "X-Witan-Unused"
+	headerTokenHash = "X-Witan-Token-Hash" //nolint:gosec // the name of a header
 )
 
 // outranked is a value of headerResting for release 0.4.0, which knows no ranks. Its balancer gives no group
@@ -61,6 +63,9 @@ type Description struct {
 	InSync   bool // see Info.InSync
 	Resting  bool // see Info.Resting
 	Disputed bool // see Info.Disputed
+	Unused   bool // see Info.Unused
+
+	TokenHash uint64 // see Info.TokenHash
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -82,6 +87,8 @@ func (d Dialer) readDescription(resp *http.Response, peerURL string) (Descriptio
 	}
 	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) == "1"
 	desc.Disputed = h.Get(headerDisputed) != ""
+	desc.Unused = h.Get(headerUnused) != ""
+	desc.TokenHash, _ = parseTarget(h.Get(headerTokenHash))
 	desc.Founding, _ = parseTarget(h.Get(headerBootstrapID))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

@@ -28,6 +28,10 @@ type Info struct {
 	Resting func() bool
 	// Disputed reports whether another member has rejected this process with ErrForeignData. nil means false.
 	Disputed func() bool
+	// Unused reports whether the cluster has never held a key. nil means false.
+	Unused func() bool
+	// TokenHash stands for the cluster token in the member's settings. It is 0 for the default token.
+	TokenHash uint64
 	// Data says what the member's directory holds. It may be nil.
 	Data func() Data
 	// Join accepts a process without data as a member.
@@ -63,10 +67,13 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 		if ranks := t.cfg.Dialer.Ranks; ranks != nil && ranks.Outranked() {
 			w.Header().Set(headerResting, outranked)
 		}
-		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting, headerDisputed: info.Disputed} {
+		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting, headerDisputed: info.Disputed, headerUnused: info.Unused} {
 			if holds != nil && holds() {
 				w.Header().Set(header, "1")
 			}
+		}
+		if info.TokenHash != 0 {
+			w.Header().Set(headerTokenHash, Target(info.TokenHash))
 		}
 		if info.Data != nil {
 			w.Header().Set(headerData, string(info.Data()))

@@ -19,6 +19,6 @@ func (f *Findings) checkLeftover(m *Member) {
 	}
 	f.add(severity, m.label()+" is a cluster of its own, although its --initial-cluster lists other members",
 		"Its data is from an earlier start without them, and the flag applies only to an empty data directory. "+
-			"To make it a member of the listed cluster, stop it, move its data directory aside, and start it again. "+
-			"Only if you want to keep its keys and grow this cluster instead, "+grow+".")
+			"If you want to keep its keys and grow this cluster, "+grow+". "+
+			"To make it a member of the listed cluster instead, stop it, move its data directory aside, and start it again.")
 }

@@ -39,7 +39,7 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 	w := waiter{Config: c, since: time.Now()}
 	c.Waiting("it asks the other members whether there is a cluster")
 	for pause := firstPause; ; pause = min(2*pause, queryPause) {
-		responses := screen(c.ask(ctx, urlsOf(others), c.queryTimeout()), c.recognizes)
+		responses := screen(c.ask(ctx, urlsOf(others), c.queryTimeout()), c.mayJoin)
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}

@@ -33,6 +33,7 @@ type Config struct {
 	PeerURLs       []string // that this member advertises
 	InitialCluster []Peer
 	Token          string // part of the initial members' ids
+	TokenGiven     bool   // Token is neither empty nor the default
 	Groups         int    // number of key groups of a new cluster
 
 	DataDir         string

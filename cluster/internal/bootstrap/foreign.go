@@ -14,7 +14,7 @@ const joinAdvice = "to join that one add this member to it (witanctl member add 
 	"and an empty data directory; move the old directory aside, because it may hold keys"
 
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
-	"move their data directories away and restore it on each with the same settings; to join them instead, move this directory away"
+	"move their data directories away, restore it on each with the same settings, and start this member again; to join them instead, move this directory away"
 
 // foreignMember is an expected member whose URL responds with another cluster id or number of groups.
 // This happens when initial members are started with different settings.
@@ -45,7 +45,7 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() || !c.recognizes(s.response) })
 	reject := func(s *foreignMember, advice string) error {
 		if id.Lineage != "" {
-			return restoredBeside(id, s, running)
+			return restoredBeside(id, s)
 		}
 		if s.Groups != 0 && s.Groups != id.Groups {
 			advice = fmt.Sprintf("it has %d groups, this member %d; %s", s.Groups, id.Groups, advice)
@@ -65,26 +65,10 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	return nil
 }
 
-// LiveClusterError means that a member with restored data has stopped for a cluster that has a quorum.
-type LiveClusterError struct{ error }
-
-func (e LiveClusterError) Unwrap() error { return e.error }
-
-// restoredBeside returns the error of checkForeign for a member with restored data. other is one of running.
-func restoredBeside(id *datadir.Identity, other *foreignMember, running []foreignMember) error {
-	err := fmt.Errorf("cluster: %s is a member of %w (ID %s: %s); a restore creates a new cluster (here ID %x), even with the same names and URLs; %s",
+// restoredBeside returns the error of checkForeign for a member with restored data.
+func restoredBeside(id *datadir.Identity, other *foreignMember) error {
+	return fmt.Errorf("cluster: %s is a member of %w (ID %s: %s); a restore creates a new cluster (here ID %x), even with the same names and URLs; %s",
 		other.url, peer.ErrOtherCluster, other.Cluster, describeMembers(other.Members), id.ClusterID, keptAdvice)
-	var responses []response
-	for _, m := range running {
-		if m.Cluster == other.Cluster {
-			responses = append(responses, m.response)
-		}
-	}
-	// A member still reports a leader for a moment after it has lost its quorum, so a majority must respond too.
-	if slices.ContainsFunc(responses, func(r response) bool { return r.InSync && r.isAboutToServe(responses) }) {
-		return LiveClusterError{err}
-	}
-	return err
 }
 
 // checkOneBootstrap returns an error if members of one cluster id are of different bootstraps. Only the

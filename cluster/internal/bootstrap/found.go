@@ -90,7 +90,7 @@ func (c *Config) CheckOwnURLs(id *datadir.Identity) error {
 func (c *Config) checkNeverStarted(id *datadir.Identity, r response) error {
 	for _, m := range r.Members {
 		if m.Name != "" && (m.ID == id.MemberID || membership.SameURLs(m.PeerURLs, c.PeerURLs)) {
-			return fmt.Errorf("cluster: member %x has already been bootstrapped, says %s, but its data directory is empty; %s",
+			return fmt.Errorf("cluster: member %x has already been bootstrapped, says %s, but its data directory is empty; check --data-dir and that its disk is mounted; if the data is lost, %s",
 				m.ID, r.url, datadir.RejoinAdvice)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 const unrecognizedAdvice = "if a DNS record is stale, this member continues when it is corrected; " +
 	"to join that cluster, list its members in --initial-cluster with the names and peer URLs that witanctl member list shows, " +
-	"or first register this member with witanctl member add"
+	"or give all members the same --initial-cluster-token other than the default, or first register this member with witanctl member add"
 
 // unrecognizedError replaces the response of a cluster that the flags do not describe.
 type unrecognizedError struct{ members []peer.Member }
@@ -31,8 +31,8 @@ func (e unrecognizedError) advice() string {
 	if len(e.members) != 1 {
 		return unrecognizedAdvice
 	}
-	return "if that machine was started once before it was configured, it is a cluster of its own: " +
-		"stop it, move its data directory aside, and start it again; " + unrecognizedAdvice
+	return unrecognizedAdvice + "; if that machine was started once before it was configured, it is a cluster of its own: " +
+		"stop it, move its data directory aside, and start it again"
 }
 
 // recognizes reports whether a response comes from the cluster that InitialCluster describes.
@@ -47,6 +47,28 @@ func (c *Config) recognizes(r response) bool {
 	}
 	isMissing := func(p Peer) bool { return p.Name != c.Name && !slices.ContainsFunc(r.Members, p.resembles) }
 	return !slices.ContainsFunc(c.InitialCluster, isMissing)
+}
+
+// mayJoin is recognizes for a process that wants to join. A token that the operator has chosen identifies the cluster
+// too, so the flags may list only an alias, such as a load balancer. Two clusters may share a token, so it never
+// counts as evidence against a member that has data.
+func (c *Config) mayJoin(r response) bool {
+	if c.recognizes(r) {
+		return true
+	}
+	// Releases up to 0.8.0 send no hash, but the IDs of a cluster's initial members follow from its token.
+	hasOurToken := func(m peer.Member) bool {
+		return m.ID == membership.MemberID(slices.Sorted(slices.Values(m.PeerURLs)), c.Token)
+	}
+	return c.TokenGiven && (r.TokenHash == c.TokenHash(r.Cluster) || slices.ContainsFunc(r.Members, hasOurToken))
+}
+
+// TokenHash returns the peer.Info.TokenHash of a member of the given cluster that has these settings.
+func (c *Config) TokenHash(cluster string) uint64 {
+	if !c.TokenGiven {
+		return 0
+	}
+	return membership.MemberID([]string{cluster}, c.Token)
 }
 
 // identifies reports whether an entry names a member unambiguously. IP addresses are reused, so with those the

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -37,6 +38,18 @@ func TestRecognizes(t *testing.T) {
 		c := Config{Name: "z", InitialCluster: parse(tc.flags)}
 		if got := c.recognizes(r); got != tc.want {
 			t.Errorf("%s: got %v", what, got)
+		}
+	}
+}
+
+func TestTokenIdentifiesAClusterOfAnEarlierRelease(t *testing.T) {
+	urls := []string{"http://127.0.0.1:2380"}
+	var r response
+	r.Members = []peer.Member{{ID: membership.MemberID(urls, "shop"), Name: "a", PeerURLs: urls}}
+	for token, want := range map[string]bool{"shop": true, "test": false} {
+		c := Config{Name: "z", Token: token, TokenGiven: true, InitialCluster: []Peer{{Name: "seed", URLs: []string{"http://127.0.0.2:2380"}}}}
+		if got := c.mayJoin(r); got != want {
+			t.Errorf("%s: got %v", token, got)
 		}
 	}
 }

@@ -29,12 +29,21 @@ const rivalPatience = 30
 // ErrRestoredBeside means that a restored member gives way to another cluster.
 var ErrRestoredBeside = errors.New("cluster: this member was restored from a backup, and does not serve beside")
 
+// ErrStray accompanies ErrRestoredBeside if the other cluster is a single member that has never held a key, such as a
+// machine that was started before it was configured.
+var ErrStray = errors.New("that is a single member, and no key was ever written to it")
+
+func (r response) isStray() bool { return r.Unused && len(r.Members) == 1 }
+
 // CheckRestoredAlone returns ErrRestoredBeside, or nil if this restored member may serve. Its peer port must be open.
 func (c *Config) CheckRestoredAlone(ctx context.Context, id *datadir.Identity) error {
 	for deadline, pause := time.Now().Add(rivalPatience*c.queryTimeout()), firstPause; ; pause = min(2*pause, queryPause) {
 		others := c.queryOtherClusters(ctx, id)
-		if i := slices.IndexFunc(others, func(r response) bool { return r.InSync }); i >= 0 {
+		if i := slices.IndexFunc(others, func(r response) bool { return r.InSync && !r.isStray() }); i >= 0 {
 			return besideQuorum(others[i])
+		}
+		if i := slices.IndexFunc(others, response.isStray); i >= 0 {
+			return fmt.Errorf("%w; %w", besideQuorum(others[i]), ErrStray)
 		}
 		for _, r := range others {
 			if r.Data == peer.DataRestored && len(r.Members) == 1 && r.Cluster < peer.Target(id.ClusterID) {
@@ -53,10 +62,10 @@ func (c *Config) CheckRestoredAlone(ctx context.Context, id *datadir.Identity) e
 }
 
 // CheckNoLiveCluster asks once, and returns ErrRestoredBeside if another cluster of at least minSize members has a
-// quorum. keyed says that TLS has proved that whoever responds has this member's cluster key.
+// quorum, and is not a stray member. keyed says that TLS has proved that whoever responds has this member's cluster key.
 func (c *Config) CheckNoLiveCluster(ctx context.Context, id *datadir.Identity, minSize int, keyed bool) error {
 	for _, r := range c.queryOtherClusters(ctx, id) {
-		if r.InSync && len(r.Members) >= minSize && (keyed || c.recognizes(r)) {
+		if r.InSync && !r.isStray() && len(r.Members) >= minSize && (keyed || c.recognizes(r)) {
 			return besideQuorum(r)
 		}
 	}

@@ -20,7 +20,7 @@ const SalvageAdvice = "run witan recover on the data directory, which changes no
 	"or restore a backup (witan restore) into another directory, because this one may hold newer keys"
 
 // LossAdvice is RejoinAdvice for a member that may hold the last copy.
-const LossAdvice = RejoinAdvice + "; if it was the only member, or the others are no quorum, " + SalvageAdvice
+const LossAdvice = "if it was the only member, or the others are no quorum, " + SalvageAdvice + "; otherwise " + RejoinAdvice
 
 // DiskError wraps the error of a failed write, and adds advice that depends on the cause: a full
 // disk, too many open files, or a faulty disk. what names the operation.

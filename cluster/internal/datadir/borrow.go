@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/writable"
 )
@@ -47,6 +48,9 @@ func (l *Lock) giveBack() error {
 	defer root.Close()
 	err = fs.WalkDir(root.FS(), ".", func(path string, e fs.DirEntry, err error) error {
 		if !isMembers(path) {
+			if path != "." && e.IsDir() {
+				return fs.SkipDir // such as .snapshot, which may hold many copies of the volume
+			}
 			return nil
 		}
 		if err != nil {
@@ -70,7 +74,7 @@ func (l *Lock) giveBack() error {
 // isMembers reports whether offline commands create a path, which is relative to the data directory.
 func isMembers(path string) bool {
 	return strings.HasPrefix(path, "raft") || strings.HasPrefix(path, "group-") ||
-		slices.Contains([]string{IdentityFile, NextIdentityFile, LockFile, ReserveFile}, path)
+		slices.Contains([]string{IdentityFile, NextIdentityFile, LockFile, ReserveFile, datafiles.Intended}, path)
 }
 
 // ReadOnly reports whether this process cannot create files in dir.

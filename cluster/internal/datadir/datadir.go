@@ -17,6 +17,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/writable"
@@ -113,13 +114,16 @@ func CheckNotRestoring(dir string) error {
 }
 
 // CheckUnused returns an error if dir holds anything but what a member leaves that has waited for
-// its cluster and never got an identity. A missing dir is unused.
+// its cluster and never got an identity, or what an empty volume may have. A missing dir is unused.
+//
+// A start accepts any other file too. A restore does not, because it may have been given the parent of the
+// member's directory, and the member would then serve its unrestored data.
 func CheckUnused(dir string) error {
 	entries, err := dirglob.Glob(dir, "*")
 	for _, path := range entries {
 		name := filepath.Base(path)
-		if !slices.Contains([]string{LockFile, instanceFile, CertificatesDir, "lost+found"}, name) { // dir may be a mount point
-			return fmt.Errorf("the data directory %s is not empty (%s is there); name another one, or move away what is in it", dir, name)
+		if !slices.Contains([]string{LockFile, instanceFile, fingerprintFile, datafiles.Intended, CertificatesDir}, name) && !datafiles.IsIncidental(name) {
+			return fmt.Errorf("the data directory %s is not empty (%s is there); name another one, or move away all that is in it; %s", dir, name, datafiles.NoMemberFolder)
 		}
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
-// restoreRefusedFile records that a restored member has found another cluster alive. Without it, a supervisor
+// restoreRefusedFile records that a member that was restored alone has found another cluster alive. Without it, a supervisor
 // would restart the member until one attempt happened to hear nothing.
 //
 // It has the format of rejectedFile. It is a separate file because the operator may delete it, which is never
@@ -31,6 +31,9 @@ func (d *Claimed) RefuseRestore(reason error) error {
 // CheckRestoreNotRefused returns an error if an earlier start has called RefuseRestore. A recovery must check this
 // first, because the record does not apply to the new lineage.
 func (id *Identity) CheckRestoreNotRefused(dir string) error {
+	if len(id.Members) > 1 {
+		return nil // release 0.8.0 also writes the record for one of several members, which cannot serve alone
+	}
 	path := filepath.Join(dir, restoreRefusedFile)
 	record, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

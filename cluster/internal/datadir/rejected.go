@@ -25,11 +25,24 @@ func (id *Identity) rejectedSubject() string {
 func (d *Claimed) Reject(reason error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	reason = fmt.Errorf("%w; if the others are no quorum, stop all members and run witan recover on all their directories", reason)
+	reason = recoverFirstError{reason}
 	if !d.rejection.CompareAndSwap(nil, &reason) {
 		return d.Rejection()
 	}
 	return d.recordLocked(rejectedFile, reason)
+}
+
+// recoverFirstError adds the advice for a cluster without a quorum. It goes before RejoinAdvice, which discards data.
+type recoverFirstError struct{ error }
+
+func (e recoverFirstError) Unwrap() error { return e.error }
+
+func (e recoverFirstError) Error() string {
+	const advice = "if the others are no quorum, stop all members and run witan recover on all their directories"
+	if cause, found := strings.CutSuffix(e.error.Error(), RejoinAdvice); found {
+		return cause + advice + "; otherwise " + RejoinAdvice
+	}
+	return e.error.Error() + "; " + advice
 }
 
 // Rejection returns the reason that this process has given to Reject, or nil. It takes no lock.

@@ -235,7 +235,7 @@ func FreeSpace(dir string) (free, size uint64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, fmt.Errorf("cluster: free space of %s: %w", dir, err)
 	}
-	return st.Bavail * uint64(st.Bsize), st.Blocks * uint64(st.Bsize), nil
+	return st.Bavail * blockSize(&st), st.Blocks * blockSize(&st), nil
 }
 
 // releaseLocked removes the reserve file and returns the free bytes afterwards.

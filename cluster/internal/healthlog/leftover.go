@@ -26,9 +26,9 @@ const (
 
 const leftoverInterval = 5 * time.Second
 
-const leftoverAdvice = "--initial-cluster applies only to an empty data directory; to make this machine a member of the listed cluster, " +
-	"stop it, move its data directory aside, and start it again; to keep its keys and grow this cluster instead, " +
-	"check its peer URL with witanctl member list, and add the other machines with witanctl member add"
+const leftoverAdvice = "--initial-cluster applies only to an empty data directory; to keep its keys and grow this cluster, " +
+	"check its peer URL with witanctl member list, and add the other machines with witanctl member add; " +
+	"to make this machine a member of the listed cluster instead, stop it, move its data directory aside, and start it again"
 
 // Leftover returns the latest finding, without waiting.
 func (m *Monitor) Leftover() Leftover {

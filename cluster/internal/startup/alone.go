@@ -50,9 +50,9 @@ func (s *starter) checkNoRival(ctx context.Context, minSize int) error {
 
 // rivalAdvice leaves the choice to the operator: the order of the starts decides who gives way, not the data.
 const rivalAdvice = "either cluster may be the stray one, so first see what the other holds: witanctl --cluster-key FILE --endpoints CLIENT_URL du; " +
+	"to keep both, take the other out of --join; " +
 	"to keep this cluster and give up the other, stop the members of the other, move their data directories aside, and start this member and then those; " +
-	"to give up this cluster's keys and users, root's password included, move this data directory aside and start again; " +
-	"to keep both, take the other out of --join"
+	"to give up this cluster's keys and users, root's password included, move this data directory aside and start again"
 
 // describeDataDir says where the cluster of a lone member comes from, and whether clients have used it.
 func (s *starter) describeDataDir() string {
@@ -60,16 +60,26 @@ func (s *starter) describeDataDir() string {
 	if !strings.HasPrefix(founder, "https://") {
 		origin = "by a start without the cluster key"
 	}
+	use := "no key was ever written to it"
+	if s.wasWritten() {
+		use = "clients have written keys to it"
+	}
+	return fmt.Sprintf("the data directory %s holds a cluster of its own, founded at %s %s, and %s", s.cfg.DataDir, founder, origin, use)
+}
+
+// wasWritten reports whether clients have written keys since the cluster began. The stores must be open.
+func (s *starter) wasWritten() bool {
 	v3 := s.Groups.V3()
 	written := v3 != nil && v3.Store.Revision() > 1
 	for _, g := range s.Groups.Keys.Groups {
 		written = written || g.Store.Frontier() > s.id.FirstIndex
 	}
-	use := "no key was ever written to it"
-	if written {
-		use = "clients have written keys to it"
-	}
-	return fmt.Sprintf("the data directory %s holds a cluster of its own, founded at %s %s, and %s", s.cfg.DataDir, founder, origin, use)
+	return written
+}
+
+// isUnused reports whether the cluster has never held a key.
+func (s *starter) isUnused() bool {
+	return s.Life.Reached(lifecycle.Serving) && s.id.Lineage == "" && !s.wasWritten()
 }
 
 // rivalError ends a start without another attempt.

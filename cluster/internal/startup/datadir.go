@@ -26,6 +26,10 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	if err := datadir.CheckNotRestoring(dir); err != nil {
 		return err
 	}
+	etcdFolder := datadir.ReadEtcdFolder(dir)
+	if err := etcdFolder.CheckUnchanged(); err != nil {
+		return err
+	}
 	if s.id, err = offline.PrepareStart(ctx, s.cfg.Offline, s.dir.Lock, s.cfg.ForceNewCluster); err != nil {
 		return err
 	}
@@ -51,6 +55,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 		return err
 	}
 	if err := s.id.CheckRestoreNotRefused(dir); err != nil {
+		return err
+	}
+	if err := etcdFolder.Record(); err != nil {
 		return err
 	}
 	if s.id.Published {

@@ -45,20 +45,22 @@ const silenceTicks = 6
 // openPeerPort serves the peer port. Raft connections are rejected until raft runs.
 func (s *starter) openPeerPort() error {
 	s.server = peer.NewServer(s.Members.Transport, peer.Info{
-		Cluster:  peer.Target(s.id.ClusterID),
-		Members:  s.Members.State.PeerMembers,
-		Version:  func() any { return s.cfg.PeerVersions(s.Life.Reached(lifecycle.Serving), s.Members.State) },
-		Running:  s.Members.Directory.Published,
-		InSync:   s.Groups.InSync,
-		Resting:  s.Mover.Resting,
-		Disputed: s.dispute.calledOld.Load,
-		Data:     s.Peers.DescribeData,
-		Join:     s.Members.Join,
-		Store:    s.Peers.SendStore,
-		Report:   s.Peers.Report,
-		Hashes:   s.Peers.Hashes.Respond,
-		Poll:     s.Peers.Poll,
-		Sample:   s.Peers.Sample,
+		Cluster:   peer.Target(s.id.ClusterID),
+		Members:   s.Members.State.PeerMembers,
+		Version:   func() any { return s.cfg.PeerVersions(s.Life.Reached(lifecycle.Serving), s.Members.State) },
+		Running:   s.Members.Directory.Published,
+		InSync:    s.Groups.InSync,
+		Resting:   s.Mover.Resting,
+		Disputed:  s.dispute.calledOld.Load,
+		Unused:    s.isUnused,
+		TokenHash: s.cfg.TokenHash(peer.Target(s.id.ClusterID)),
+		Data:      s.Peers.DescribeData,
+		Join:      s.Members.Join,
+		Store:     s.Peers.SendStore,
+		Report:    s.Peers.Report,
+		Hashes:    s.Peers.Hashes.Respond,
+		Poll:      s.Peers.Poll,
+		Sample:    s.Peers.Sample,
 	}, s.cfg.Log)
 	listeners, err := s.cfg.Listen()
 	for _, l := range listeners {

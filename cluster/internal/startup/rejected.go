@@ -27,8 +27,8 @@ import (
 // hearingPause is the pause between two hearings.
 const hearingPause = time.Second
 
-const heldAdvice = "start the other members, which decide; if only this machine was set back, put its newest data back, or " + datadir.RejoinAdvice +
-	"; if the others are no quorum, stop all members and run witan recover on all their directories"
+const heldAdvice = "start the other members, which decide; if the others are no quorum, stop all members and run witan recover on all their directories; " +
+	"if only this machine was set back, put its newest data back, or " + datadir.RejoinAdvice
 
 // dispute is what other members have against this process.
 type dispute struct {

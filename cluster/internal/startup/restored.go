@@ -12,14 +12,15 @@ import (
 // So until it has a peer, it looks for that cluster at each start and while it serves, and records a refusal.
 //
 // The remains of a lost cluster must not stop its successor, so only a quorum counts. A recovered member never
-// refuses, because it has removed the others.
+// refuses, because it has removed the others. A member that was restored as one of several cannot serve alone, so it
+// records nothing, and starts as soon as the others are restored too.
 
 func (s *starter) isRestored() bool { return s.id.Lineage != "" && len(s.id.Ancestors) == 0 }
 
 // isRestoredAlone reports whether that rule applies. The table must be current.
 func (s *starter) isRestoredAlone() bool {
 	only, _ := s.Members.State.OnlyMember(s.id.MemberID)
-	return s.cfg.GuardRestore && s.isRestored() && only && len(s.Members.State.Table().Removed) == len(s.id.Removed)
+	return s.isRestored() && only && len(s.Members.State.Table().Removed) == len(s.id.Removed)
 }
 
 // checkRestoredStart returns an error if this member comes from a restore, and must not begin to serve.
@@ -44,21 +45,18 @@ func (s *starter) checkNoLiveCluster(ctx context.Context, minSize int) error {
 // watchForeignMembers stops this member if another cluster runs in place of its peers. That is how a member
 // that was restored as one of several finds its live cluster.
 func (s *starter) watchForeignMembers(ctx context.Context) {
-	err := s.rejections.Run(ctx)
-	if err == nil {
-		return
+	if err := s.rejections.Run(ctx); err != nil {
+		s.Life.Fail(err)
 	}
-	guarded := s.cfg.GuardRestore && s.isRestored() && !s.id.Joined
-	if guarded && errors.As(err, new(bootstrap.LiveClusterError)) {
-		err = s.dir.RefuseRestore(fmt.Errorf("%w; the other cluster has a quorum, so this directory does not start again until you delete the file %s", err, s.dir.RestoreRefusedPath()))
-	}
-	s.Life.Fail(err)
 }
 
 // refuseRestore adds advice to bootstrap.ErrRestoredBeside and records it. Other errors pass unchanged.
 func (s *starter) refuseRestore(err error) error {
 	if !errors.Is(err, bootstrap.ErrRestoredBeside) {
 		return err
+	}
+	if errors.Is(err, bootstrap.ErrStray) { // it has no data that a record would protect
+		return rivalError{fmt.Errorf("%w; stop that member, and start this one again; then move that member's data directory aside, and start it, so that it joins", err)}
 	}
 	if s.Members.Directory.Published() {
 		err = fmt.Errorf("%w; this member has served, so its data directory may hold writes that the other cluster lacks", err)
@@ -69,11 +67,9 @@ func (s *starter) refuseRestore(err error) error {
 		rejoin = "add this machine to that cluster again"
 		flag = "--initial-cluster"
 	}
-	err = fmt.Errorf("%w; to keep the other cluster, move the data directory %s aside and %s; "+
-		"to keep this backup's data instead, stop all other members, move their data directories aside, and start this member and then those; "+
-		"to keep both, take the other out of %s", err, s.cfg.DataDir, rejoin, flag)
-	if s.cfg.GuardRestore {
-		err = s.dir.RefuseRestore(fmt.Errorf("%w; in the last two cases, also delete the file %s, which keeps this member from starting", err, s.dir.RestoreRefusedPath()))
-	}
-	return rivalError{err}
+	err = fmt.Errorf("%w; to keep both clusters, take the other out of %s; "+
+		"to keep only this backup's data, stop all other members, move their data directories aside, and start this member and then those; "+
+		"in both cases, first delete the file %s, which keeps this member from starting; "+
+		"to keep only the other cluster, move the data directory %s aside and %s", err, flag, s.dir.RestoreRefusedPath(), s.cfg.DataDir, rejoin)
+	return rivalError{s.dir.RefuseRestore(err)}
 }

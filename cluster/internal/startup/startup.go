@@ -45,10 +45,8 @@ type Config struct {
 	GroupSet groupset.Config
 
 	Join            JoinMode
-	TokenGiven      bool // Token is neither empty nor the default
 	ForceNewCluster bool
 	StrictReconfig  bool
-	GuardRestore    bool
 	RequireAuth     bool
 	MaxLearners     *int
 	OfferedVersion  int // the newest cluster version that this member agrees to

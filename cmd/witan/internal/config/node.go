@@ -37,7 +37,6 @@ func (c *Config) Node(version string, memory int64, log zerolog.Logger) cluster.
 		LeaderPriority:      leadrank.Priority(c.LeaderPriority),
 		Join:                cluster.JoinMode(c.ClusterState),
 		ReplaceLostSelf:     c.ReplaceLostSelf,
-		GuardRestore:        true,
 		StrictReconfig:      c.StrictReconfig,
 		MaxLearners:         maxLearners,
 		ForceNewCluster:     c.ForceNewCluster,
