@@ -37,6 +37,8 @@ ENV ETCD_DEFAULT_DATA_DIR=/var/lib/witan/data \
     ETCD_DEFAULT_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
 # The same directory, for scripts in derived images. witan recognizes this copy by its "/./", and treats it as a default.
 ENV ETCD_DATA_DIR=/var/lib/witan/./data
+# Makes witan refuse to create its data outside a volume while one of yours is unused.
+ENV WITAN_IN_CONTAINER=true
 
 USER 65532:65532
 # As a volume, /tmp is writable in a read-only container too.

@@ -13,9 +13,11 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/location"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/writable"
 )
@@ -111,15 +113,11 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err := s.discover(ctx); err != nil {
 		return m, err
 	}
-	hadData, _ := cluster.HasData(s.cfg.DataDir) // Open reports the error
 	if m.node, err = cluster.Open(ctx, m.nodeSettings(memory)); err != nil {
 		if m.removed = errors.Is(err, cluster.ErrExpelled) && !errors.Is(err, cluster.ErrReplaced); m.removed {
 			m.notifyReady() // systemd takes any exit before that for a failure, and restarts the member
 		}
 		return m, fmt.Errorf("opening the member: %w", err)
-	}
-	if !hadData {
-		s.cfg.MarkDataDir()
 	}
 	if err := m.checkTokens(); err != nil {
 		return m, err
@@ -134,6 +132,7 @@ func (m *member) serveNode(starting *startingMetrics) {
 	starting.started.Store(true) // first, or a scrape could see a metric twice
 	m.observer.Register(m.node.Metrics())
 	m.observer.Register(peerURLMismatch(m.cfg, m.node))
+	m.observer.Register(volumeUnused(m.cfg))
 	m.server.Start(m.node)
 	m.server.ObserveQueues(m.cfg.MetricsUser)
 	if m.dns != nil {
@@ -149,7 +148,11 @@ func (m *member) nodeSettings(memory memlimit.Limit) cluster.Config {
 		joinByKey(&settings, m.cfg)
 	}
 	settings.Waiting, settings.PeerTLS = m.server.Waiting, m.credentials.peers
+	isNew := !location.HasData(m.cfg.DataDir)
 	settings.Opened = func(n *cluster.Node) {
+		if isNew {
+			_ = datafiles.MarkIntended(m.cfg.DataDir) // without the marker, later starts are only more cautious
+		}
 		m.opened.Store(n)
 		m.server.Opened(n)
 	}
@@ -213,7 +216,7 @@ func (m *member) wait(ctx context.Context) error {
 // logRemoved logs that the member was removed from the cluster. That is not a failure: the process
 // exits with status 0, so that a supervisor does not restart it.
 func (s *service) logRemoved() {
-	s.log.Warn().Msgf("etcdserver: the member has been permanently removed from the cluster; keep its data directory %s until you have checked that the other members have your keys", s.cfg.DataDir)
+	s.log.Warn().Str("help", datafiles.NoMemberFolder).Msgf("etcdserver: the member has been permanently removed from the cluster; keep its data directory %s until you have checked that the other members have your keys", s.cfg.DataDir)
 }
 
 // close stops all parts that openMember has started. The server is drained before the node closes,

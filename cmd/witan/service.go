@@ -32,7 +32,7 @@ type service struct {
 
 // serve runs a member or a gateway. It returns nil when ctx ends.
 func (s *service) serve(ctx context.Context) error {
-	s.log.Info().Str("version", version).Str("commit", commit).Str("data-dir", s.cfg.DataDir).Msg("witan starts")
+	s.log.Info().Str("version", version).Str("commit", commit).Str("data-dir", s.cfg.AbsDataDir()).Msg("witan starts")
 	stopObserver, err := s.startObserver()
 	if err != nil {
 		return err

@@ -42,6 +42,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 	f.checkReplicas(members)
 	for _, m := range members {
 		f.checkLeftover(m)
+		f.checkVolume(m)
 		f.checkState(m, members)
 		f.checkLinks(m, members)
 		f.checkClientURLs(m)

@@ -30,6 +30,7 @@ type startLine struct {
 	variables string
 	file      string // the text of /etc/kv.yml
 	volume    string // where a volume is mounted
+	workDir   string // if it is not /
 
 	// want has the data directory, the listening sockets, what a client needs, and, with a volume, whether the
 	// next container has the key.
@@ -110,7 +111,7 @@ var startLines = []startLine{
 	{name: "volume at etcd's working directory", place: inDocker, command: "etcd" + plainFlags, volume: "/var/lib/etcd",
 		want: "/var/lib/etcd/default.etcd" + onAll + " kept", etcd: "/default.etcd" + onAll + " lost", released: ownDataDir + onAll + " lost"},
 	{name: "Bitnami", place: inDocker, command: "etcd", variables: "ETCD_ROOT_PASSWORD=secret ETCD_LOG_LEVEL=error" + plainVars, volume: "/bitnami/etcd",
-		want: ownDataDir + onAll + " lost", message: "the volume at /bitnami/etcd is not used", etcd: "/default.etcd" + onAll + " lost"},
+		want: refused, message: "the volume at /bitnami/etcd is not used", etcd: "/default.etcd" + onAll + " lost", released: ownDataDir + onAll + " lost"},
 	{name: "file with certificates", place: inDocker, command: "etcd --config-file /etc/kv.yml", file: httpsFile + certFile + "data-dir: /etcd-data", volume: "/etcd-data",
 		want: "/etcd-data" + protected + " kept", released: ownDataDir + onAll + " lost"},
 	{name: "file with certificates and no URL", place: inDocker, command: "etcd --config-file=/etc/kv.yml", file: certFile + "data-dir: /etcd-data",
@@ -134,9 +135,14 @@ func currentProgram(t *testing.T) startProgram {
 	}
 }
 
-// releasedProgram returns 0.7.0, the last release that misplaces data.
-func releasedProgram(t *testing.T) startProgram {
-	source := run(t, "scripts/release-source.sh", "0a1e57f2")
+// The commits of the releases that choose data directories by other rules.
+const (
+	release07 = "0a1e57f2"
+	release08 = "03b7cfdd"
+)
+
+func releasedProgram(t *testing.T, commit string) startProgram {
+	source := run(t, "scripts/release-source.sh", commit)
 	binary := filepath.Join(t.TempDir(), "witan")
 	run(t, "env", "CGO_ENABLED=0", "go", "-C", source, "build", "-buildvcs=false", "-pgo=off", launch.QuickFlag, launch.QuickStdFlag, "-o", binary, "./cmd/witan")
 	return startProgram{
@@ -186,7 +192,7 @@ func TestE2EStartLinesOnEtcd(t *testing.T) {
 // Wherever the release has stored a key, the same line must serve it after an upgrade.
 func TestE2EStartLinesAfterUpgrade(t *testing.T) {
 	t.Parallel()
-	released := releasedProgram(t)
+	released := releasedProgram(t, release07)
 	current := currentProgram(t)
 	eachStartLine(t, func(t *testing.T, m *startMachine) {
 		before := cmp.Or(m.line.released, m.line.want)

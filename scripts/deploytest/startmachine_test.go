@@ -61,6 +61,7 @@ printf '127.0.0.1 localhost\n' >etc/hosts
 printf '%s\n' "$file" >etc/kv.yml
 touch usr/local/bin/witan
 ln -sf witan usr/local/bin/etcd
+ln -sf witan usr/local/bin/etcdutl
 mount --bind "$binary" usr/local/bin/witan
 mount --bind "$pki" pki
 mount --rbind /proc proc
@@ -71,7 +72,7 @@ if [ "$target" ]; then
   mount --bind "$volume" ".$target"
 fi
 ip link set lo up
-exec env -i PATH=/usr/local/bin $variables "$(command -v chroot)" --userspec "$user:$user" . "$@"`
+exec env -i PATH=/usr/local/bin $variables "$(command -v unshare)" --root . --wd "${workdir:-/}" --setgid "$user" --setuid "$user" "$@"`
 
 // start reports whether the server serves. Otherwise it has exited.
 func (m *startMachine) start(p startProgram) bool {
@@ -95,6 +96,7 @@ func (m *startMachine) start(p startProgram) bool {
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH") + ":/usr/sbin", "root=" + m.root, "pki=" + m.pki, "binary=" + p.binary, "file=" + m.line.file,
 		"volume=" + m.volume, "target=" + m.line.volume, "user=" + user, "owned=" + strings.Join(owned, " "),
+		"workdir=" + m.line.workDir,
 		"variables=" + strings.Join(variables, " ") + " " + m.line.variables,
 	}
 	m.server = launch.ForTest(m.t, cmd)

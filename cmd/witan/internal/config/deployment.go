@@ -1,14 +1,6 @@
 package config
 
-import (
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
-
-	"github.com/moby/sys/mountinfo"
-)
+import "strings"
 
 // The image and the systemd units replace built-in defaults with these variables. An ordinary variable
 // would not do, because it looks like the operator's own and overrides the configuration file.
@@ -39,8 +31,11 @@ func dropCopyOfDefault(variables map[string]string) {
 	}
 }
 
-// fromVolume is the source of a data directory that a mounted volume has selected.
-const fromVolume = "default, from a mounted volume"
+// imageVariable is set by the image. It says that files outside volumes disappear with the container.
+const imageVariable = "WITAN_IN_CONTAINER"
+
+// InImage reports whether a process with this environment runs in witan's image.
+func InImage(env []string) bool { return ownVariables(env)[imageVariable] == "true" }
 
 // applyDefaultURLs applies the deployment's client URLs, unless the operator's settings imply others.
 // It runs after all other sources, and before tolerate.
@@ -65,81 +60,4 @@ func (p *parser) applyDefaultURLs(c *Config, variables map[string]string) {
 	if c.Address == "" || !hasHTTPS(c.ListenClient) {
 		apply("advertise-client-urls", defaultAdvertiseVariable)
 	}
-}
-
-// applyDefaultDataDir chooses the data directory if the operator has not. deployed is the deployment's default, or "".
-func (c *Config) applyDefaultDataDir(deployed string) {
-	if c.DataDir != "" {
-		return
-	}
-	if deployed == "" {
-		c.DataDir = defaultDataDir(c.Name)
-		return
-	}
-	c.DataDir = deployed
-	c.sources["data-dir"] = defaultDataDirVariable
-	if dir := etcdDefaultOnVolume(c.Name); dir != "" {
-		c.DataDir = dir
-		c.sources["data-dir"] = fromVolume
-	}
-}
-
-// The paths of volumes are relative to the working directory, which is / in the image. So they
-// match nothing under systemd, whose sandbox makes mount points of ordinary directories.
-const (
-	etcdWorkDir  = "var/lib/etcd" // of etcd's recent images; the older ones work in /
-	usualVolumes = "*.etcd data etcd etcd-data var/etcd var/lib/etcd var/lib/etcd/*.etcd bitnami bitnami/etcd bitnami/etcd/data"
-)
-
-// etcdDefaultOnVolume returns the default data directory of etcd's images if it is on a volume, or "".
-func etcdDefaultOnVolume(name string) string {
-	inRoot := absolute(defaultDataDir(name))
-	inWorkDir := absolute(filepath.Join(etcdWorkDir, defaultDataDir(name)))
-	switch {
-	case isMountPoint(inRoot):
-		return inRoot
-	case isMountPoint(inWorkDir):
-		return inWorkDir
-	case !isMountPoint(etcdWorkDir):
-		return ""
-	}
-	// A volume that has only other files serves another purpose, such as holding a snapshot to restore.
-	entries, _ := os.ReadDir(etcdWorkDir) // the start reports a volume that cannot be read
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "lost+found" })
-	if len(entries) == 0 || firstExisting(etcdWorkDir, defaultDataDir(name)) != "" {
-		return inWorkDir
-	}
-	return ""
-}
-
-// unusedVolumes warns of each volume that seems to be meant for the data, and does not hold it.
-func (c *Config) unusedVolumes() (warnings []string) {
-	if c.sources["data-dir"] != defaultDataDirVariable && filepath.IsAbs(c.DataDir) {
-		return nil
-	}
-	dir := absolute(c.DataDir)
-	for pattern := range strings.FieldsSeq(usualVolumes) {
-		paths, _ := filepath.Glob(pattern) // the patterns are valid
-		for _, path := range paths {
-			volume := absolute(path)
-			if isMountPoint(volume) && !strings.HasPrefix(dir+"/", volume+"/") {
-				warnings = append(warnings, fmt.Sprintf("the volume at %s is not used, because the data directory is %s; "+
-					"to keep the data on that volume, see docs/containers.md#where-the-data-is-stored", volume, dir))
-			}
-		}
-	}
-	return warnings
-}
-
-func isMountPoint(path string) bool {
-	mounted, err := mountinfo.Mounted(path)
-	return mounted && err == nil
-}
-
-// absolute returns path unchanged if the working directory is unknown.
-func absolute(path string) string {
-	if abs, err := filepath.Abs(path); err == nil {
-		return abs
-	}
-	return path
 }

@@ -15,7 +15,7 @@ import (
 // ETCD_* and WITAN_* variables, and of values that cleanValue has changed.
 func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 	values := ownVariables(env)
-	for _, variable := range []string{defaultDataDirVariable, defaultListenVariable, defaultAdvertiseVariable} {
+	for _, variable := range []string{defaultDataDirVariable, defaultListenVariable, defaultAdvertiseVariable, imageVariable} {
 		delete(values, variable) // they are applied after the file
 	}
 	for _, variable := range slices.Sorted(maps.Keys(values)) {

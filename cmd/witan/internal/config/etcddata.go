@@ -5,16 +5,12 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/location"
 	"github.com/witan-kv/witan/internal/shell"
 )
 
 // EtcdData returns the path of etcd's files in dir, or "" if there are none.
 func EtcdData(dir string) string { return firstExisting(dir, "member/wal", "member/snap") }
-
-// hasMemberFiles reports whether dir holds a member's data, or a part of it.
-func hasMemberFiles(dir string) bool {
-	return firstExisting(dir, "identity.json", "raft", "group-0") != ""
-}
 
 func firstExisting(dir string, names ...string) string {
 	for _, name := range names {
@@ -30,7 +26,10 @@ func firstExisting(dir string, names ...string) string {
 // into witan. A directory with witan's files is witan's, even if etcd was started on it and added its own.
 func RejectEtcdData(dir string) error {
 	path := EtcdData(dir)
-	if path == "" || hasMemberFiles(dir) {
+	if nested := filepath.Join(dir, "member"); location.HasData(nested) && !location.HasData(dir) {
+		return fmt.Errorf("%s holds a member's data, but witan does not read etcd's member/ folder; move its contents to %s", nested, dir)
+	}
+	if path == "" || location.HasData(dir) {
 		return nil
 	}
 	return fmt.Errorf(`%s is data of etcd, which witan cannot read; choose another directory. To move the keys, leases and users of v3:

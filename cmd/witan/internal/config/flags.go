@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/location"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
 )
@@ -162,6 +163,9 @@ type Config struct {
 	CorruptCheck CorruptCheck // set by Parse
 
 	sources map[string]string // see parser.sources
+
+	location    location.Choice
+	locationErr error // why no data may be stored in DataDir; Parse does not fail for it, because most commands store none
 }
 
 // Limits holds the flags of docs/limits.md.

@@ -75,7 +75,7 @@ func (p *parser) parse(c *Config, args, env []string) (warnings []string, err er
 	warnings = append(warnings, p.tolerate(c)...)
 	p.noticeIneffective(c)
 	c.derive()
-	c.applyDefaultDataDir(deployedDefault(variables, defaultDataDirVariable))
+	p.chooseDataDir(c, args, env)
 	p.noticeLegacy(c)
 	warnings = slices.Concat(warnings, p.emptyWarnings(c), c.tolerateBootstrap(), c.tolerateTLS())
 	return append(warnings, c.warnings()...), nil
@@ -126,6 +126,9 @@ type parser struct {
 
 	// swallowed has the indexes of the arguments that releases up to 0.7.0 take for the value of the ignored flag before them.
 	swallowed []int
+
+	dropped          int  // see ParseStart
+	asEarlierRelease bool // see parseAsEarlierRelease
 }
 
 func (p *parser) noticef(format string, args ...any) {

@@ -12,19 +12,20 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 // foundCluster prepares the data directory of the first member of a new cluster, whose only user is root.
 // c must be validated. It overwrites nothing, and stores only a hash of the password.
-func foundCluster(c *config.Config, version, rootPassword string) error {
+func foundCluster(c *config.Config, call *command.Call, rootPassword string) error {
 	hash, err := bcrypt.GenerateFromPassword([]byte(rootPassword), c.BcryptCost)
 	if err != nil {
 		return fmt.Errorf("root's password: %w", err)
 	}
-	node := c.Node(version, 0, zerolog.Nop())
-	return offline.Found(node.Offline(), string(hash))
+	node := c.Node(call.Version, 0, zerolog.Nop())
+	return c.CreateDataDir(call.Stderr, func() error { return offline.Found(node.Offline(), string(hash)) })
 }
 
 // joinProbeTimeout is how long init waits for a machine of --join, which need not exist yet.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -101,14 +100,14 @@ func defineInit(flags *flag.FlagSet) command.Run {
 			return err
 		}
 		if *from != "" {
-			return initFrom(ctx, c, call.Version, filepath.Join(*from, rootEnvFileName))
+			return initFrom(ctx, c, call, filepath.Join(*from, rootEnvFileName))
 		}
-		return initNew(c, call.Version, args, *keyOnly, call.Stdout)
+		return initNew(c, call, args, *keyOnly)
 	})
 }
 
 // initNew writes the files and, unless keyOnly, founds the cluster. args are the arguments that start the member.
-func initNew(c *config.Config, version string, args []string, keyOnly bool, stdout io.Writer) error {
+func initNew(c *config.Config, call *command.Call, args []string, keyOnly bool) error {
 	key, err := clusterkey.New()
 	if err != nil {
 		return err
@@ -130,11 +129,11 @@ func initNew(c *config.Config, version string, args []string, keyOnly bool, stdo
 	}
 	wrote := fmt.Sprintf("Wrote %s, %s and %s. Keep the key and root.env secret.\n\n", shell.Quote(c.ClusterKey), caFileName, rootEnvFileName)
 	if keyOnly {
-		fmt.Fprint(stdout, wrote)
-		fmt.Fprintf(stdout, keyOnlyReport, shell.Quote(envPath), shell.Quote(c.ClusterKey))
+		fmt.Fprint(call.Stdout, wrote)
+		fmt.Fprintf(call.Stdout, keyOnlyReport, shell.Quote(envPath), shell.Quote(c.ClusterKey))
 		return nil
 	}
-	if err := foundCluster(c, version, password); err != nil {
+	if err := foundCluster(c, call, password); err != nil {
 		return errors.Join(err, removeFiles(files))
 	}
 	words := make([]string, len(args))
@@ -142,13 +141,13 @@ func initNew(c *config.Config, version string, args []string, keyOnly bool, stdo
 		words[i] = shell.Quote(arg)
 	}
 	join := strings.TrimSuffix(strings.TrimPrefix(c.AdvertisePeer[0], "https://"), ":2380")
-	fmt.Fprint(stdout, wrote)
-	fmt.Fprintf(stdout, initReport, shell.Quote(c.ClusterKey), strings.Join(words, " "), shell.Quote(join), shell.Quote(envPath))
+	fmt.Fprint(call.Stdout, wrote)
+	fmt.Fprintf(call.Stdout, initReport, shell.Quote(c.ClusterKey), strings.Join(words, " "), shell.Quote(join), shell.Quote(envPath))
 	return nil
 }
 
 // initFrom founds the cluster with existing files, for a container from which no file can be copied.
-func initFrom(ctx context.Context, c *config.Config, version, envPath string) error {
+func initFrom(ctx context.Context, c *config.Config, call *command.Call, envPath string) error {
 	if _, err := config.ReadClusterKey(c.ClusterKey); err != nil {
 		return err
 	}
@@ -163,5 +162,5 @@ func initFrom(ctx context.Context, c *config.Config, version, envPath string) er
 	if err := checkNoCluster(ctx, c); err != nil {
 		return err
 	}
-	return foundCluster(c, version, password)
+	return foundCluster(c, call, password)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -22,7 +23,8 @@ func Snapshot() command.Command {
 		Summary: "restore or describe a backup, as etcdutl does",
 		Usage:   []string{"restore BACKUP [FLAGS]", "status BACKUP [-w simple|json|table|fields]"},
 		Text: `Both subcommands have the same syntax, defaults, output and exit statuses as in etcdutl. They
-do not read settings from environment variables. They are also available when you run witan
+do not read settings from environment variables. In witan's container image, however, restore
+chooses the same data directory as the server. Both are also available when you run witan
 under the name etcdutl, for example through a symbolic link.`,
 		Terms: backupHelp,
 		Raw:   true,
@@ -102,8 +104,8 @@ func oneFile(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// snapshotRestoreCommand reads no variables: a script for etcdutl must not restore into $ETCD_DATA_DIR. Its
-// report goes to standard error, where etcdutl logs.
+// snapshotRestoreCommand reads no variables: a script for etcdutl must not restore into $ETCD_DATA_DIR. The
+// image is the exception, because etcdutl's default would disappear with the container. The report goes to standard error, where etcdutl logs.
 func snapshotRestoreCommand(version string, identityFiles *[]string) *cobra.Command {
 	const peerURL = "http://localhost:2380"
 	member := pflag.NewFlagSet("member", pflag.ContinueOnError)
@@ -135,10 +137,25 @@ func snapshotRestoreCommand(version string, identityFiles *[]string) *cobra.Comm
 		if command.Warn(stderr, warnings...); err != nil {
 			return err
 		}
+		if env := os.Environ(); config.InImage(env) {
+			if err := c.UseServersDataDir(directoryFlags(member), env); err != nil {
+				return err
+			}
+		}
 		r.from, r.identityFiles = args[0], *identityFiles
 		return r.run(cmd.Context(), &c, version, stderr, stderr)
 	}
 	return cmd
+}
+
+// directoryFlags returns the given flags that take part in the choice of the data directory.
+func directoryFlags(member *pflag.FlagSet) (args []string) {
+	for _, name := range []string{"name", "initial-advertise-peer-urls", "data-dir"} {
+		if f := member.Lookup(name); f.Changed && f.Value.String() != "" {
+			args = append(args, "--"+name+"="+f.Value.String())
+		}
+	}
+	return args
 }
 
 // snapshotConvertCommand writes a snapshot of etcd to standard output as a backup. It is for `witanctl restore`.

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/startindex"
 )
 
@@ -101,6 +102,14 @@ func (r *restoration) run(ctx context.Context, c *config.Config, version string,
 	if err := c.Validate(); err != nil {
 		return err
 	}
+	if err := c.CreateDataDir(stderr, func() error { return r.restore(ctx, c, version, report, stderr) }); err != nil {
+		return err
+	}
+	fmt.Fprintln(stderr, "start the member with that directory;", datafiles.NoMemberFolder)
+	return nil
+}
+
+func (r *restoration) restore(ctx context.Context, c *config.Config, version string, report, stderr io.Writer) error {
 	memory := memlimit.Find(c.MemoryBytes)
 	node := c.Node(version, memory.Bytes, command.NewLogger(stderr, "warn"))
 	cfg := node.Offline()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/internal/datafiles"
 	"github.com/witan-kv/witan/internal/moment"
 )
 
@@ -46,7 +47,7 @@ func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, repor
 		return nil, fmt.Errorf("an age would be another moment for each member; give all of them --at %s", moment.Format(at.Time, time.Local))
 	}
 	if isDataDir(cfg.DataDir) { // offline.Restore would say so only after the replay
-		return nil, fmt.Errorf("the data directory %s is not empty; name another one, or move away what is in it", cfg.DataDir)
+		return nil, fmt.Errorf("the data directory %s is not empty; name another one, or move away all that is in it; %s", cfg.DataDir, datafiles.NoMemberFolder)
 	}
 	scratch := nearestExisting(cfg.DataDir)
 	f, err := os.CreateTemp(scratch, ".witan-replay-")

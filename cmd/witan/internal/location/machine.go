@@ -1,0 +1,104 @@
+package location
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/datafiles"
+	"github.com/witan-kv/witan/internal/writable"
+)
+
+// Machine is the environment in which a command runs.
+type Machine struct {
+	Container bool // it runs in witan's image
+	WorkDir   string
+	Mounts    []Mount
+	Disk      Disk
+}
+
+// Disk answers questions about absolute paths.
+type Disk interface {
+	Inspect(dir string) Contents
+	Same(a, b string) bool
+	Resolve(path string) string // follows symbolic links, as far as the path exists
+}
+
+// Contents is what a directory holds.
+type Contents struct {
+	HasData    bool // a member's data, or a part of it
+	Gateway    bool // a gateway has used it
+	Intended   bool // see datafiles.MarkIntended
+	Unreadable bool
+	Name       string   // of the member; "" if it is unknown
+	PeerURLs   []string // likewise
+}
+
+// ThisMachine describes the environment of this process.
+func ThisMachine(container bool) Machine {
+	m := Machine{Container: container, Disk: localDisk{}}
+	m.WorkDir, _ = os.Getwd()            // without it, paths stay relative
+	infos, _ := mountinfo.GetMounts(nil) // without /proc, no volume is known
+	for _, info := range infos {
+		mount := Mount{Path: info.Mountpoint, Storage: storageOf(info)}
+		if container && mount.Storage == Volume { // on a host, any mount may be a network disk that hangs
+			if stat, err := os.Stat(mount.Path); err == nil && !stat.IsDir() {
+				continue
+			}
+			mount.Writable = writable.Dir(mount.Path) == nil
+			mount.Input = !mount.Writable && !systemPath.MatchString(mount.Path) && isInput(info)
+		}
+		m.Mounts = append(m.Mounts, mount)
+	}
+	return m
+}
+
+// isInput tells a mount that supplies files from a new volume, which usually belongs to root and is not writable either.
+func isInput(info *mountinfo.Info) bool {
+	if slices.Contains(strings.Split(info.Options, ","), "ro") {
+		return true
+	}
+	entries, _ := os.ReadDir(info.Mountpoint) // what cannot be read is no input
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !datafiles.IsIncidental(e.Name()) })
+}
+
+// HasData reports whether dir holds a member's data, or a part of it.
+func HasData(dir string) bool {
+	return exists(dir, "identity.json") || exists(dir, "raft") || exists(dir, "group-0")
+}
+
+func exists(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}
+
+type localDisk struct{}
+
+func (localDisk) Inspect(dir string) Contents {
+	_, err := os.Stat(filepath.Join(dir, datafiles.Intended))
+	found := Contents{HasData: HasData(dir), Gateway: exists(dir, "proxy"), Intended: err == nil, Unreadable: errors.Is(err, fs.ErrPermission)}
+	found.Name, found.PeerURLs = offline.Owner(dir)
+	return found
+}
+
+func (localDisk) Same(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return a == b || errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+func (d localDisk) Resolve(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(d.Resolve(parent), filepath.Base(path))
+	}
+	return path
+}

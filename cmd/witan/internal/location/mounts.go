@@ -1,0 +1,107 @@
+package location
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+)
+
+// Storage says how long the files on a mount last. A higher value is a better place for data.
+type Storage int
+
+// The values of Storage.
+const (
+	Private Storage = iota // the container's own file system, or an anonymous volume
+	Scratch                // temporary by the operator's choice: /tmp, a tmpfs, or an emptyDir of Kubernetes
+	Volume                 // outlasts the container
+)
+
+// Mount is a mounted directory.
+type Mount struct {
+	Path     string
+	Storage  Storage
+	Writable bool
+	Input    bool // it is read-only, or has files and this user cannot add any
+}
+
+// anonymousVolume matches the source of a volume that Docker, Podman, containerd or CRI-O has created for a VOLUME line.
+var anonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$|/[0-9a-f]{64}/(volumes|userdata/mounts)/[0-9a-f]{64}$`)
+
+func storageOf(info *mountinfo.Info) Storage {
+	switch {
+	case info.Mountpoint == "/", anonymousVolume.MatchString(info.Root):
+		return Private
+	case info.FSType == "tmpfs" && info.Root == "/", strings.Contains(info.Root, "/kubernetes.io~empty-dir/"):
+		return Scratch
+	}
+	return Volume
+}
+
+// mountOf returns the mount that holds a path, which need not exist.
+func (m Machine) mountOf(path string) Mount {
+	path = m.Disk.Resolve(m.abs(path))
+	found := Mount{Path: "/"}
+	for _, mount := range m.Mounts {
+		if within(path, mount.Path) && len(mount.Path) >= len(found.Path) { // a later mount hides an earlier one
+			found = mount
+		}
+	}
+	if found.Storage == Private && within(path, "/tmp") {
+		found.Storage = Scratch
+	}
+	return found
+}
+
+// mayBeAnonymous reports whether a directory of the image only seems to be on the operator's volume. Runtimes such as
+// gVisor hide the sources of mounts. The image's other anonymous volume, /tmp, then looks like the operator's too.
+func (m Machine) mayBeAnonymous(dir string) bool {
+	return m.Container && m.mountOf(dir).Storage == Volume && m.mountOf("/tmp").Storage == Volume
+}
+
+func (m Machine) isMountPoint(path string) bool { return m.mountOf(path).Path == m.Disk.Resolve(path) }
+
+func within(path, dir string) bool {
+	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
+}
+
+var (
+	// dataPath matches the places where the images, charts and manuals of etcd and witan mount the data.
+	dataPath = regexp.MustCompile(`\.etcd$|^/(bitnami|data|etcd|etcd-data|(bitnami|run|var|var/lib|var/run)/(etcd|witan))(/data)?$`)
+
+	// systemPath and otherPurpose match mounts that a container without permanent data often has. GitLab, for example,
+	// mounts /builds and /cache into every service of a job.
+	systemPath   = regexp.MustCompile(`^/(dev|etc|lib|proc|run|sys|tmp|usr|var/run|var/tmp)(/|$)`)
+	otherPurpose = regexp.MustCompile(`\b(backup|build|cache|cert|certificate|conf|config|log|pki|script|secret|snapshot|ssl|tls)s?\b`)
+)
+
+// mayHoldData reports whether the operator may have mounted this volume for the data. In doubt it says yes.
+func (v Mount) mayHoldData(settings []string) bool {
+	if v.Storage != Volume {
+		return false
+	}
+	if dataPath.MatchString(v.Path) {
+		return true
+	}
+	referred := slices.ContainsFunc(settings, func(value string) bool { return strings.Contains(value+"/", v.Path+"/") })
+	return !v.Input && !referred && !systemPath.MatchString(v.Path) && !otherPurpose.MatchString(v.Path)
+}
+
+// dataVolume returns the path of the volume that is most likely meant for the data, or "". It skips the mount of dir.
+func (m Machine) dataVolume(s Settings, dir string) (path string) {
+	for _, v := range m.Mounts {
+		if v.Path != m.mountOf(dir).Path && v.mayHoldData(s.Values) && !dataPath.MatchString(path) {
+			path = v.Path
+		}
+	}
+	return path
+}
+
+func (m Machine) abs(path string) string {
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path)
+	}
+	return filepath.Join(m.WorkDir, path)
+}

@@ -1,0 +1,21 @@
+package doctor
+
+import (
+	"fmt"
+
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+// checkVolume finds a member whose data disappears with its container, although the operator has mounted a volume.
+func (f *Findings) checkVolume(m *Member) {
+	for _, s := range seriesOf(m.metricsText, "witan_volume_unused") {
+		if s.value == 0 {
+			continue
+		}
+		dir := shell.Printable(s.labels["data_dir"])
+		volume := shell.Printable(s.labels["volume"])
+		f.add(Problem, fmt.Sprintf("%s stores its data in %s, which is not on its volume at %s", m.label(), dir, volume),
+			"The data is lost when the container is removed. Make a backup now, and then move the data to the volume: "+
+				`see "Data in an unexpected directory" in docs/upgrade.md.`)
+	}
+}
