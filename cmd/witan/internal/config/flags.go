@@ -98,7 +98,7 @@ type Config struct {
 
 	_ section `title:"Access" env:"WITAN"`
 
-	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access that clients without credentials get when you first enable v2 authentication: none, read or all; does not open a cluster created with witan init"`
+	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access to v2 keys that clients without credentials get when you first enable v2 authentication: none, read or all; does not open a cluster created with witan init"`
 	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"API whose keys everybody may read and write: v2 or v3; has no effect if you enable authentication in that API. By default, enabling authentication in one API protects both"`
 	Console        bool   `flag:"console" default:"true" help:"serve the web console at /ui/"`
 	AuditLog       string `flag:"audit-log" path:"true" help:"file for the audit log, which records who did what, or - for standard output (default none)"`
