@@ -106,6 +106,28 @@ func TestBackupDamaged(t *testing.T) {
 	}
 }
 
+// A copy that is resumed after its source was replaced has intact blocks of two backups, so every CRC is right.
+func TestSplicedBackupsAreDamaged(t *testing.T) {
+	var files [2]bytes.Buffer
+	for i := range files {
+		w, err := NewWriter(&files[i], Info{Index: uint64(10 + i), Groups: 1})
+		if err == nil {
+			err = w.Finish()
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	first, second := files[0].Bytes(), files[1].Bytes()
+	for at := range first {
+		spliced := slices.Concat(first[:at], second[at:])
+		intact := bytes.Equal(spliced, first) || bytes.Equal(spliced, second)
+		if _, _, _, err := readBackup(spliced); errors.Is(err, ErrDamaged) == intact {
+			t.Fatalf("spliced at %d: %v", at, err)
+		}
+	}
+}
+
 // Writing the nodes of the golden file gives a file with the same content.
 func TestRoundTrip(t *testing.T) {
 	info, nodes, _, err := readBackup(golden(t))
