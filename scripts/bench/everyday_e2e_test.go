@@ -49,7 +49,7 @@ func TestE2ETypicalV2Cluster(t *testing.T) {
 		t.Skip("SKIPPED: ", err)
 	}
 	out := runHere(t, "--typical-v2 --servers witan --binary "+witantest.Binary(t, "witan")+" --members 1 --connections 3 --watchers 5 --rounds 1 --duration 20ms")
-	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*watcher, p99 +[1-9]`).MatchString(out) {
+	if !regexp.MustCompile(`(?s)syncs a second, per member +[1-9].*watcher, p50 +[1-9][\d.,]* [µm]?s.*watcher, p99 +\d+ of the 1,000 puts needed`).MatchString(out) {
 		t.Errorf("the table lacks figures:\n%s", out)
 	}
 }

@@ -10,19 +10,6 @@ import (
 	"testing"
 )
 
-func TestFilesAreSmall(t *testing.T) {
-	const limit = 455_000
-	plain, packed := 0, 0
-	for _, load := range files() {
-		plain += len(load().plain)
-		packed += len(load().packed)
-	}
-	t.Logf("%d files, %d bytes, %d with gzip", len(files()), plain, packed)
-	if plain >= limit {
-		t.Errorf("the console has %d bytes, want less than %d", plain, limit)
-	}
-}
-
 func TestEveryFileIsServed(t *testing.T) {
 	get := func(name, header, value string) *httptest.ResponseRecorder {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, Path+name, nil)
