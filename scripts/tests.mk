@@ -15,17 +15,29 @@ check-processes:
 	@scripts/parts.sh e2e-main conformance v3test
 check-torture: torture
 
+# These parts run weekly, and when their subject changes (CONTRIBUTING.md).
+WEEKLY := every-step firefox fuzz torture-soak
+
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
-PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest firefox deadclients simulate every-step mutants fuzz \
-  $$(bin/torture list | awk '{ print "torture-" $$1 }')
+# CI runs quick.
+PARTS = actionlint spec race-short race e2e test-bench kubernetes deploytest deadclients simulate mutants \
+  $$(bin/torture list | awk '$$1 != "soak" && $$1 != "quick" { print "torture-" $$1 }')
 
 .PHONY: long
-long: bin/torture ## run all checks that are too long for CI, and list their results (PARTS="race torture-partition" for some)
+long: bin/torture ## run the checks that are too long for CI, and list their results (PARTS="race torture-partition" for some)
 	@parts="$(PARTS)"; scripts/parts.sh $$parts
 
 .PHONY: long-parts
 long-parts: bin/torture ## list the parts of make long; each is a target too
 	@parts="$(PARTS)"; printf '%s\n' $$parts
+
+.PHONY: weekly
+weekly: ## run the slowest checks, which make long leaves out
+	@scripts/parts.sh $(WEEKLY)
+
+.PHONY: weekly-parts
+weekly-parts: ## list the parts of make weekly; each is a target too
+	@printf '%s\n' $(WEEKLY)
 
 # The packages of $(1) that are not in $(2).
 EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
@@ -163,6 +175,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 
 # Runs any scenario, such as make torture-partition. lived-in only has to start, because it checks nothing.
 torture-lived-in: ARGS = --duration 2m
+torture-long: ARGS = --duration 0
 torture-drills: bin/test/etcd-3.7 bin/test/etcdutl-3.7
 torture-%: build bin/torture bin/witan-torture
 	@bin/torture list | grep '^$* SKIPPED' || bin/torture $* $(ARGS)

@@ -26,7 +26,7 @@ jobs:
         with:
           go-version: "1.26"
       - id: list
-        run: make -s long-parts | jq -Rnr '"names=\([inputs])"' >>"$GITHUB_OUTPUT"
+        run: make -s long-parts weekly-parts | jq -Rnr '"names=\([inputs])"' >>"$GITHUB_OUTPUT"
 
   # Each part is a job, because a job may take only six hours.
   long:

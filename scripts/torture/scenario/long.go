@@ -19,7 +19,7 @@ func newLong() *long {
 	return &long{
 		common: common{
 			name:    "long",
-			summary: "alternate nemesis runs on all cluster sizes with other scenarios until the time is over",
+			summary: "alternate nemesis runs on all cluster sizes with variants of other scenarios until the time is over",
 			Config:  harness.Config{Members: 3, Groups: 4},
 		},
 		duration: time.Hour,
@@ -27,10 +27,10 @@ func newLong() *long {
 }
 
 func (s *long) flags(f *flag.FlagSet) {
-	f.DurationVar(&s.duration, "duration", s.duration, "time after which no further part is started")
+	f.DurationVar(&s.duration, "duration", s.duration, "time after which no further part is started; 0 runs each part once")
 }
 
-// parts returns one cycle of the suite.
+// parts returns one cycle of the suite. No part has its default options, because make long runs each scenario with those.
 func (s *long) parts() []Scenario {
 	const ms = time.Millisecond
 	nemesisOn := func(members, groups int, interval time.Duration) *nemesis {
@@ -40,7 +40,7 @@ func (s *long) parts() []Scenario {
 		return n
 	}
 	secured := func(n *nemesis) { n.secure = s.Kind == procs.Witan }
-	parts := []Scenario{
+	return []Scenario{
 		nemesisOn(3, 4, 500*ms),
 		with(newRootWatch(), func(s *rootWatch) { s.faults, s.SnapshotCount = "kill,pause,stop", 300 }),
 		nemesisOn(3, 1, 500*ms),
@@ -49,40 +49,21 @@ func (s *long) parts() []Scenario {
 		with(nemesisOn(3, 4, 500*ms), secured),
 		with(newPowerCut(), func(s *powerCut) { s.Members, s.Groups = 3, 4 }),
 		nemesisOn(1, 4, 700*ms),
-		newPowerCut(),
-		newMembership(),
+		with(newPowerCut(), func(s *powerCut) { s.large = true }),
 		nemesisOn(3, 4, 350*ms),
 		with(newTTL(), func(s *ttl) { s.change, s.Groups = "kill", 4 }),
 		nemesisOn(3, 1, 350*ms),
-		newDiskLoss(),
 		nemesisOn(5, 1, 450*ms),
-		newCoordinatorKill(),
 		nemesisOn(1, 1, 700*ms),
-		newLeaderRemoval(),
 		with(nemesisOn(3, 1, 500*ms), secured),
-		newCompactionDiskFull(),
 		with(newFailover(), func(s *failover) { s.pause = true }),
-		newLitmus(),
-		newLeases(),
-		newRollingRestart(),
-		newReportedChange(),
 	}
-	if s.Kind == procs.Witan && s.OtherBinary == "" { // earlier releases fail it
-		parts = append(parts, newSmallDisk())
-	}
-	if s.Uses {
-		parts = append(parts, newDeadWaiters())
-	}
-	return parts
 }
 
 func (s *long) execute(ctx context.Context, run *harness.Run) error {
-	for i := 0; i == 0 || run.Now() < s.duration; i++ {
+	for i := 0; i == 0 || run.Now() < s.duration || s.duration == 0 && i < len(s.parts()); i++ {
 		parts := s.parts() // new values, because each is good for one run
 		part := parts[i%len(parts)]
-		if needsV3(part) && !s.V3 {
-			continue
-		}
 		r, err := runPart(ctx, run, &s.common, i, part)
 		if err != nil {
 			return err

@@ -36,6 +36,7 @@ func (s *quick) parts() []Scenario {
 		with(newMembership(), func(s *memberRotation) { s.MaxMembers, s.replacements, s.MaxGap = 4, 1, relaxed }),
 		with(newCoordinatorKill(), func(s *membershipRounds) { s.MaxMembers, s.rounds, s.MaxGap = 4, 2, relaxed }),
 		with(newPowerCut(), func(s *powerCut) { s.rounds, s.shape = 2, harness.PlainShape(1, 1, 1) }),
+		with(newPowerCut(), func(s *powerCut) { s.rounds, s.Members, s.Groups, s.large = 3, 1, 1, true }),
 		with(newNemesis(), func(s *nemesis) {
 			s.Duration, s.Interval, s.Overlap, s.SnapshotCount = 20*time.Second, 800*time.Millisecond, 2, 200
 		}),
