@@ -25,6 +25,8 @@ func TestSwappedEtcdFolderStopsTheStart(t *testing.T) {
 		"it is replaced in an upgrade":  {etcdData, upgrade + "echo new >member/snap/db", true},
 		"it is unchanged in an upgrade": {etcdData, upgrade, false},
 		"it is copied":                  {etcdData, "mv member old; cp -R old member; chmod -R g+w member", false},
+		"it becomes readable":           {etcdData, "sed -i.old 's/^[^ ]*/unreadable/' etcd-fingerprint", false},
+		"an unreadable one is replaced": {etcdData, "printf 'unreadable 1' >etcd-fingerprint", true},
 		"it is deleted":                 {etcdData, "rm -r member", false},
 		"it has no files":               {"", "mkdir -p member/wal", false},
 	} {

@@ -83,9 +83,6 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	s.warnOfUnprotectedPeerPort()
-	if path := config.EtcdData(s.cfg.DataDir); path != "" {
-		s.log.Warn().Str("path", path).Msg("etcd was started on this data directory; witan ignores its files and uses its own")
-	}
 	if m.seam, err = openSeam(); err != nil {
 		return m, err
 	}
@@ -118,6 +115,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 			m.notifyReady() // systemd takes any exit before that for a failure, and restarts the member
 		}
 		return m, fmt.Errorf("opening the member: %w", err)
+	}
+	if path := config.EtcdData(s.cfg.DataDir); path != "" {
+		s.log.Warn().Str("path", path).Msg("etcd was started on this data directory; witan ignores its files and uses its own")
 	}
 	if err := m.checkTokens(); err != nil {
 		return m, err

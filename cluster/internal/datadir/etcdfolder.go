@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/internal/durable"
@@ -18,12 +19,14 @@ import (
 // proves nothing, because a migrated member may always have had it. So each start records a fingerprint of the
 // folder, and the next start compares it.
 //
-// The fingerprint leaves out times, owners and inode numbers, which change when a directory is copied or when
-// Kubernetes applies fsGroup.
+// Times, owners and inode numbers change when a directory is copied or when Kubernetes applies fsGroup, so only the
+// files' contents count. If one of the two starts could not read them, as when they belong to root, the folder's
+// modification time counts instead.
 
 const (
 	etcdFolderName  = "member"
 	fingerprintFile = "etcd-fingerprint"
+	unreadable      = "unreadable"
 
 	// fingerprintBytes is how much of each file is read. It covers bbolt's meta pages, which every transaction changes.
 	fingerprintBytes = 128 << 10
@@ -31,15 +34,21 @@ const (
 
 // EtcdFolder is the state of etcd's folder in a data directory.
 type EtcdFolder struct {
-	dataDir     string
-	fingerprint string // "" if the folder is missing or has no files
-	modified    time.Time
+	dataDir    string
+	contents   string // a hash, or unreadable; "" if the folder is missing or has no files
+	folderTime string
+	modified   time.Time // the newest file
 }
 
 // ReadEtcdFolder returns the current state.
 func ReadEtcdFolder(dataDir string) EtcdFolder {
 	folder := EtcdFolder{dataDir: dataDir}
 	root := filepath.Join(dataDir, etcdFolderName)
+	info, err := os.Stat(root)
+	if err != nil {
+		return folder
+	}
+	folder.folderTime = fmt.Sprint(info.ModTime().Unix())
 	hash := sha256.New()
 	_ = fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, unlisted error) error {
 		path := filepath.Join(root, name)
@@ -47,14 +56,15 @@ func ReadEtcdFolder(dataDir string) EtcdFolder {
 		if err != nil || unlisted == nil && !info.Mode().IsRegular() {
 			return nil
 		}
-		fmt.Fprintln(hash, name, info.Size())
-		if unlisted != nil || copyHead(hash, path) != nil {
-			fmt.Fprintln(hash, info.ModTime().Unix()) // all that is known of a file that only root may read
-		}
-		folder.fingerprint = fmt.Sprintf("%x\n", hash.Sum(nil))
 		if info.ModTime().After(folder.modified) {
 			folder.modified = info.ModTime()
 		}
+		fmt.Fprintln(hash, name, info.Size())
+		if unlisted != nil || copyHead(hash, path) != nil {
+			folder.contents = unreadable
+			return fs.SkipAll
+		}
+		folder.contents = fmt.Sprintf("%x", hash.Sum(nil))
 		return nil
 	})
 	return folder
@@ -82,11 +92,15 @@ func (f EtcdFolder) CheckUnchanged() error {
 }
 
 func (f EtcdFolder) changed() bool {
-	if f.fingerprint == "" {
+	if f.contents == "" {
 		return false
 	}
 	if recorded, err := os.ReadFile(filepath.Join(f.dataDir, fingerprintFile)); err == nil {
-		return string(recorded) != f.fingerprint
+		contents, folderTime, _ := strings.Cut(string(recorded), " ")
+		if contents == unreadable || f.contents == unreadable {
+			return folderTime != f.folderTime
+		}
+		return contents != f.contents
 	}
 	// Releases up to 0.8.0 record nothing, but they save the identity at each start.
 	if _, err := os.Stat(RaftDir(f.dataDir)); err != nil {
@@ -99,10 +113,11 @@ func (f EtcdFolder) changed() bool {
 // Record stores the fingerprint for the next start. The data directory must be locked.
 func (f EtcdFolder) Record() error {
 	path := filepath.Join(f.dataDir, fingerprintFile)
-	if recorded, err := os.ReadFile(path); err == nil && string(recorded) == f.fingerprint {
+	fingerprint := strings.TrimSuffix(f.contents+" "+f.folderTime, " ")
+	if recorded, err := os.ReadFile(path); err == nil && string(recorded) == fingerprint {
 		return nil
 	}
-	if err := durable.WriteFile(path, []byte(f.fingerprint)); err != nil {
+	if err := durable.WriteFile(path, []byte(fingerprint)); err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/location"
 	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/writable"
 )
 
 // The sources of a data directory that no setting names.
@@ -25,14 +26,15 @@ func ParseStart(args, env []string, dropped int) (c Config, warnings []string, e
 	p.dropped = dropped
 	warnings, err = p.parse(&c, args, env)
 	warnings = append(warnings, p.notices...)
-	if err != nil || c.Proxy != "off" {
+	if err != nil || c.Help || c.Version || c.Proxy != "off" {
 		return c, warnings, err
 	}
 	warnings = unique(append(warnings, c.location.Warnings...))
 	if c.PrintConfig && errors.Is(c.locationErr, location.ErrUnusedVolume) { // it may run with other mounts than the member
 		return c, append(warnings, c.locationErr.Error()), nil
 	}
-	return c, warnings, c.locationErr
+	isDefault := c.sources["data-dir"] == fromVolume || c.sources["data-dir"] == defaultDataDirVariable
+	return c, warnings, cmp.Or(c.locationErr, location.CheckNoUnservedData(c.AbsDataDir(), isDefault))
 }
 
 // UnusedVolume returns the volume that seems to be meant for the data, if DataDir disappears with the container.
@@ -55,6 +57,9 @@ func (c *Config) CreateDataDir(stderr io.Writer, create func() error) error {
 		return fmt.Errorf("the data directory %s is not empty: with these settings, the member uses the data that it already has there; "+
 			"name another directory with --data-dir, or move the whole directory aside", dir)
 	}
+	if err := writable.Dir(c.DataDir); err != nil { // a restore would first fail to create a temporary file
+		return fmt.Errorf("the data directory %s cannot be written: %w", dir, err)
+	}
 	if err := create(); err != nil {
 		return err
 	}
@@ -71,10 +76,18 @@ func (c *Config) UseServersDataDir(args, env []string) error {
 		env = []string{imageVariable + "=true", defaultDataDirVariable + "=" + ownVariables(env)[defaultDataDirVariable]} // the others may name files that are not mounted
 	}
 	server, _, err := Parse(args, env)
+	if err != nil {
+		return err
+	}
+	// Whoever sets a working directory may rely on etcd's default in it.
+	if own := c.AbsDataDir(); filepath.Dir(own) != "/" && own != server.AbsDataDir() {
+		return fmt.Errorf("with these settings and mounts, the server does not use %s in the working directory; "+
+			"pass --data-dir %s for the server's directory, or --data-dir %s", c.DataDir, shell.Quote(server.AbsDataDir()), shell.Quote(own))
+	}
 	c.DataDir = server.DataDir
 	c.location = server.location
 	c.locationErr = server.locationErr
-	return err
+	return nil
 }
 
 // chooseDataDir sets DataDir. It runs after derive, which may set the member's name.

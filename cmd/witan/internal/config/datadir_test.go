@@ -40,6 +40,11 @@ func TestMisplacedData(t *testing.T) {
 		{"empty flag and variable", "--data-dir=", deployed + " ETCD_DATA_DIR=x", 0, "", "deployed", "ETCD_DATA_DIR has no effect"},
 		{"new container, old data", "--data-dir=a/etcd", deployed, 1, "a/etcd/raft", "a/etcd", "may be outdated"},
 		{"new container, new data", "--data-dir=a/etcd", deployed, 1, "a/etcd/raft a/etcd/" + datafiles.Intended, "a/etcd", ""},
+		{"a restore inside", "--data-dir a", "", 0, "a/new/group-0 a/new/" + datafiles.Intended, "", "no member has served"},
+		{"old data inside", "--data-dir a", "", 0, "a/old/raft a/old/" + datafiles.Intended, "a", ""},
+		{"a restore under another name", "", deployed, 0, "b.etcd/group-0 b.etcd/" + datafiles.Intended, "", "no member has served"},
+		{"another member's restore", "--name a", "", 0, "b.etcd/group-0 b.etcd/" + datafiles.Intended, "a.etcd", ""},
+		{"the default is inside a member", "", deployed + "/data", 0, "deployed/raft", "", "inside that of an existing member"},
 		{"gateway", "--data-dir=a/witan --proxy on", "", 1, "default.etcd/raft", "a/witan", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -76,6 +81,14 @@ func createUnmarkedMember(t *testing.T, dir string) {
 	}
 	if err := os.Remove(filepath.Join(dir, datafiles.Intended)); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestEtcdutlDoesNotLeaveAChosenWorkingDirectory(t *testing.T) {
+	t.Chdir(t.TempDir())
+	c := Config{DataDir: "default.etcd"}
+	if err := c.UseServersDataDir(nil, []string{"ETCD_DATA_DIR=other"}); err == nil || !strings.Contains(err.Error(), "pass --data-dir") {
+		t.Errorf("got %s: %v", c.DataDir, err)
 	}
 }
 

@@ -2,7 +2,7 @@
 // [Choose], so that what one of them writes is what the next start serves.
 //
 // Only settings, mounts and a member's data select a directory. Guesses about the purpose of a volume can stop a
-// command, but never send it to another directory. Nothing is moved, so a downgrade finds the data too.
+// command, but never send it to another directory. Existing data is never moved.
 package location
 
 import (
@@ -63,13 +63,17 @@ func Choose(s Settings, m Machine) (Choice, error) {
 	storage := m.mountOf(choice.Dir).Storage
 	found := m.Disk.Inspect(m.abs(choice.Dir))
 	isNew := !found.HasData && !found.Gateway
+	if parent := filepath.Dir(choice.Dir); isNew && s.Dir == "" && m.Disk.Inspect(m.abs(parent)).HasData {
+		return choice, fmt.Errorf("the default data directory %s would be inside that of an existing member. To use that member's directory, pass --data-dir %s",
+			m.quote(choice.Dir), m.quote(parent))
+	}
 	volume := m.dataVolume(s, choice.Dir)
 	if isNew && s.Dir == "" && choice.Dir == s.Deployed && m.mayBeAnonymous(choice.Dir) && dataPath.MatchString(volume) {
 		return choice, fmt.Errorf("%w: two volumes could hold it. To choose yours, pass --data-dir %s or --data-dir %s to every command (%s)",
 			ErrUnusedVolume, m.quote(s.dirOn(volume)), m.quote(choice.Dir), rulePage)
 	}
 	choice.Ephemeral = m.Container && storage != Volume
-	deliberate := storage == Scratch && filepath.IsAbs(s.Dir) && !choice.Misplaced
+	deliberate := storage == Scratch && (filepath.IsAbs(s.Dir) || !dataPath.MatchString(volume)) && !choice.Misplaced
 	if !choice.Ephemeral || deliberate || volume == "" {
 		return choice, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 const deployed = "/var/lib/witan/data"
@@ -19,7 +20,7 @@ func (fakeDisk) Same(a, b string) bool         { return a == b }
 func (fakeDisk) Resolve(path string) string    { return path }
 
 func ownData(intended bool) Contents {
-	return Contents{HasData: true, Intended: intended, Name: "a", PeerURLs: ownURLs}
+	return Contents{HasData: true, Started: true, Intended: intended, Name: "a", PeerURLs: ownURLs}
 }
 
 // container is one way to run the image.
@@ -149,10 +150,12 @@ func TestOnlyOwnDataOverridesTheSettings(t *testing.T) {
 		"its own":                       {ownData(false), Contents{}, deployed},
 		"its own, as a joined member":   {Contents{HasData: true, PeerURLs: ownURLs}, Contents{}, deployed},
 		"created on purpose":            {ownData(true), Contents{}, configured},
-		"another member's":              {Contents{HasData: true, Name: "b", PeerURLs: otherURLs}, Contents{}, configured},
+		"a new name and address":        {Contents{HasData: true, Name: "b", PeerURLs: otherURLs}, Contents{}, stops},
 		"another member's, and its own": {Contents{HasData: true, Name: "b", PeerURLs: otherURLs}, ownData(false), configured},
 		"only the name agrees":          {Contents{HasData: true, Name: "a", PeerURLs: otherURLs}, Contents{}, stops},
-		"only the URL agrees":           {Contents{HasData: true, Name: "b", PeerURLs: ownURLs}, Contents{}, stops},
+		"renamed":                       {Contents{HasData: true, Name: "b", PeerURLs: ownURLs}, Contents{}, deployed},
+		"restored with other settings":  {Contents{HasData: true, Intended: true, PeerURLs: ownURLs}, Contents{}, stops},
+		"used during a downgrade":       {Contents{HasData: true, PeerURLs: ownURLs, Saved: time.Unix(1, 0)}, ownData(true), stops},
 		"a damaged identity":            {Contents{HasData: true}, Contents{}, stops},
 		"no permission":                 {Contents{Unreadable: true}, Contents{}, stops},
 		"two copies":                    {ownData(false), ownData(false), stops},
@@ -179,6 +182,8 @@ func TestPurposeOfVolumes(t *testing.T) {
 		{nil, "", deployed},
 		{[]Mount{volume("/certs"), volume("/etc/ssl/etcd"), volume("/var/backups/witan"), volume("/builds"), volume("/cache")}, "", deployed},
 		{[]Mount{{Path: "/seed", Storage: Volume, Input: true}}, "", deployed},
+		{[]Mount{{Path: "/data", Storage: Volume, ReadOnly: true}}, "", deployed},
+		{[]Mount{{Path: "/var/lib/witan", Storage: Scratch}, volume("/workspace")}, "", deployed},
 		{[]Mount{volume("/app")}, "", deployed}, // it holds the configuration file
 		{[]Mount{volume("/var/lib/witan"), volume("/var/lib/etcd")}, "", deployed},
 		{[]Mount{volume("/var/lib/witan"), volume("/var/lib/etcd"), volume("/tmp")}, "", "two volumes"},
@@ -186,7 +191,7 @@ func TestPurposeOfVolumes(t *testing.T) {
 		{[]Mount{{Path: "/var/lib/witan", Storage: Scratch}, volume("/var/lib/etcd")}, "", "/var/lib/etcd/a.etcd"},
 		{[]Mount{volume("/var/run/etcd"), volume("/srv")}, "", "the volume at /var/run/etcd is"},
 		{[]Mount{volume("/catalog")}, "", "the volume at /catalog is"},
-		{[]Mount{volume("/var/lib")}, "", "--data-dir /var/lib/a.etcd"},
+		{[]Mount{{Path: "/var/lib", Storage: Volume, Input: true}}, "", "--data-dir /var/lib/a.etcd"},
 		{[]Mount{volume("/data")}, "/tmp/witan", "/tmp/witan"},
 		{[]Mount{volume("/data"), {Path: "/fast", Storage: Scratch}}, "/fast", "/fast"},
 	} {
@@ -197,6 +202,13 @@ func TestPurposeOfVolumes(t *testing.T) {
 		if wantsDir && (err != nil || got.Dir != tc.want) || !wantsDir && !strings.Contains(fmt.Sprint(err), tc.want) {
 			t.Errorf("%+v: got %s: %v", tc, got.Dir, err)
 		}
+	}
+}
+
+func TestOldVolumeOfEtcdDoesNotStopAMember(t *testing.T) {
+	c := container{volumes: []string{"/var/lib/witan", "/var/lib/etcd"}, workDir: "/"}
+	if got, err := c.choose(fakeDisk{deployed: ownData(false), "/var/lib/etcd/a.etcd": {Unreadable: true}}); err != nil || got.Dir != deployed {
+		t.Errorf("got %+v: %v", got, err)
 	}
 }
 

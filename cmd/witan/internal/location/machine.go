@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/moby/sys/mountinfo"
 
@@ -36,8 +37,10 @@ type Contents struct {
 	Gateway    bool // a gateway has used it
 	Intended   bool // see datafiles.MarkIntended
 	Unreadable bool
-	Name       string   // of the member; "" if it is unknown
-	PeerURLs   []string // likewise
+	Started    bool      // the member has run
+	Saved      time.Time // when it was created or last started
+	Name       string    // of the member; "" if it is unknown
+	PeerURLs   []string  // likewise
 }
 
 // ThisMachine describes the environment of this process.
@@ -47,24 +50,22 @@ func ThisMachine(container bool) Machine {
 	infos, _ := mountinfo.GetMounts(nil) // without /proc, no volume is known
 	for _, info := range infos {
 		mount := Mount{Path: info.Mountpoint, Storage: storageOf(info)}
+		mount.ReadOnly = slices.Contains(strings.Split(info.Options, ","), "ro")
 		if container && mount.Storage == Volume { // on a host, any mount may be a network disk that hangs
 			if stat, err := os.Stat(mount.Path); err == nil && !stat.IsDir() {
 				continue
 			}
 			mount.Writable = writable.Dir(mount.Path) == nil
-			mount.Input = !mount.Writable && !systemPath.MatchString(mount.Path) && isInput(info)
+			mount.Input = !mount.Writable && !systemPath.MatchString(mount.Path) && hasFiles(mount.Path)
 		}
 		m.Mounts = append(m.Mounts, mount)
 	}
 	return m
 }
 
-// isInput tells a mount that supplies files from a new volume, which usually belongs to root and is not writable either.
-func isInput(info *mountinfo.Info) bool {
-	if slices.Contains(strings.Split(info.Options, ","), "ro") {
-		return true
-	}
-	entries, _ := os.ReadDir(info.Mountpoint) // what cannot be read is no input
+// hasFiles tells a mount that supplies files from a new volume, which usually belongs to root and is not writable either.
+func hasFiles(dir string) bool {
+	entries, _ := os.ReadDir(dir) // what cannot be read is no input
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !datafiles.IsIncidental(e.Name()) })
 }
 
@@ -84,6 +85,10 @@ func (localDisk) Inspect(dir string) Contents {
 	_, err := os.Stat(filepath.Join(dir, datafiles.Intended))
 	found := Contents{HasData: HasData(dir), Gateway: exists(dir, "proxy"), Intended: err == nil, Unreadable: errors.Is(err, fs.ErrPermission)}
 	found.Name, found.PeerURLs = offline.Owner(dir)
+	found.Started = exists(dir, "raft")
+	if identity, err := os.Stat(filepath.Join(dir, "identity.json")); err == nil {
+		found.Saved = identity.ModTime()
+	}
 	return found
 }
 

@@ -23,8 +23,9 @@ const (
 type Mount struct {
 	Path     string
 	Storage  Storage
-	Writable bool
-	Input    bool // it is read-only, or has files and this user cannot add any
+	ReadOnly bool
+	Writable bool // by this user
+	Input    bool // it has files, and this user cannot add any
 }
 
 // anonymousVolume matches the source of a volume that Docker, Podman, containerd or CRI-O has created for a VOLUME line.
@@ -69,7 +70,7 @@ func within(path, dir string) bool {
 
 var (
 	// dataPath matches the places where the images, charts and manuals of etcd and witan mount the data.
-	dataPath = regexp.MustCompile(`\.etcd$|^/(bitnami|data|etcd|etcd-data|(bitnami|run|var|var/lib|var/run)/(etcd|witan))(/data)?$`)
+	dataPath = regexp.MustCompile(`\.etcd$|^/(bitnami|data|etcd|etcd-data|var|var/lib|(bitnami|run|var|var/lib|var/run)/(etcd|witan))(/data)?$`)
 
 	// systemPath and otherPurpose match mounts that a container without permanent data often has. GitLab, for example,
 	// mounts /builds and /cache into every service of a job.
@@ -79,7 +80,7 @@ var (
 
 // mayHoldData reports whether the operator may have mounted this volume for the data. In doubt it says yes.
 func (v Mount) mayHoldData(settings []string) bool {
-	if v.Storage != Volume {
+	if v.Storage != Volume || v.ReadOnly {
 		return false
 	}
 	if dataPath.MatchString(v.Path) {
