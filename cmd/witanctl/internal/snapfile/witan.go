@@ -2,12 +2,14 @@ package snapfile
 
 import (
 	"context"
+	"debug/buildinfo"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -44,20 +46,30 @@ func Witan(ctx context.Context, app *cli.App, stdin io.Reader, stdout io.Writer,
 	return fmt.Errorf("%s: %w", program, err)
 }
 
-// findWitan prefers the program beside witanctl, which is of the same release.
+// findWitan prefers the program beside witanctl, which is of the same release. Playbooks install it under etcd's names.
 func findWitan() (string, error) {
+	dirs := []string{""} // LookPath searches PATH for a name without a directory
 	self, err := os.Executable()
 	if err == nil {
 		self, err = filepath.EvalSymlinks(self)
 	}
 	if err == nil {
-		if beside, err := exec.LookPath(filepath.Join(filepath.Dir(self), "witan")); err == nil {
-			return beside, nil
+		dirs = []string{filepath.Dir(self), ""}
+	}
+	for _, dir := range dirs {
+		for _, name := range []string{"witan", "etcd", "etcdutl"} {
+			program, err := exec.LookPath(filepath.Join(dir, name))
+			if err == nil && (name == "witan" || isWitan(program)) {
+				return program, nil
+			}
 		}
 	}
-	program, err := exec.LookPath("witan")
-	if err != nil {
-		return "", errors.New("this needs the server's program witan, which is neither beside witanctl nor on PATH; install it, or run the command on a member's machine")
-	}
-	return program, nil
+	return "", errors.New("this needs the server's program witan, which is neither beside witanctl nor on PATH, " +
+		"under its own name or as etcd or etcdutl; install it, or run the command on a member's machine")
+}
+
+// isWitan reads a program instead of asking it, because an etcd can be a script that starts a server whatever its arguments are.
+func isWitan(program string) bool {
+	info, err := buildinfo.ReadFile(program)
+	return err == nil && strings.HasSuffix(info.Path, "/cmd/witan")
 }

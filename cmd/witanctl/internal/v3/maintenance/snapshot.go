@@ -148,7 +148,7 @@ of a new cluster. Run this command for each member, with the same file and the
 same --initial-cluster.
 
 The command runs "witan snapshot restore", so the witan binary must be in the same
-directory as witanctl or on PATH.`,
+directory as witanctl or on PATH. It may be named witan, etcd or etcdutl.`,
 		Example: "  witanctl snapshot restore snapshot.db --data-dir /var/lib/witan/data",
 		PreRunE: cli.V3Args(1, 1),
 	}
