@@ -32,6 +32,8 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 		{"unified guests", func(t *testing.T, m apitest.TwoAPIs) { m.SetUnified(true); testEnablingSecondAPI(t, m) }},
 		{"unified paths", testRangesOverPaths},
 		{"unified keys", testPatternsOverKeys},
+		{"automatic guest", testAutomaticGuest},
+		{"guest of an earlier release", testGuestOfEarlierRelease},
 		{"unified watches", testUnifiedWatchesEnd},
 		{"keyed users", testKeyedUsers},
 		{"keyed grants at once", testKeyedConcurrentGrants},

@@ -56,6 +56,61 @@ func testPatternsOverKeys(t *testing.T, m apitest.TwoAPIs) {
 	apitest.Expect(t, address, "POST /v3/auth/user/get", `{"name":"app"}`, 403, "role root", app) // v3's app is somebody else
 }
 
+// expectGuest checks the statuses of an anonymous read and write of the existing key /k.
+func expectGuest(t *testing.T, address, api string, read, write int) {
+	t.Helper()
+	path := map[string]string{"v2": "/v2/keys/k", "v3": "/v3/keys/%2Fk"}[api]
+	apitest.Expect(t, address, "GET "+path, "", read, "")
+	apitest.Expect(t, address, "PUT "+path, "", write, "")
+}
+
+func serveKeyInBothAPIs(t *testing.T, m apitest.TwoAPIs) (address string) {
+	address = apitest.Serve(t, m, httpapi.Config{})
+	m.SetUnified(true)
+	apitest.Expect(t, address, "PUT /v2/keys/k", "", 201, "")
+	apitest.Expect(t, address, "PUT /v3/keys/%2Fk", "", 201, "")
+	return address
+}
+
+func testAutomaticGuest(t *testing.T, m apitest.TwoAPIs) {
+	address, root := serveKeyInBothAPIs(t, m), apitest.Basic("root:pw")
+	change := func(body string, status int, want string) {
+		t.Helper()
+		apitest.Expect(t, address, "PUT /v2/auth/roles/guest", `{"role":"guest",`+body+`}`, status, want, root)
+	}
+	const asInEtcd = `{"read":["/*"],"write":["/*"]}`
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "")
+	expectGuest(t, address, "v2", 200, 200)
+	expectGuest(t, address, "v3", 401, 401)
+	apitest.Expect(t, address, "POST /v3/lease/grant", `{"TTL":60}`, 400, "user name is empty")
+	apitest.Expect(t, address, "GET /v2/auth/whoami", "", 200, asInEtcd)
+	apitest.Expect(t, address, "GET /v2/auth/roles/guest", "", 200, asInEtcd, root)
+	apitest.Expect(t, address, "GET /v2/auth/unified", "", 200, `],"serviceKeys"`, root) // no guest after the roles
+
+	// Nothing but a grant opens a v3 key.
+	change(`"revoke":{"kv":{"read":[""]}}`, 400, "Role not updated")
+	change(`"grant":{"kv":{"read":["/*"]}}`, 409, "duplicate")
+	change(`"revoke":{"kv":{"write":["/*"]}}`, 200, `{"read":["/*"],"write":[]}`)
+	apitest.Expect(t, address, "DELETE /v2/auth/enable", "", 200, "", root)
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "")
+	expectGuest(t, address, "v2", 200, 401)
+	expectGuest(t, address, "v3", 401, 401)
+	change(`"grant":{"kv":{"write":["/k"]}}`, 200, "")
+	expectGuest(t, address, "v3", 401, 200)
+
+	// An older member revokes the pattern, and leaves its mark.
+	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpUpdateRole, Name: auth.Guest, Revoke: auth.Everything()})
+	change(`"grant":{"kv":{"read":["/*"]}}`, 200, `{"read":["/*"],"write":["/k"]}`)
+	expectGuest(t, address, "v3", 200, 200)
+}
+
+func testGuestOfEarlierRelease(t *testing.T, m apitest.TwoAPIs) {
+	address := serveKeyInBothAPIs(t, m)
+	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpEnable, Grant: auth.Everything()})
+	expectGuest(t, address, "v2", 200, 200)
+	expectGuest(t, address, "v3", 200, 200)
+}
+
 func testUnifiedWatchesEnd(t *testing.T, m apitest.TwoAPIs) {
 	address := apitest.Serve(t, m, httpapi.Config{})
 	m.GrantV3("/app/", "/app0")

@@ -55,7 +55,8 @@ func (g Grant) Permissions() Permissions {
 		read = append(read, g.table.Roles[role].Read...)
 		write = append(write, g.table.Roles[role].Write...)
 	}
-	return Permissions{Read: sortedSet(read), Write: sortedSet(write)}
+	marks := []string{""} // see Permissions
+	return Permissions{Read: without(sortedSet(read), marks), Write: without(sortedSet(write), marks)}
 }
 
 // Coverage says which part of the tree at a key is granted. For the key /a, the

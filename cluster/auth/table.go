@@ -37,6 +37,9 @@ type User struct {
 // Permissions are the key patterns of a role. A pattern that ends with "*"
 // matches every key that begins with the rest of it; any other matches one key.
 // Clients can tell a nil list from an empty one.
+//
+// The empty pattern matches nothing. Only OpEnable can store it, as a mark on the
+// role Guest (httpapi/internal/unified/guest.go).
 type Permissions struct {
 	Read  []string `json:"read"`
 	Write []string `json:"write"`

@@ -22,7 +22,10 @@ type caller struct {
 }
 
 // authStatus is the part of /v3/auth/whoami that counts here.
-type authStatus struct{ Enabled bool }
+type authStatus struct {
+	Enabled     bool
+	Permissions struct{ Read, Write []struct{} }
+}
 
 // access is what a client without a user finds.
 type access struct {

@@ -217,7 +217,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/without-key.md.")
 	default:
 		keys := "every key of v2"
-		if len(a.guarded) > 0 {
+		if len(a.guarded) > 0 && len(a.v3.Permissions.Read)+len(a.v3.Permissions.Write) > 0 {
 			keys += ", and those of v3 that match"
 		}
 		f.checkGuest(keys, guest.Permissions.KV.Read, guest.Permissions.KV.Write)

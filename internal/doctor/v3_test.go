@@ -35,10 +35,10 @@ func TestAuthInOneAPI(t *testing.T) {
 	}{
 		{access{guest: off}, "[{note authentication is off"},
 		{access{guest: on}, "[]"}, // an earlier release
-		{access{guest: on, v3: authStatus{true}}, "[]"},
+		{access{guest: on, v3: authStatus{Enabled: true}}, "[]"},
 		{access{guest: on, locked: a}, "[{warning authentication is on in v2 only, and the keys of v3, which has 3, are refused"},
-		{access{guest: off, v3: authStatus{true}, locked: a}, "[{warning authentication is on in v3 only, and the keys of v2 are refused"},
-		{access{guest: off, v3: authStatus{true}, open: a}, "[{warning authentication is on in v3 only, and everybody may read and write the keys of v2"},
+		{access{guest: off, v3: authStatus{Enabled: true}, locked: a}, "[{warning authentication is on in v3 only, and the keys of v2 are refused"},
+		{access{guest: off, v3: authStatus{Enabled: true}, open: a}, "[{warning authentication is on in v3 only, and everybody may read and write the keys of v2"},
 		{access{guest: on, open: a, locked: b}, "open to everybody at a but refused at b"},
 	} {
 		var f Findings
@@ -53,7 +53,7 @@ func TestDNSUnderAuthOfV3(t *testing.T) {
 	plain, serving := v3Member("plain", 0, ""), v3Member("serving", 0, "")
 	serving.readMetrics("witan_v3_revision 7\n" + dns)
 	onlyV3 := func(open, locked []*Member) access {
-		return access{guest: &caller{}, v3: authStatus{true}, open: open, locked: locked}
+		return access{guest: &caller{}, v3: authStatus{Enabled: true}, open: open, locked: locked}
 	}
 	for _, tt := range []struct {
 		access        access

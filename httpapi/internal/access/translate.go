@@ -45,5 +45,5 @@ func (g *Guard) v3GrantOf(table *auth.Table, who auth.Caller) (_ v3auth.Grant, o
 	if u, exists := table.Users[who.User]; who.User != "" && (!exists || who.Hash != "" && who.Hash != u.Hash) {
 		return v3auth.Grant{}, false
 	}
-	return g.toV3.of(table, who.User, func() v3auth.Grant { return unified.ToV3(table.Grant(who)) }), true
+	return g.toV3.of(table, who.User, func() v3auth.Grant { return unified.ToV3(unified.ForV3(table).Grant(who)) }), true
 }

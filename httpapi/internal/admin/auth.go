@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/apierror"
 )
@@ -119,7 +120,8 @@ func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *
 	before, after, err = s.commitAuth(r, cmd)
 	if after != nil {
 		if cmd.Op == auth.OpEnable { // cmd.Grant applies only if there was no role guest
-			change.GrantRead, change.GrantWrite = after.Roles[auth.Guest].Read, after.Roles[auth.Guest].Write
+			guest := unified.Visible(after.Roles[auth.Guest])
+			change.GrantRead, change.GrantWrite = guest.Read, guest.Write
 		}
 		s.logAuthChange(r, change)
 	}
@@ -139,6 +141,7 @@ func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *
 	if s.actsOnV3(r) {
 		return s.commitInV3(r, cmd)
 	}
+	cmd = unified.MarkAutomatic(*cmd)
 	users, ok := s.backend.(conditionalUsers)
 	if !ok {
 		return s.backend.ChangeAuth(r.Context(), cmd)

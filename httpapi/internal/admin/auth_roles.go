@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 )
 
 // roleJSON is a role as clients see it.
@@ -26,7 +27,7 @@ type roleRequest struct {
 
 func describeRole(table *auth.Table, name string) (roleJSON, error) {
 	p, err := table.Role(name)
-	return roleJSON{name, permissionsJSON{p}}, err
+	return roleJSON{name, permissionsJSON{unified.Visible(p)}}, err
 }
 
 func listRoles(_ *http.Request, table *auth.Table) any {
@@ -68,7 +69,7 @@ func (s *Server) putRole(w http.ResponseWriter, r *http.Request) error {
 	if cmd.Op == auth.OpCreateRole {
 		status = http.StatusCreated
 	}
-	reply.JSON(w, status, roleJSON{cmd.Name, permissionsJSON{after.Roles[cmd.Name]}}, "\n")
+	reply.JSON(w, status, roleJSON{cmd.Name, permissionsJSON{unified.Visible(after.Roles[cmd.Name])}}, "\n")
 	return nil
 }
 

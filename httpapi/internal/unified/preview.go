@@ -29,6 +29,7 @@ type Gain struct {
 
 // GainsOfV2 returns the keys of v3 that the users and roles of v2 have, while only v2 has auth enabled.
 func GainsOfV2(t *auth.Table) (g Gains) {
+	t = ForV3(t)
 	gain := func(name string, root bool, p auth.Permissions) Gain {
 		if root {
 			p = auth.Permissions{Read: []string{"*"}, Write: []string{"*"}}

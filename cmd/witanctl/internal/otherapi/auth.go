@@ -19,8 +19,23 @@ type guest struct {
 	User            string // of a client certificate
 	GuardedBy       string
 	Permissions     struct {
-		KV struct{ Read, Write []string }
-	} // only of v2
+		KV          struct{ Read, Write []string } // only of v2
+		Read, Write []struct{ Key []byte }         // only of v3
+	}
+}
+
+// reachesAll reports whether the caller is anonymous, and may read or write all keys that begin with a slash.
+func (g guest) reachesAll() bool {
+	if g.User != "" {
+		return false
+	}
+	for _, keys := range slices.Concat(g.Permissions.Read, g.Permissions.Write) {
+		if first := string(keys.Key); first == "/" || first == "\x00" {
+			return true
+		}
+	}
+	patterns := slices.Concat(g.Permissions.KV.Read, g.Permissions.KV.Write)
+	return slices.Contains(patterns, "/*") || slices.Contains(patterns, "*")
 }
 
 // askAsGuest returns what both APIs tell a guest. ok is false if the server does not tell.
@@ -46,9 +61,12 @@ func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
 	switch without := map[string]guest{"v2": v2, "v3": v3}[api]; {
 	case without.GuardedBy != "":
 		hint := loneauth.Guarded(api)
-		if all := slices.Concat(v2.Permissions.KV.Read, v2.Permissions.KV.Write); v2.User == "" && (slices.Contains(all, "/*") || slices.Contains(all, "*")) {
+		switch {
+		case v2.reachesAll() && without.reachesAll():
 			hint += ". But " + loneauth.OpenGuest(api)
-		} else if v2.ClusterKey { // the usual state of such a cluster
+		case v2.reachesAll():
+			hint += ". The v2 keys are still open to everybody; to close them, run witanctl -u root role revoke guest --path '/*' --readwrite"
+		case v2.ClusterKey: // the usual state of such a cluster
 			return
 		}
 		app.Hint(hint)
