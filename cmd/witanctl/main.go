@@ -23,6 +23,9 @@ import (
 
 //go:generate go run . markdown ../../docs/cli.md
 
+// defaultAPI is set to 3 by the linker for the tarball that replaces etcd's; see deployments/goreleaser.yml.
+var defaultAPI = "2"
+
 // programName returns the name by which a shell finds the program.
 func programName(path string) string {
 	if runtime.GOOS == "windows" {
@@ -34,7 +37,10 @@ func programName(path string) string {
 func main() {
 	moment.LoadLocal()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	app := &cli.App{CalledAs: programName(os.Args[0]), Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+	app := &cli.App{
+		CalledAs: programName(os.Args[0]), DefaultV3: defaultAPI == "3", NewRoot: newRoot,
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
+	}
 	code := app.Run(ctx, newRoot(app), os.Args[1:])
 	stop()
 	os.Exit(code)

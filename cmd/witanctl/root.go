@@ -34,8 +34,10 @@ func newRoot(app *cli.App) *cobra.Command {
 		Long: `The command-line client for witan, and a replacement for etcdctl.
 
 The v2 and v3 APIs store separate sets of keys. A command that exists in both,
-such as get, uses v2 by default. To use v3, put "v3" before the command; see
+such as get, uses the default API. To use v3, put "v3" before the command; see
 "witanctl v3 --help".
+
+` + describeDefault(app) + `
 
 You can also set global flags through environment variables. For example,
 --ca-file can be given as WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
@@ -68,6 +70,17 @@ You can also set global flags through environment variables. For example,
 	return root
 }
 
+// describeDefault returns the line of the help that tells the two builds apart.
+func describeDefault(app *cli.App) string {
+	switch {
+	case app.DefaultV3:
+		return "The default API of this program is v3. Set ETCDCTL_API=2 to use v2."
+	case app.IsEtcdctl():
+		return "The default API of this program is v2. Set ETCDCTL_API=3 to use v3."
+	}
+	return "The default API of this program is v2."
+}
+
 const v3Heading = "The v3 API"
 
 // addV3 adds the commands of etcdctl v3. It must come after those of v2.
@@ -85,7 +98,9 @@ Commands that exist only in v2 fail if you select v3.
 
 ETCDCTL_API applies only if you run the program under the name etcdctl, for
 example through a symbolic link, and only if the command line is valid in both
-APIs.`,
+APIs.
+
+` + describeDefault(app),
 		Example: `  witanctl put greeting hello
   witanctl v3 get --prefix greet
   WITANCTL_API=3 witanctl member list -w table`,
@@ -93,6 +108,7 @@ APIs.`,
 	root.AddCommand(group)
 	app.AddV3(root, group, slices.Concat(
 		under(v3Heading, kv.Commands(app), lease.Commands(app), coordinate.V3Commands(app), rbac.Commands(app)),
+		under("Other", []*cobra.Command{optionsCommand(app)}),
 		under("Files and backups", maintenance.SnapshotCommands(app)),
 		under("Cluster", maintenance.Commands(app), loadtest.Commands(app)))...)
 }

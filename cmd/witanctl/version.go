@@ -29,7 +29,7 @@ func apiVersion(v3 bool) string {
 }
 
 func versionCommand(app *cli.App) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version of witanctl",
 		Long:    "Print the version of witanctl. `witanctl status` shows the versions of the members.",
@@ -44,4 +44,6 @@ func versionCommand(app *cli.App) *cobra.Command {
 			return err
 		},
 	}
+	cmd.Flags().StringP("write-out", "w", "", "has no effect, as in etcdctl")
+	return cmd
 }

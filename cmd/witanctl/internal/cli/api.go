@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"strconv"
 
@@ -54,16 +55,27 @@ func apiIn(variable string) (api API) {
 }
 
 // EtcdctlAPI returns the API that the variables name if the program obeys ETCDCTL_API, and otherwise 0.
-func (a *App) EtcdctlAPI() API {
-	if !a.obeysEtcdctlVariable() {
+func (a *App) EtcdctlAPI() (api API) {
+	if a.etcdctlSetting() == "" {
 		return 0
 	}
-	return cmp.Or(apiIn(apiVariable), apiIn(etcdctlVariable))
+	_ = api.Set(a.etcdctlSetting()) // an invalid value leaves it 0
+	return cmp.Or(apiIn(apiVariable), api)
 }
 
-// obeysEtcdctlVariable is false under witanctl's own name: scripts for v2's keys run it with the variable set to 3.
-func (a *App) obeysEtcdctlVariable() bool {
-	return a.CalledAs == "etcdctl" && getenv(etcdctlVariable) != ""
+// IsEtcdctl reports whether the program stands in for etcdctl.
+func (a *App) IsEtcdctl() bool { return a.CalledAs == "etcdctl" || a.DefaultV3 }
+
+// etcdctlSetting returns ETCDCTL_API or its default. It is "" under witanctl's own name, because scripts for v2's
+// keys run witanctl with the variable set to 3.
+func (a *App) etcdctlSetting() string {
+	switch {
+	case a.DefaultV3:
+		return cmp.Or(getenv(etcdctlVariable), "3")
+	case a.IsEtcdctl():
+		return getenv(etcdctlVariable)
+	}
+	return ""
 }
 
 // The annotations that say which APIs a command has. Without one it has only v2.
@@ -71,10 +83,6 @@ const (
 	apisAnnotation = "apis"
 	bothAPIs       = "both"
 	onlyV3         = "v3"
-
-	// SelectsV3 is the key of an annotation with the names of flags, separated by
-	// spaces, that only the v3 form of the command has and that choose it.
-	SelectsV3 = "selects-v3"
 )
 
 // BothAPIs marks a command that asks App.V3, or that is the same for both APIs, and
@@ -128,6 +136,20 @@ func (a *App) AddV3(root, group *cobra.Command, commands ...*cobra.Command) {
 		cmd.GroupID = ""
 		group.AddCommand(OnlyV3(cmd))
 	}
+}
+
+// V3Twin returns the v3 form of a running v2 subcommand, such as "user add", or nil.
+func V3Twin(cmd *cobra.Command) *cobra.Command {
+	parent := descend(descend(cmd.Root(), v3Group), cmd.Parent().Name())
+	return subcommand(parent, cmd.CalledAs())
+}
+
+// RunAsV3 hands a running v2 command over to its V3Twin, whose own flags keep their defaults.
+func (a *App) RunAsV3(ctx context.Context, twin *cobra.Command, args []string) error {
+	a.API, a.APIChosen, a.etcdctlV3 = 3, true, true
+	a.finishV3Flags(twin.Root().PersistentFlags())
+	twin.SetContext(ctx)
+	return twin.RunE(twin, args)
 }
 
 // subcommand returns the subcommand called name, or nil.

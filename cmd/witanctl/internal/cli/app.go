@@ -13,7 +13,9 @@ import (
 // App is one run of witanctl: its standard streams and its global flags. The
 // flags have their values when a command's RunE is called.
 type App struct {
-	CalledAs       string // the name of the program or of a link to it
+	CalledAs       string                    // the name of the program or of a link to it
+	DefaultV3      bool                      // the program was built to replace etcdctl 3.4 or later
+	NewRoot        func(*App) *cobra.Command // builds another tree like the one that Run gets; see tryAs
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
@@ -28,7 +30,7 @@ type App struct {
 
 	etcdctlV3         bool   // the command is one of etcdctl v3
 	usageHint         string // follows a mistake in the command line
-	variableHint      string // says that a variable asks for the other API
+	apiHint           string // says that the user may expect the other API
 	insecureTransport bool
 }
 
@@ -55,7 +57,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		}
 		parsed = true
 		a.running = cmd
-		a.Hint(a.variableHint)
+		a.Hint(a.apiHint)
 		err := applyEnvironment(root.PersistentFlags())
 		a.warnOfUnusedCertificate(root.PersistentFlags())
 		if a.V3() {

@@ -16,46 +16,52 @@ func (a *App) dispatch(root *cobra.Command, args []string) ([]string, error) {
 		return args, nil
 	}
 	line := scan(root, group, args, subcommand)
-	source, err := a.chooseAPI(line)
+	source, err := a.chooseAPI(line, args)
 	if err != nil {
 		return nil, err
 	}
-	if source == etcdctlVariable && a.V3() && line.isOnlyV2(group, args) { // the variable is often set for a whole machine
+	if source == etcdctlVariable && a.V3() && a.APIChosen && line.isOnlyV2(group, args) { // the variable is often set for a whole machine
 		a.API, a.APIChosen = 2, false
 	}
-	a.variableHint = a.hintOfVariable(line)
+	a.apiHint = cmp.Or(a.hintOfVariable(line), a.hintOfLock(line))
 	if !a.V3() || line.cmd.Hidden {
 		a.usageHint = line.v3FlagHint(group)
 		return args, nil
 	}
-	showV3(root, group)
-	v3 := scan(root, group, args, abbreviated)
+	v3 := a.arrangeV3(root, args)
 	if v3.cmd != root && !HasV3(v3.cmd) || len(v3.words) < len(line.words) {
 		return nil, noV3Form(line, source)
 	}
+	return v3.args(), nil
+}
+
+// arrangeV3 gives root the commands and the global flags of v3, and returns what the arguments mean there.
+func (a *App) arrangeV3(root *cobra.Command, args []string) commandLine {
+	group := subcommand(root, v3Group)
+	showV3(root, group)
+	v3 := scan(root, group, args, abbreviated)
 	a.etcdctlV3 = v3.cmd == root || apisOf(v3.cmd) == onlyV3
 	a.useV3Flags(root.PersistentFlags(), group.PersistentFlags(), v3.cmd)
-	return slices.Concat(v3.prefix, v3.words, v3.rest), nil
+	return v3
 }
 
 // chooseAPI sets API and APIChosen, and returns the flag or the variable that has the say. Without a
-// choice a command is v2's if v2 has it. A variable with 2 does not hold for the commands that only v3 has.
-func (a *App) chooseAPI(line commandLine) (source string, _ error) {
+// choice a command line is v2's if v2 has it. A variable with 2 does not hold for the lines that only v3 has.
+func (a *App) chooseAPI(line commandLine, args []string) (source string, _ error) {
 	source, value := "--api", line.values["api"]
 	if value == "" && !line.group {
-		if source = apiVariable; getenv(apiVariable) == "" && a.obeysEtcdctlVariable() {
-			source = etcdctlVariable
+		source, value = apiVariable, getenv(apiVariable)
+		if value == "" {
+			source, value = etcdctlVariable, a.etcdctlSetting()
 		}
-		value = getenv(source)
 	}
 	a.API, a.APIChosen = 2, value != "" || line.group
 	if err := a.API.Set(cmp.Or(value, "2")); err != nil && !line.completes() {
 		return "", Usagef("%s: %w", source, err)
 	}
-	selects := func(flag string) bool { return slices.Contains(line.flags, flag) }
 	hasV2 := !line.group && apisOf(line.cmd) != onlyV3
 	switch {
-	case a.V3() || hasV2 && !slices.ContainsFunc(strings.Fields(line.cmd.Annotations[SelectsV3]), selects):
+	case a.V3() || hasV2 && !a.isMeantForV3(line, args):
 	case line.values["api"] != "":
 		return "", Usagef("this command works on v3 only; leave out --api %s", value)
 	default:
@@ -76,6 +82,15 @@ func (a *App) hintOfVariable(line commandLine) string {
 		if asked := apiIn(variable); asked != 0 && asked != a.API {
 			return fmt.Sprintf("v%d is used, although %s asks for v%d; choose with --api 2 or --api 3", a.API, variable, asked)
 		}
+	}
+	return ""
+}
+
+// hintOfLock returns a hint if the form of the command line has chosen v3's lock, because a line that differs only
+// by "--" takes v2's.
+func (a *App) hintOfLock(line commandLine) string {
+	if a.V3() && !a.APIChosen && line.cmd.Name() == "lock" {
+		return "this form of lock uses v3, and does not exclude the holders of a v2 lock; set ETCDCTL_API=3 for all holders"
 	}
 	return ""
 }

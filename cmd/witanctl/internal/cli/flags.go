@@ -30,6 +30,9 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 	c := &a.Connection
 	a.API, a.Output = 2, FormatSimple
 	flags.Var(&a.API, "api", "API to use, 2 or 3; also set by WITANCTL_API, or by ETCDCTL_API if the program is run as etcdctl")
+	if a.DefaultV3 {
+		flags.Lookup("api").DefValue = "3"
+	}
 	flags.VarP(&a.Output, "output", "o", "output format: simple, extended, json or table")
 	flags.StringSliceVarP(&c.Endpoints, "endpoints", "C", nil, "client `URLs` of members, separated by commas (default "+defaultEndpoints+")")
 	flags.StringVarP(&c.DiscoverySRV, "discovery-srv", "D", "", "find the endpoints in the SRV records of this `domain`")
@@ -90,7 +93,11 @@ func hasVariable(flags *pflag.FlagSet, name string) bool {
 
 // Given reports whether a global flag is set on the command line or by its variable.
 func Given(flags *pflag.FlagSet, name string) bool {
-	names := append([]string{name}, flagAliases(name)...)
+	return GivenAs(flags, append([]string{name}, flagAliases(name)...)...)
+}
+
+// GivenAs is Given for exactly these spellings.
+func GivenAs(flags *pflag.FlagSet, names ...string) bool {
 	_, value := lookupEnv(names...)
 	return value != "" || slices.ContainsFunc(names, flags.Changed)
 }

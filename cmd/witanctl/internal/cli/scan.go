@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,9 @@ func scan(root, group *cobra.Command, args []string, find func(*cobra.Command, s
 	line.rest = append(line.rest, args...)
 	return line
 }
+
+// args returns the arguments with the full names of the commands first.
+func (l *commandLine) args() []string { return slices.Concat(l.prefix, l.words, l.rest) }
 
 func (l *commandLine) completes() bool {
 	return len(l.prefix) > 0 && strings.HasPrefix(l.prefix[0], cobra.ShellCompRequestCmd)

@@ -42,6 +42,8 @@ func (m *match) hint(app *cli.App, a advice) string {
 	choose := "choose with --api, or "
 	if app.APIChosen {
 		choose = ""
+	} else if app.IsEtcdctl() {
+		choose = "set ETCDCTL_API=3 for the whole script if it was written for etcd 3.4 or later, or "
 	}
 	return fmt.Sprintf("v%d is used, and v%d has its own %s; %stry: witanctl %s", app.API, other, m.what, choose, command)
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -31,7 +32,7 @@ func Commands(app *cli.App) []*cobra.Command {
 		Short: "Turn authentication on",
 		Long: `Turn authentication on. The user root must already exist. Requests without
 credentials then have the guest role, which by default can still read and write
-every key.
+every v2 key, but no v3 key.
 
 If authentication is off in the v3 API, the v2 users and roles also control access
 to v3 keys; see "witanctl unify".
@@ -48,7 +49,11 @@ names the member.`,
 		PreRunE: cli.PlainArgs(0, needNothing),
 		RunE:    setAuth(app, false, "Authentication Disabled"),
 	}, authStatusCommand(app))
-	return []*cobra.Command{userCommand(app), roleCommand(app), auth, unifyCommand(app)}
+	user, role := userCommand(app), roleCommand(app)
+	for _, cmd := range slices.Concat(user.Commands(), role.Commands(), auth.Commands()) {
+		followRoot(app, cmd)
+	}
+	return []*cobra.Command{user, role, auth, unifyCommand(app)}
 }
 
 func setAuth(app *cli.App, enabled bool, message string) func(*cobra.Command, []string) error {

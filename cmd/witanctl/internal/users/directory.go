@@ -51,7 +51,7 @@ func directoryOf(ctx context.Context, app *cli.App, c *client.Client, lookUp fun
 	}
 	me, err := whoAmI(ctx, c)
 	// etcd lacks the route, and the command itself reports a wrong password.
-	if err != nil && !slices.Contains([]int{http.StatusNotFound, http.StatusUnauthorized, http.StatusForbidden}, statusOf(err)) {
+	if err != nil && !isRefusal(err) {
 		return nil, err
 	}
 	if me.ClusterKey && !me.Enabled || me.GuardedBy != "" && lookUp != nil && statusOf(lookUp()) == http.StatusNotFound {
@@ -75,6 +75,11 @@ func inDirectory(app *cli.App, run func(context.Context, directory, []string) er
 func isV2(d directory) bool {
 	_, ok := d.(*client.Client)
 	return ok
+}
+
+// isRefusal reports whether the server lacks what was asked for, or hides it from the caller.
+func isRefusal(err error) bool {
+	return slices.Contains([]int{http.StatusNotFound, http.StatusUnauthorized, http.StatusForbidden}, statusOf(err))
 }
 
 // statusOf returns the HTTP status of an error, or 0.

@@ -12,11 +12,11 @@ import (
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
 	commands := []*cobra.Command{
-		getCommand(app), lsCommand(app),
+		hintOfSurplus(app, getCommand(app)), lsCommand(app),
 		setCommand(app), mkCommand(app), updateCommand(app),
 		mkdirCommand(app), setdirCommand(app), updatedirCommand(app),
 		rmCommand(app), rmdirCommand(app),
-		watchCommand(app), execWatchCommand(app),
+		hintOfSurplus(app, watchCommand(app)), execWatchCommand(app),
 	}
 	for _, cmd := range commands {
 		cmd.ValidArgsFunction = app.CompleteKeys(1)
@@ -30,4 +30,16 @@ func requireKey(_ *cobra.Command, args []string) error {
 		return cli.Usagef("key required")
 	}
 	return nil
+}
+
+// hintOfSurplus makes cmd say that it ignores the arguments after the key, which are a range or a command in v3.
+func hintOfSurplus(app *cli.App, cmd *cobra.Command) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 1 && app.IsEtcdctl() && !app.APIChosen {
+			app.Hint("v2 is used, and ignores the arguments after the key; for v3, set ETCDCTL_API=3")
+		}
+		return run(cmd, args)
+	}
+	return cmd
 }

@@ -82,12 +82,11 @@ func printMembers(app *cli.App, members []client.Member, leader string) error {
 
 func addCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:         "add NAME PEER_URL",
-		Short:       "Add a member and print the settings to start it with",
-		Long:        "Add a member and print the settings to start it with. With --peer-urls or --learner, this is \"witanctl v3 member add\".",
-		Annotations: map[string]string{cli.SelectsV3: "peer-urls learner"},
-		Example:     "  witanctl member add infra4 https://10.0.0.4:2380",
-		PreRunE:     cli.PlainArgs(2, "Provide a name and a single member peerURL"),
+		Use:     "add NAME PEER_URL",
+		Short:   "Add a member and print the settings to start it with",
+		Long:    "Add a member and print the settings to start it with. With --peer-urls or --learner, this is \"witanctl v3 member add\".",
+		Example: "  witanctl member add infra4 https://10.0.0.4:2380",
+		PreRunE: cli.PlainArgs(2, "Provide a name and a single member peerURL"),
 		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			added, err := c.AddMember(ctx, args[1:])
 			if err != nil {
@@ -116,12 +115,11 @@ func addCommand(app *cli.App) *cobra.Command {
 
 func updateCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:         "update ID PEER_URL[,PEER_URL...]",
-		Short:       "Change the peer URLs of a member",
-		Long:        "Change the peer URLs of a member. With --peer-urls, this is \"witanctl v3 member update\".",
-		Annotations: map[string]string{cli.SelectsV3: "peer-urls"},
-		Example:     "  witanctl member update 8e9e05c52164694d https://10.0.1.4:2380",
-		PreRunE:     cli.PlainArgs(2, "Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)"),
+		Use:     "update ID PEER_URL[,PEER_URL...]",
+		Short:   "Change the peer URLs of a member",
+		Long:    "Change the peer URLs of a member. With --peer-urls, this is \"witanctl v3 member update\".",
+		Example: "  witanctl member update 8e9e05c52164694d https://10.0.1.4:2380",
+		PreRunE: cli.PlainArgs(2, "Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)"),
 		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.UpdateMember(ctx, args[0], strings.Split(args[1], ",")); err != nil {
 				return err

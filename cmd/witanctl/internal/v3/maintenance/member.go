@@ -30,12 +30,12 @@ func memberCommand(app *cli.App) *cobra.Command {
 	m.consistency.Bind(list.Flags())
 	add := &cobra.Command{
 		Use: "add NAME --peer-urls URLS", Short: "Add a member and print the settings to start it with",
-		Example: "  witanctl member add infra4 --peer-urls https://10.0.0.4:2380 --learner", PreRunE: one, RunE: m.add,
+		Example: "  witanctl member add infra4 --peer-urls https://10.0.0.4:2380 --learner", PreRunE: m.needURLs, RunE: m.add,
 	}
 	add.Flags().BoolVar(&m.learner, "learner", false, "add the member as a learner, which replicates the data but does not vote until it is promoted")
 	update := &cobra.Command{
 		Use: "update ID --peer-urls URLS", Short: "Change the peer URLs of a member",
-		Example: "  witanctl member update 8e9e05c52164694d --peer-urls https://10.0.1.4:2380", PreRunE: one, RunE: m.update,
+		Example: "  witanctl member update 8e9e05c52164694d --peer-urls https://10.0.1.4:2380", PreRunE: m.needURLs, RunE: m.update,
 	}
 	for _, cmd := range []*cobra.Command{add, update} {
 		cmd.Flags().StringVar(&m.peerURLs, "peer-urls", "", "the member's peer `URLs`, separated by commas")
@@ -91,11 +91,19 @@ func (m *members) change(done string, call func(context.Context, pb.ClusterClien
 	}
 }
 
+// needURLs is the PreRunE of the commands with one argument and --peer-urls.
+func (m *members) needURLs(cmd *cobra.Command, args []string) error {
+	if err := cli.V3Args(1, 1)(cmd, args); err != nil {
+		return err
+	}
+	if m.peerURLs == "" {
+		return cli.BadArgsf("--peer-urls is required")
+	}
+	return nil
+}
+
 // urls checks --peer-urls before they are sent, because etcd 3.7 dies of one that it cannot parse.
 func (m *members) urls() ([]string, error) {
-	if m.peerURLs == "" {
-		return nil, cli.BadArgsf("--peer-urls is required")
-	}
 	urls := strings.Split(m.peerURLs, ",")
 	if _, err := types.NewURLs(urls); err != nil {
 		return nil, fmt.Errorf("--peer-urls: %w", err)
