@@ -43,9 +43,13 @@ sbom: build bin/tools/cyclonedx-gomod ## list the modules in the binaries as Cyc
 reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries and packages
 	scripts/reproducible.sh
 
+# The version of etcd that witan reports.
+ETCD_RELEASE = $(shell sed -n 's/.*V3 = "\(.*\)"/\1/p' internal/etcdversion/*.go)
+
 .PHONY: release
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
-	PATH="$(CURDIR)/bin/tools:$$PATH" VERSION=$(VERSION:v%=%) COMMIT=$(COMMIT) PROFILE=$(PROFILE) TAGS=$(TAGS) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+	PATH="$(CURDIR)/bin/tools:$$PATH" VERSION=$(VERSION:v%=%) COMMIT=$(COMMIT) PROFILE=$(PROFILE) TAGS=$(TAGS) ETCD_RELEASE=$(ETCD_RELEASE) \
+	  goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
 
 .PHONY: version
 version: ## print the version
