@@ -94,7 +94,7 @@ ways to select v3: "witanctl v3 get", "witanctl --api 3 get", and setting
 WITANCTL_API=3. They also work for tools such as tree, dump and template.
 
 Commands that exist only in v3, such as put and lease, select it automatically.
-Commands that exist only in v2 fail if you select v3.
+Commands that exist only in v2 fail if you select v3 in one of those ways.
 
 ETCDCTL_API applies only if you run the program under the name etcdctl, for
 example through a symbolic link, and only if the command line is valid in both

@@ -146,7 +146,9 @@ func V3Twin(cmd *cobra.Command) *cobra.Command {
 
 // RunAsV3 hands a running v2 command over to its V3Twin, whose own flags keep their defaults.
 func (a *App) RunAsV3(ctx context.Context, twin *cobra.Command, args []string) error {
-	a.API, a.APIChosen, a.etcdctlV3 = 3, true, true
+	a.API = 3
+	a.APIChosen = true // so that no hint suggests v2
+	a.etcdctlV3 = true
 	a.finishV3Flags(twin.Root().PersistentFlags())
 	twin.SetContext(ctx)
 	return twin.RunE(twin, args)

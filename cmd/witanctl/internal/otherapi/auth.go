@@ -50,6 +50,12 @@ func askAsGuest(ctx context.Context, app *cli.App) (v2, v3 guest, ok bool) {
 	return v2, v3, ok
 }
 
+// V2GuardsV3 reports whether v2's users and roles are known to control access to v3's keys.
+func V2GuardsV3(ctx context.Context, app *cli.App) bool {
+	_, v3, ok := askAsGuest(ctx, app)
+	return ok && v3.GuardedBy != ""
+}
+
 // HintAuth says what becomes of the keys of an API without auth while the other has it enabled. After a command
 // that has enabled auth, it also says if each API now has its own users.
 func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
@@ -70,6 +76,9 @@ func HintAuth(ctx context.Context, app *cli.App, enabled bool) {
 			return
 		}
 		app.Hint(hint)
+		if !enabled && v2.Enabled {
+			app.Hint("v3 clients still need v2's users; to turn authentication off, run witanctl --api 2 -u root auth disable")
+		}
 	case without.Locked:
 		app.Hint(loneauth.Refusal(api))
 	case api != "":

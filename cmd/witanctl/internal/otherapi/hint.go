@@ -8,6 +8,9 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
+// SetVariable is the cure for a script whose etcdctl commands end up in both APIs.
+const SetVariable = "set ETCDCTL_API=3 for the whole script if it was written for etcd 3.4 or later"
+
 // match is what an API has of a Subject.
 type match struct {
 	what     string   // for the hint, such as "user bob"
@@ -42,8 +45,8 @@ func (m *match) hint(app *cli.App, a advice) string {
 	choose := "choose with --api, or "
 	if app.APIChosen {
 		choose = ""
-	} else if app.IsEtcdctl() {
-		choose = "set ETCDCTL_API=3 for the whole script if it was written for etcd 3.4 or later, or "
+	} else if app.IsEtcdctl() && !app.DefaultV3 {
+		choose = SetVariable + ", or "
 	}
 	return fmt.Sprintf("v%d is used, and v%d has its own %s; %stry: witanctl %s", app.API, other, m.what, choose, command)
 }

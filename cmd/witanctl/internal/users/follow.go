@@ -3,7 +3,6 @@ package users
 import (
 	"context"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,12 +17,14 @@ import (
 // --new-user-password", with lines that both APIs have, such as "auth enable" and "role add". All of them must reach
 // the same users, so the second kind follows the user root: if only v3 has one, they run as v3.
 
+// rootInV3Key is the context key by which followRoot tells directoryOf to use v3's users.
+type rootInV3Key struct{}
+
 // followRoot applies that rule to a v2 command.
 func followRoot(app *cli.App, cmd *cobra.Command) {
 	runAsV2 := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		twin := cli.V3Twin(cmd)
-		if !app.IsEtcdctl() || app.APIChosen || twin == nil || isWrittenForV2(app, cmd, args) {
+		if !app.IsEtcdctl() || app.APIChosen || mayBeForV2(app, cmd) {
 			return runAsV2(cmd, args)
 		}
 		ctx := cmd.Context()
@@ -41,23 +42,27 @@ func followRoot(app *cli.App, cmd *cobra.Command) {
 		case !inV3:
 			return runAsV2(cmd, args)
 		}
+		twin := cli.V3Twin(cmd)
+		if twin == nil { // "role remove" must find the role of "role add"
+			cmd.SetContext(context.WithValue(ctx, rootInV3Key{}, true))
+			return runAsV2(cmd, args)
+		}
 		otherapi.Switched(ctx)
 		return app.RunAsV3(ctx, twin, args)
 	}
 }
 
-// isWrittenForV2 recognizes a script that gives v2 its own users beside those of v3. Such a script creates a second
-// root, or uses flags that etcdctl v3 lacks.
-func isWrittenForV2(app *cli.App, cmd *cobra.Command, args []string) bool {
+// mayBeForV2 reports whether a line may come from a script that gives v2 its own users beside those of v3. That holds
+// for flags that etcdctl v3 lacks. It also holds for "user add", where a wrong guess would give somebody the v3 keys.
+func mayBeForV2(app *cli.App, cmd *cobra.Command) bool {
 	if app.Output != cli.FormatSimple {
 		return true
 	}
 	if cmd.Parent().Name() == "auth" {
 		return false
 	}
-	name, _, _ := strings.Cut(cli.Arg(args, 0, ""), ":")
-	addsRoot := cmd.Parent().Name() == "user" && cmd.Name() == "add" && name == "root"
-	return addsRoot || cli.GivenAs(cmd.Flags(), "username", "cert-file")
+	addsUser := cmd.Parent().Name() == "user" && cmd.Name() == "add"
+	return addsUser || cli.GivenAs(cmd.Flags(), "username", "cert-file")
 }
 
 // belongsToV3 asks the cluster whether the command with this name must run as v3.
@@ -73,9 +78,13 @@ func belongsToV3(ctx context.Context, app *cli.App, c *client.Client, command st
 	if command == "status" || command == "disable" {
 		return v3.Enabled, nil
 	}
-	// A caller who may not look for v2's root can do nothing else in v2 either.
-	if _, err := c.User(ctx, "root"); !isRefusal(err) {
+	users, err := c.Users(ctx)
+	if err != nil && !isRefusal(err) { // a caller who is refused here can do nothing else in v2 either
 		return false, err
+	}
+	// Any user of v2 shows that a script is preparing that API, but enabling it would fail without root.
+	if hasUser(users, "root") || len(users) > 0 && command != "enable" {
+		return false, nil
 	}
 	return v3.Enabled || hasV3Root(ctx, app), nil
 }

@@ -38,7 +38,11 @@ func roleCommand(app *cli.App) *cobra.Command {
 
 func (r roleCommands) add(ctx context.Context, d directory, args []string) error {
 	if _, err := d.Role(ctx, args[0]); err == nil {
-		return cli.Plainf("Role %s already exists", args[0])
+		err = cli.Plainf("Role %s already exists", args[0])
+		if args[0] == "root" && r.IsEtcdctl() && !r.APIChosen { // only v3 needs this line
+			return cli.WithHint(err, "v2 is used; "+otherapi.SetVariable)
+		}
+		return err
 	}
 	if err := d.AddRole(ctx, args[0]); err != nil {
 		return err
@@ -94,6 +98,9 @@ func (r roleCommands) grant(ctx context.Context, d directory, role string, acces
 	err := d.GrantAccess(ctx, role, access)
 	if err == nil {
 		adviseOnPattern(r.App, slices.Concat(access.Read, access.Write)[0])
+	}
+	if err == nil && role == "guest" && isV2(d) && otherapi.V2GuardsV3(ctx, r.App) {
+		warnf(r.App, "this also opens the matching v3 keys to clients without credentials")
 	}
 	return err
 }
