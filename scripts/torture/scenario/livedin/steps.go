@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/agedtest"
 	"github.com/witan-kv/witan/scripts/internal/links"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
@@ -191,7 +192,7 @@ func leakConnections(ctx context.Context, s *site) error {
 	for i := 0; i < 800 && err == nil; i++ {
 		c := s.client()
 		s.Defer(c.CloseIdleConnections)
-		err = send(ctx, c, http.MethodGet, m.Client+"/livez", "", nil)
+		err = agedtest.Send(ctx, c, http.MethodGet, m.Client+"/livez", "", nil)
 	}
 	return err
 }
