@@ -37,6 +37,8 @@ type changeScan struct {
 
 	keys        []lasting.Key   // at and below top, if they have changes
 	busy        map[string]bool // by path
+	gaps        []gap           // at and below top
+	exactEnds   bool            // the ends of batches were stored, and not inferred from the changes that are left
 	floor, lost uint64
 	work        int
 	busyRows    int // how many more may be listed
@@ -67,9 +69,10 @@ func (sc *changeScan) collect(log *lasting.Log, h *head) {
 		}
 		if sc.lost = max(sc.lost, k.Lost); q.All || own {
 			sc.lost = max(sc.lost, k.Unkept)
-		} else if k.Unkept > max(k.Lost, log.Floor(), q.Index) && (k.Busy || sc.store.skipped(Key{path: k.Path}) == k.Path) {
+		} else if k.Unkept > max(k.Lost, log.Floor()) && k.Unkept >= q.Index && (k.Busy || sc.store.skipped(Key{path: k.Path}) == k.Path) {
 			sc.page.NoteBusy(k.Path)
 		}
+		sc.noteGap(&k, log.Floor())
 		if steps++; steps%keysPerUnlock == 0 || len(sc.keys) == cap(sc.keys) {
 			sc.store.applyMu.Unlock()
 			sc.keys = slices.Grow(sc.keys, keysPerUnlock)
@@ -84,6 +87,7 @@ func (sc *changeScan) collect(log *lasting.Log, h *head) {
 		}
 	}
 	sc.floor, sc.page.Traced = max(log.Floor(), h.LoadedAt), log.Has(sc.top.path)
+	sc.exactEnds = log.HasDetails()
 	sc.page.SinceTime = log.TimeOf(max(sc.floor, sc.lost), h.HistoryStart())
 }
 

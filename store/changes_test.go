@@ -122,3 +122,34 @@ func TestGapOfADirectoryWithoutDetailsIsALoss(t *testing.T) {
 	mustClose(t, s)
 	wantGaps(t, openLasting(t, s.opt.Dir, s.opt.Lasting), "/app", then, "[{/app/dir lost} {/app/lock unkept}]")
 }
+
+func TestOnlyItsOwnGapsMakeAChangeIncomplete(t *testing.T) {
+	s := openLasting(t, "", &LastingOptions{Age: month, Skip: []string{"/services"}})
+	set := func(key string) Command { return Command{Op: OpSet, Key: ParseKey(key), Value: "new"} }
+	remove := func(key string) Command { return Command{Op: OpDelete, Key: ParseKey(key), Dir: true, Recursive: true} }
+	batch := func(ops ...Command) uint64 { return mustApply(t, s, Command{Op: OpBatch, Batch: ops}).Index }
+	batch(set("/whole/k"), set("/evicted/k"), set("/services/k"))
+	cases := map[string]struct {
+		index      uint64
+		incomplete [2]bool // before and after a restart
+	}{
+		"a batch":            {batch(set("/a"), set("/b")), [2]bool{}},
+		"an equal value":     {batch(set("/a"), set("/c")), [2]bool{}},
+		"a deletion":         {batch(remove("/whole")), [2]bool{}},
+		"a key with a TTL":   {batch(set("/d"), Command{Op: OpSet, Key: ParseKey("/brief"), HasTTL: true}), [2]bool{false, true}},
+		"a partial deletion": {batch(remove("/evicted")), [2]bool{true, true}},
+		"a move":             {batch(set("/e"), remove("/services/k")), [2]bool{true, true}},
+	}
+	s.keeper.log.LoseBelow("/evicted/sub", s.Frontier(), changelist.Lost)
+	setAll(t, s, "/services/other", "1", "2", "3")
+	for restarts := range 2 {
+		for name, c := range cases {
+			page, err := s.Changes(Key{}, changelist.Query{Index: c.index, Limit: 1})
+			if err != nil || len(page.Rows) != 1 || page.Rows[0].Incomplete != c.incomplete[restarts] || page.Busy != nil {
+				t.Errorf("%s, after %d restarts: %+v, %v", name, restarts, page, err)
+			}
+		}
+		mustClose(t, s)
+		s = openLasting(t, s.opt.Dir, s.opt.Lasting)
+	}
+}

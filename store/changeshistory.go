@@ -112,9 +112,10 @@ func (sc *changeScan) addFromHistory(h historyRow) (failed error) {
 	}
 	for _, ref := range h.refs {
 		if old := edits[ref.key].Old; ref.action.Removes() && old != nil && old.Dir && !sc.query.WithoutBelow {
-			row.Incomplete = !sc.view.descendants(ref.key, h.first-1, &room, removed) || row.Incomplete
+			row.Truncated = !sc.view.descendants(ref.key, h.first-1, &room, removed) || row.Truncated
 		}
 	}
+	row.Incomplete = row.Truncated
 	for _, e := range edits {
 		row.Edits = append(row.Edits, *e)
 	}

@@ -17,6 +17,7 @@ type keptEdit struct {
 	row      uint64
 	key      int32
 	from, to int16
+	equal    bool // they have only written the same value again
 }
 
 // fromVersions adds the rows of the lasting versions that lie in (low, high].
@@ -24,12 +25,16 @@ func (sc *changeScan) fromVersions(low, high uint64) error {
 	if sc.page.Next != 0 {
 		return nil
 	}
-	for edits := sc.keptEdits(max(low, sc.floor), high); len(edits) > 0 && !sc.ended(edits[0].row); {
+	for edits := sc.keptEdits(max(low, sc.floor), high); len(edits) > 0; {
 		n, busy := 0, true
 		for ; n < len(edits) && edits[n].row == edits[0].row; n++ {
-			busy = busy && sc.isBusy(edits[n])
+			busy = busy && (edits[n].equal || sc.isBusy(edits[n]))
 		}
-		if !busy || !sc.hidesBusy(sc.keys[edits[0].key].Path) {
+		changed := slices.IndexFunc(edits[:n], func(e keptEdit) bool { return !e.equal })
+		if changed >= 0 && sc.ended(edits[0].row) {
+			break
+		}
+		if changed >= 0 && (!busy || !sc.hidesBusy(sc.keys[edits[changed].key].Path)) {
 			if err := sc.addKept(edits[:n]); err != nil {
 				return err
 			}
@@ -48,8 +53,8 @@ func (sc *changeScan) keptEdits(low, high uint64) (edits []keptEdit) {
 			for ; to < len(changes) && changes[to].Index <= last; to++ {
 				equal = equal && changes[to].Equal
 			}
-			if !equal && first > low && last <= high && sc.selects(first, last) {
-				edits = append(edits, keptEdit{row: last, key: int32(key), from: int16(from), to: int16(to)})
+			if first > low && last <= high && sc.selects(first, last) {
+				edits = append(edits, keptEdit{row: last, key: int32(key), from: int16(from), to: int16(to), equal: equal})
 			}
 		}
 	}
@@ -66,8 +71,10 @@ func (sc *changeScan) addKept(edits []keptEdit) (err error) {
 	c := &sc.keys[edits[0].key].Changes[edits[0].from]
 	row := changelist.Row{First: c.First(), Index: c.Last(), Time: c.Time, User: c.User}
 	batch := row.First < row.Index
-	several := batch // the row can have changed values beside those that are kept
 	for _, kept := range edits {
+		if kept.equal {
+			continue
+		}
 		k := &sc.keys[kept.key]
 		first, last, e := &k.Changes[kept.from], &k.Changes[kept.to-1], changelist.Edit{Key: k.Path}
 		if batch && first.OldIndex == 0 && k.Unkept >= row.First { // the batch may have removed it first
@@ -85,10 +92,9 @@ func (sc *changeScan) addKept(edits []keptEdit) (err error) {
 			}
 			e.New.Expires = e.New.Expires || e.New.Unknown && last.Expires
 		}
-		several = several || first.Above > 0 || first.Action == 0 || first.Removes && e.Old.Dir
 		row.Edits = append(row.Edits, e)
 	}
-	row.Incomplete = row.Incomplete || several && sc.lost >= row.First
+	sc.judgeGaps(&row, edits)
 	sc.add(row)
 	return nil
 }

@@ -63,6 +63,9 @@ type replacement struct {
 	equal   bool // and the old version differs only in its indexes
 }
 
+// onlyExpiring reports whether the node has no version without a TTL, before or after the change.
+func (r *replacement) onlyExpiring() bool { return !r.lasting && (!r.old.found || r.old.hasTTL) }
+
 func (k *keeper) note(r replacement) {
 	if k.log != nil {
 		k.replaced = append(k.replaced, r)
@@ -82,8 +85,9 @@ func (s *Store) keepVersions(tx *txn, r *Result) {
 		events = r.Expired
 	}
 	room := removalRoom{nodes: maxLastingRemoved, bytes: s.opt.lastingLimit() / 2}
+	edits := countEdits(r.Batch, rest)
 	for i, e := range events {
-		c := lasting.Change{Index: e.Index, Time: tx.time, User: tx.user, Removes: e.Action.Removes()}
+		c := lasting.Change{Index: e.Index, Time: tx.time, User: tx.user, Removes: e.Action.Removes(), Edits: edits}
 		if r.Batch != nil { // MaxBatchOps indexes of one of 64 groups span less than 1<<16
 			c.Continues, c.Lead, c.Trail = i > 0, uint16(e.Index-events[0].Index), uint16(tx.head.Newest-e.Index)
 		} else if e.Action == ActionExpire {
@@ -106,6 +110,21 @@ func (s *Store) keepVersions(tx *txn, r *Result) {
 	s.keeper.replaced = s.keeper.replaced[:0]
 }
 
+// countEdits returns lasting.Change.Edits. A directory with a TTL counts when it is removed, because of its keys.
+func countEdits(batch []*Event, replaced []replacement) (count uint16) {
+	for _, e := range batch {
+		edits := e.Action.Removes() && e.Node.Dir
+		for ; len(replaced) > 0 && replaced[0].index == e.Index; replaced = replaced[1:] {
+			r := &replaced[0]
+			edits = edits || r.key == e.Node.Key && !r.equal && !r.onlyExpiring()
+		}
+		if edits {
+			count++
+		}
+	}
+	return count
+}
+
 // skipped returns the directory of LastingOptions.Skip that has k, or "".
 func (s *Store) skipped(k Key) string {
 	if top := k.path[:min(1+len(k.First()), len(k.path))]; s.opt.Lasting != nil && slices.Contains(s.opt.Lasting.Skip, top) {
@@ -122,7 +141,7 @@ func (s *Store) keepVersion(r *replacement, e *Event, c lasting.Change) {
 		return
 	}
 	// A directory that expires is kept with its keys, since its TTL may have been a mistake.
-	if !r.lasting && (!r.old.found || r.old.hasTTL) && (!r.old.dir || e.Action != ActionExpire) {
+	if r.onlyExpiring() && (!r.old.dir || e.Action != ActionExpire) {
 		log.LoseExpiring(path, c.Index)
 		return
 	}

@@ -36,6 +36,7 @@ type Page struct {
 	Next   uint64   // Query.Before of the next page, or 0
 	Busy   []string // some of the keys whose rows are left out
 	Traced bool     // the key or one below it has been written, even if no row shows that
+	Stale  bool     // the member could not catch up, so the newest rows may be missing
 
 	// Since is the index above which no row is missing, or 0 if none is at all. SinceTime is a time from which
 	// that holds, in Unix milliseconds, or 0.
@@ -50,6 +51,7 @@ type Row struct {
 	User         string
 	Edits        []Edit // by key
 	Incomplete   bool   // it may have changed more keys
+	Truncated    bool   // it is incomplete only because it is too large to list; a read of the past has all keys
 
 	// Expiring are the changed keys that Edits omits because they expire. Only the event history knows them.
 	Expiring []string

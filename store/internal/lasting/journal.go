@@ -63,6 +63,9 @@ func (l *Log) UseDetails() {
 	}
 }
 
+// HasDetails reports whether the journal has the format with all fields.
+func (l *Log) HasDetails() bool { return l.details }
+
 // touch makes the next flush write the state of n.
 func (l *Log) touch(n *node) {
 	if !n.dirty && !l.journal.rewrite {

@@ -42,6 +42,9 @@ type Change struct {
 	Forgotten bool // the key existed, but Old has been erased
 
 	Lead, Trail uint16 // by how much the first and the last index of its batch differ from Index
+
+	// Edits is how many events of its batch have changed a key without a TTL, or 0 if that is unknown. It is not stored.
+	Edits uint16
 }
 
 // First returns the first index of the change's batch.
