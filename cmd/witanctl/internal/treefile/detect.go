@@ -57,11 +57,11 @@ type detector struct {
 func detect(read syntax) (Format, error) {
 	d := detector{format: Plain, seen: map[string]value{}}
 	err := read(func(root value) error {
-		switch root.kind {
+		switch root.Kind {
 		case mapping:
-			return root.each(d.topField)
+			return root.Each(d.topField)
 		case list:
-			return root.items(d.firstItem)
+			return root.Items(d.firstItem)
 		}
 		return nil
 	})
@@ -73,7 +73,7 @@ func detect(read syntax) (Format, error) {
 	case err != nil:
 		return "", err
 	case d.has("errorcode") && d.has("message"):
-		return "", fmt.Errorf("it is an error of the v2 API, and has no keys: %s", d.seen["message"].text)
+		return "", fmt.Errorf("it is an error of the v2 API, and has no keys: %s", d.seen["message"].Text)
 	case d.hasPath() && d.has("modifiedindex"):
 		return EtcdV2Node, nil
 	}
@@ -90,10 +90,10 @@ func (d *detector) has(name string) bool {
 	return found
 }
 
-func (d *detector) hasPath() bool { return strings.HasPrefix(d.seen["key"].text, "/") }
+func (d *detector) hasPath() bool { return strings.HasPrefix(d.seen["key"].Text, "/") }
 
 func (d *detector) topField(name string, v value) error {
-	if name == "Root" && v.kind == mapping {
+	if name == "Root" && v.Kind == mapping {
 		return d.decideBy(v, etcdSnapshot, "Children")
 	}
 	name = strings.ToLower(name)
@@ -101,30 +101,30 @@ func (d *detector) topField(name string, v value) error {
 	switch {
 	case !slices.Contains(strings.Fields(topNames), name):
 		return errDecided
-	case name == "format" && v.text == formats.DumpV3:
+	case name == "format" && v.Text == formats.DumpV3:
 		return d.decide(V3Dump)
-	case name == "format" && strings.HasPrefix(v.text, dumpFormatPrefix):
+	case name == "format" && strings.HasPrefix(v.Text, dumpFormatPrefix):
 		return d.decide(Dump)
-	case name == "header" && v.kind == mapping:
+	case name == "header" && v.Kind == mapping:
 		return d.decideBy(v, EtcdV3Export, "raft_term")
-	case name == "kvs" && v.kind == list:
-		return v.items(func(kv value) error { return d.decideBy(kv, EtcdV3Export, "create_revision") })
-	case name == "node" && v.kind == mapping && d.seen["action"].text == "get":
+	case name == "kvs" && v.Kind == list:
+		return v.Items(func(kv value) error { return d.decideBy(kv, EtcdV3Export, "create_revision") })
+	case name == "node" && v.Kind == mapping && d.seen["action"].Text == "get":
 		return d.decide(EtcdV2Response)
-	case name == "node" && v.kind == mapping:
+	case name == "node" && v.Kind == mapping:
 		return d.decideBy(v, EtcdV2Response, "modifiedIndex")
-	case name == "nodes" && v.kind == list && d.seen["dir"].text == "true":
-		return v.items(func(n value) error { return d.decideBy(n, EtcdV2Node, "modifiedIndex") })
+	case name == "nodes" && v.Kind == list && d.seen["dir"].Text == "true":
+		return v.Items(func(n value) error { return d.decideBy(n, EtcdV2Node, "modifiedIndex") })
 	}
-	return v.skip()
+	return v.Skip()
 }
 
 // decideBy chooses format if there is an entry called telling at any depth of v.
 func (d *detector) decideBy(v value, format Format, telling string) error {
-	if v.each == nil {
+	if v.Each == nil {
 		return nil
 	}
-	return v.each(func(name string, entry value) error {
+	return v.Each(func(name string, entry value) error {
 		if name == telling {
 			return d.decide(format)
 		}
@@ -133,15 +133,15 @@ func (d *detector) decideBy(v value, format Format, telling string) error {
 }
 
 func (d *detector) firstItem(item value) error {
-	if item.kind != mapping {
+	if item.Kind != mapping {
 		return errDecided
 	}
-	err := item.each(func(name string, v value) error {
+	err := item.Each(func(name string, v value) error {
 		name = strings.ToLower(name)
 		if d.seen[name] = v; !slices.Contains(strings.Fields(itemNames), name) {
 			return errDecided
 		}
-		return v.skip()
+		return v.Skip()
 	})
 	switch {
 	case err != nil:
@@ -158,6 +158,6 @@ func (d *detector) firstItem(item value) error {
 }
 
 func isBase64Text(v value) bool {
-	data, err := base64.StdEncoding.DecodeString(v.text)
+	data, err := base64.StdEncoding.DecodeString(v.Text)
 	return err == nil && len(data) > 0 && utf8.Valid(data)
 }

@@ -66,7 +66,7 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	entries := map[string]value{}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		content := strings.ReplaceAll(variables[name], escapedDollar, "$")
-		entries[name] = value{kind: scalar, text: content}
+		entries[name] = value{Kind: scalar, Text: content}
 		l.warnOfName(name, variables)
 		if strings.HasPrefix(content, "`") {
 			l.warnf("the value of %q keeps its backticks, which Node would take for quotes", name)

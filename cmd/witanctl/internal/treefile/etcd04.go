@@ -31,12 +31,12 @@ func ParseEtcdSnapshot(in io.Reader, hidden []string, now time.Time) (*File, err
 	}
 	found := false
 	err := jsonSyntax(cli.TextReader(in))(func(root value) error {
-		if root.kind != mapping {
-			return root.skip()
+		if root.Kind != mapping {
+			return root.Skip()
 		}
-		return root.fields(func(name string, v value) error {
-			if name != "root" || v.kind != mapping {
-				return v.skip()
+		return root.Fields(func(name string, v value) error {
+			if name != "root" || v.Kind != mapping {
+				return v.Skip()
 			}
 			found = true
 			return s.readNode("", v)
@@ -52,27 +52,27 @@ func ParseEtcdSnapshot(in io.Reader, hidden []string, now time.Time) (*File, err
 }
 
 func (s *snapshotReader) readNode(_ string, node value) error {
-	r := record{line: node.line}
-	err := node.fields(func(name string, v value) (err error) {
+	r := record{line: node.Line}
+	err := node.Fields(func(name string, v value) (err error) {
 		switch {
 		case name == "path":
-			r.Key, err = v.asText(name)
+			r.Key, err = v.AsText(name)
 		case name == "value":
-			r.Value, err = v.asText(name)
-		case name == "expiretime" && v.kind != null:
-			end, invalid := time.Parse(time.RFC3339, v.text)
+			r.Value, err = v.AsText(name)
+		case name == "expiretime" && v.Kind != null:
+			end, invalid := time.Parse(time.RFC3339, v.Text)
 			if invalid != nil {
-				return errorAt(v.line, "ExpireTime is not a time in the format of RFC 3339")
+				return errorAt(v.Line, "ExpireTime is not a time in the format of RFC 3339")
 			}
 			if !end.IsZero() {
 				r.TTL = min(max(int64(end.Sub(s.now).Seconds()), minImportTTL), maxTTL)
 			}
-		case name == "children" && v.kind == mapping:
-			r.Dir, err = true, v.each(s.readNode)
-		case name == "children" && v.kind != null:
-			err = errorAt(v.line, "Children must be a map")
+		case name == "children" && v.Kind == mapping:
+			r.Dir, err = true, v.Each(s.readNode)
+		case name == "children" && v.Kind != null:
+			err = errorAt(v.Line, "Children must be a map")
 		default:
-			err = v.skip()
+			err = v.Skip()
 		}
 		return err
 	})

@@ -7,16 +7,16 @@ import (
 
 // readV2Response reads the body of GET /v2/keys/…, or the output of `etcdctl -o json` in its v2 form.
 func (l *loader) readV2Response(root value) error {
-	return root.fields(func(name string, v value) error {
+	return root.Fields(func(name string, v value) error {
 		switch {
 		case name == "node":
 			return l.readV2Root(v)
-		case name == "action" && v.text != "get":
+		case name == "action" && v.Text != "get":
 			return errors.New("it is not the answer to a read")
-		case name == "action", name == "prevnode" && v.kind == null:
+		case name == "action", name == "prevnode" && v.Kind == null:
 			return nil
 		}
-		return v.unknown(name)
+		return v.Unknown(name)
 	})
 }
 
@@ -33,19 +33,19 @@ func (l *loader) readV2Item(v value) error {
 // readV2Node reads a node of the v2 API with those below it, and returns its key. An item of
 // etcddump has the same fields, with null for those that do not apply. The root has no key.
 func (l *loader) readV2Node(node value) (string, error) {
-	n := nodeFields{record: record{line: node.line}}
+	n := nodeFields{record: record{line: node.Line}}
 	var hasValue, expires bool
-	err := node.fields(func(name string, v value) error {
+	err := node.Fields(func(name string, v value) error {
 		switch name {
 		case "value":
-			hasValue = v.kind != null
+			hasValue = v.Kind != null
 		case "expiration":
-			expires = v.kind != null
-			return v.skip()
+			expires = v.Kind != null
+			return v.Skip()
 		case "nodes":
-			return v.items(l.readV2Item)
+			return v.Items(l.readV2Item)
 		case "index", "createdindex", "modifiedindex":
-			return v.skip()
+			return v.Skip()
 		}
 		return n.read(name, v)
 	})

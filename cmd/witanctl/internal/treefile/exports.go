@@ -22,28 +22,28 @@ func (l *loader) addV3(r record) error {
 // readConsul reads the output of `consul kv export`, or of Consul's GET /v1/kv/?recurse. Values are in base64.
 func (l *loader) readConsul(root value) error {
 	scopes := map[string]string{} // the namespace and the partition
-	return root.items(func(item value) error {
-		r := record{line: item.line}
+	return root.Items(func(item value) error {
+		r := record{line: item.Line}
 		var flagged, locked bool
-		err := item.fields(func(name string, v value) (err error) {
+		err := item.Fields(func(name string, v value) (err error) {
 			switch name {
 			case "key":
-				r.Key, err = v.asText(name)
+				r.Key, err = v.AsText(name)
 			case "value":
-				r.Value, err = v.asBase64(name)
+				r.Value, err = v.AsBase64(name)
 			case "flags":
-				flagged, err = v.text != "0", v.skip()
+				flagged, err = v.Text != "0", v.Skip()
 			case "session":
-				locked, err = v.text != "", v.skip()
+				locked, err = v.Text != "", v.Skip()
 			case "namespace", "partition":
-				if earlier, found := scopes[name]; found && earlier != v.text {
-					return errorAt(v.line, "there is more than one %s; export each by itself", name)
+				if earlier, found := scopes[name]; found && earlier != v.Text {
+					return errorAt(v.Line, "there is more than one %s; export each by itself", name)
 				}
-				scopes[name], err = v.asText(name)
+				scopes[name], err = v.AsText(name)
 			case "lockindex", "createindex", "modifyindex":
-				err = v.skip()
+				err = v.Skip()
 			default:
-				err = v.unknown(name)
+				err = v.Unknown(name)
 			}
 			return err
 		})
@@ -63,18 +63,18 @@ func (l *loader) readConsul(root value) error {
 // readV3 reads a RangeResponse of etcd's v3 API. Keys and values are in base64, and an empty value is left out.
 func (l *loader) readV3(root value) error {
 	keys, values := 0, 0
-	err := root.fields(func(name string, v value) error {
+	err := root.Fields(func(name string, v value) error {
 		switch name {
 		case "header", "count":
-			return v.skip()
+			return v.Skip()
 		case "more":
-			more, err := v.asBool(name)
+			more, err := v.AsBool(name)
 			if more {
 				err = errors.New(`it has only some of the keys ("more" is true); export them without --limit`)
 			}
 			return err
 		case "kvs":
-			return v.items(func(item value) error {
+			return v.Items(func(item value) error {
 				hasValue, err := l.readV3Pair(item)
 				if keys++; hasValue {
 					values++
@@ -82,7 +82,7 @@ func (l *loader) readV3(root value) error {
 				return err
 			})
 		}
-		return v.unknown(name)
+		return v.Unknown(name)
 	})
 	switch {
 	case err != nil:
@@ -96,21 +96,21 @@ func (l *loader) readV3(root value) error {
 }
 
 func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
-	r := record{line: item.line}
+	r := record{line: item.Line}
 	leased := false
-	err := item.fields(func(name string, v value) (err error) {
+	err := item.Fields(func(name string, v value) (err error) {
 		switch name {
 		case "key":
-			r.Key, err = v.asBase64(name)
+			r.Key, err = v.AsBase64(name)
 		case "value":
-			r.Value, err = v.asBase64(name)
+			r.Value, err = v.AsBase64(name)
 			hasValue = true
 		case "lease":
-			leased, err = v.text != "0", v.skip()
+			leased, err = v.Text != "0", v.Skip()
 		case "create_revision", "mod_revision", "version":
-			err = v.skip()
+			err = v.Skip()
 		default:
-			err = v.unknown(name)
+			err = v.Unknown(name)
 		}
 		return err
 	})

@@ -167,7 +167,7 @@ func (l *loader) readerOf(format Format) func(value) error {
 	case EtcdV2Node:
 		return l.readV2Root
 	case EtcdV2List:
-		return func(root value) error { return root.items(l.readV2Item) }
+		return func(root value) error { return root.Items(l.readV2Item) }
 	}
 	return l.readPlain
 }

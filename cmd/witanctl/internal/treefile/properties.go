@@ -47,7 +47,7 @@ func (l *loader) decodeProperties(text string) (map[string]value, error) {
 				documents, contents, begins = append(documents, document{line: number}), append(contents, map[string]value{}), false
 			}
 			documents[len(documents)-1].add(name, text)
-			contents[len(contents)-1][name] = value{kind: scalar, text: text, line: number}
+			contents[len(contents)-1][name] = value{Kind: scalar, Text: text, Line: number}
 		}
 	}
 	i, err := chooseDocument(documents, l.Document)
@@ -55,7 +55,7 @@ func (l *loader) decodeProperties(text string) (map[string]value, error) {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(contents[i])) {
-		if guessed[contents[i][name].line] {
+		if guessed[contents[i][name].Line] {
 			l.noteGuess(name, guess)
 		}
 	}

@@ -15,25 +15,25 @@ func (l *loader) readDump(root value, format Format) error {
 		kind, readNode = dumpKinds[V3], l.readV3DumpNode
 	}
 	complete, rootEncoding := false, ""
-	err := root.fields(func(name string, v value) (err error) {
+	err := root.Fields(func(name string, v value) (err error) {
 		switch {
 		case name == "format":
-			if v.text != kind.format {
-				err = fmt.Errorf("the format %q needs a newer witanctl", v.text)
+			if v.Text != kind.format {
+				err = fmt.Errorf("the format %q needs a newer witanctl", v.Text)
 			}
 		case name == "root":
-			l.root, err = v.asText(name)
+			l.root, err = v.AsText(name)
 		case name == "rootencoding" && format == V3Dump:
-			rootEncoding, err = v.asText(name)
+			rootEncoding, err = v.AsText(name)
 		case name == "nodes":
-			err = v.items(readNode)
+			err = v.Items(readNode)
 		case name == kind.last:
-			if l.index, err = strconv.ParseUint(v.text, 10, 64); err != nil {
-				err = errorAt(v.line, "%q must be a whole number", name)
+			if l.index, err = strconv.ParseUint(v.Text, 10, 64); err != nil {
+				err = errorAt(v.Line, "%q must be a whole number", name)
 			}
 			complete = true
 		default:
-			err = v.unknown(name)
+			err = v.Unknown(name)
 		}
 		return err
 	})
@@ -43,14 +43,14 @@ func (l *loader) readDump(root value, format Format) error {
 	case !complete:
 		return fmt.Errorf("the dump is cut short: its last field, %q, is missing", kind.last)
 	case !decode(&l.root, rootEncoding):
-		return errEncoding(root.line, l.root)
+		return errEncoding(root.Line, l.root)
 	}
 	return nil
 }
 
 func (l *loader) readDumpNode(item value) error {
-	n := nodeFields{record: record{line: item.line}}
-	if err := item.fields(n.read); err != nil {
+	n := nodeFields{record: record{line: item.Line}}
+	if err := item.Fields(n.read); err != nil {
 		return err
 	}
 	if err := n.finish(); err != nil {
@@ -60,15 +60,15 @@ func (l *loader) readDumpNode(item value) error {
 }
 
 func (l *loader) readV3DumpNode(item value) error {
-	n := nodeFields{record: record{line: item.line}}
+	n := nodeFields{record: record{line: item.Line}}
 	keyEncoding := ""
-	err := item.fields(func(name string, v value) (err error) {
+	err := item.Fields(func(name string, v value) (err error) {
 		switch name {
 		case "keyencoding":
-			keyEncoding, err = v.asText(name)
+			keyEncoding, err = v.AsText(name)
 		case "lease":
-			if n.Lease, err = strconv.ParseInt(v.text, 16, 64); err != nil {
-				err = errorAt(v.line, `"lease" must be a hexadecimal number of at most 63 bits`)
+			if n.Lease, err = strconv.ParseInt(v.Text, 16, 64); err != nil {
+				err = errorAt(v.Line, `"lease" must be a hexadecimal number of at most 63 bits`)
 			}
 		default:
 			err = n.read(name, v)
@@ -104,17 +104,17 @@ type nodeFields struct {
 func (n *nodeFields) read(name string, v value) (err error) {
 	switch name {
 	case "key":
-		n.Key, err = v.asText(name)
+		n.Key, err = v.AsText(name)
 	case "value":
-		n.Value, err = v.asText(name)
+		n.Value, err = v.AsText(name)
 	case "encoding":
-		n.encoding, err = v.asText(name)
+		n.encoding, err = v.AsText(name)
 	case "dir":
-		n.Dir, err = v.asBool(name)
+		n.Dir, err = v.AsBool(name)
 	case "ttl":
-		n.TTL, err = v.asInt(name)
+		n.TTL, err = v.AsInt(name)
 	default:
-		err = v.unknown(name)
+		err = v.Unknown(name)
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func (l *loader) readSettings(in io.Reader, decode func(text string) (map[string
 }
 
 func mappingOf(entries map[string]value) value {
-	return value{kind: mapping, each: func(visit visitor) error {
+	return value{Kind: mapping, Each: func(visit visitor) error {
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
 			if err := visit(name, entries[name]); err != nil {
 				return err

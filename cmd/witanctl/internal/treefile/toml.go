@@ -96,15 +96,15 @@ func tomlValue(v any) value {
 	case []any:
 		return tomlArray(v)
 	case time.Time:
-		return value{kind: scalar, text: v.Format(cmp.Or(localLayouts[v.Location().String()], time.RFC3339Nano))}
+		return value{Kind: scalar, Text: v.Format(cmp.Or(localLayouts[v.Location().String()], time.RFC3339Nano))}
 	case float64:
-		return value{kind: scalar, text: tomlFloat(v)}
+		return value{Kind: scalar, Text: tomlFloat(v)}
 	}
-	return value{kind: scalar, text: fmt.Sprint(v)}
+	return value{Kind: scalar, Text: fmt.Sprint(v)}
 }
 
 func tomlArray[T any](items []T) value {
-	return value{kind: list, each: func(visit visitor) error {
+	return value{Kind: list, Each: func(visit visitor) error {
 		for _, item := range items {
 			if err := visit("", tomlValue(item)); err != nil {
 				return err

@@ -49,7 +49,7 @@ func (r *yamlReader) visit(name string, n *yaml.Node, visit visitor) error {
 		r.expanding[n.Alias] = true
 		defer delete(r.expanding, n.Alias)
 		return r.visit(name, n.Alias, func(name string, v value) error {
-			v.line = n.Line
+			v.Line = n.Line
 			return visit(name, v)
 		})
 	}
@@ -70,24 +70,24 @@ func (r *yamlReader) visit(name string, n *yaml.Node, visit visitor) error {
 }
 
 func (r *yamlReader) value(n *yaml.Node) (value, error) {
-	v := value{kind: scalar, text: n.Value, line: n.Line}
+	v := value{Kind: scalar, Text: n.Value, Line: n.Line}
 	switch tag := n.ShortTag(); {
 	case !strings.HasPrefix(tag, "!!") && n.Kind == yaml.ScalarNode && n.Value == "": // the tag may be a password
 		return v, errorAt(n.Line, "a value that begins with ! is a tag in YAML; quote the value")
 	case !strings.HasPrefix(tag, "!!"):
 		return v, errorAt(n.Line, "the tag %s has no meaning here and would be lost; remove it, or quote the value", tag)
 	case n.Kind == yaml.MappingNode:
-		v.kind, v.each = mapping, func(visit visitor) error { return r.eachEntry(n, visit) }
+		v.Kind, v.Each = mapping, func(visit visitor) error { return r.eachEntry(n, visit) }
 	case n.Kind == yaml.SequenceNode:
-		v.kind, v.each = list, func(visit visitor) error { return r.eachItem(n, visit) }
+		v.Kind, v.Each = list, func(visit visitor) error { return r.eachItem(n, visit) }
 	case tag == "!!null":
-		v.kind, v.text = null, ""
+		v.Kind, v.Text = null, ""
 	case tag == "!!binary":
 		data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(n.Value), ""))
 		if err != nil {
 			return v, errorAt(n.Line, "the !!binary value is not valid base64")
 		}
-		v.text = string(data)
+		v.Text = string(data)
 	}
 	return v, nil
 }
@@ -141,23 +141,23 @@ func (r *yamlReader) eachEntry(n *yaml.Node, visit visitor) error {
 func mergeInto(names []string, sources value, visit visitor) error {
 	taken := map[string]bool{}
 	mergeOne := func(source value) error {
-		if source.kind != mapping {
-			return errorAt(source.line, `"<<" needs a map or a list of maps`)
+		if source.Kind != mapping {
+			return errorAt(source.Line, `"<<" needs a map or a list of maps`)
 		}
 		for _, name := range names {
 			taken[name] = true
 		}
 		names = nil
-		return source.each(func(name string, v value) error {
+		return source.Each(func(name string, v value) error {
 			if taken[name] {
-				return v.skip()
+				return v.Skip()
 			}
 			names = append(names, name)
 			return visit(name, v)
 		})
 	}
-	if sources.kind == list {
-		return sources.items(mergeOne)
+	if sources.Kind == list {
+		return sources.Items(mergeOne)
 	}
 	return mergeOne(sources)
 }
