@@ -13,12 +13,13 @@ func (q Queue) Cancel(ctx context.Context, id string) (was Outcome, _ error) {
 		job, err := q.Job(ctx, id)
 		if errors.Is(err, ErrNoJob) {
 			if earlier, err := q.recall(ctx, q.Dir, q.Once); earlier != nil || unknown || err != nil {
-				return cancelledState(earlier, was), q.emptied(ctx, err)
+				return cancelledState(earlier, was), err
 			}
 		}
 		if err != nil {
 			return "", err
 		}
+		q.leaveTrace(ctx)
 		was = job.State
 		ops := []Op{{Kind: Delete, Key: job.Key, PrevIndex: job.Modified}}
 		for _, dir := range map[string][]string{jobsDir: {claimsDir, triesDir}, failedDir: {reasonsDir}}[job.dir] {
@@ -31,7 +32,7 @@ func (q Queue) Cancel(ctx context.Context, id string) (was Outcome, _ error) {
 			}
 		}
 		if earlier, err := q.repeatOnce(ctx, &unknown, id+"/"+string(was), ops...); !q.cause(err).conflict() {
-			return cancelledState(earlier, was), q.emptied(ctx, err)
+			return cancelledState(earlier, was), err
 		}
 	}
 }
@@ -48,6 +49,7 @@ func cancelledState(earlier *record, seen Outcome) Outcome {
 // Purge removes all jobs and claims in one batch. It leaves the records of requests, so that a repeat
 // adds no job again. It repeats no write that may have been applied, which would remove newer jobs.
 func (q Queue) Purge(ctx context.Context) error {
+	q.leaveTrace(ctx)
 	for {
 		var ops []Op
 		for _, dir := range []string{jobsDir, claimsDir, triesDir, delayedDir, failedDir} {
@@ -62,17 +64,9 @@ func (q Queue) Purge(ctx context.Context) error {
 			ops = append(ops, op)
 		}
 		if _, _, err := q.doOnce(ctx, q.Dir, q.Once, "purged", ops...); !q.cause(err).conflict() {
-			return q.emptied(ctx, err)
+			return err
 		}
 	}
-}
-
-// emptied returns the error of a removal, which may have taken the last job.
-func (q Queue) emptied(ctx context.Context, err error) error {
-	if err == nil {
-		q.leaveTrace(ctx)
-	}
-	return err
 }
 
 // repeatOnce is doOnce, which a client repeats. It sets unknown if a failed attempt may have been applied.

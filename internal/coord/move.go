@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 )
 
@@ -69,4 +70,9 @@ func (q Queue) forgetTries(ctx context.Context, ids ...string) {
 	if len(ops) > 0 {
 		_, _ = q.Keys.Do(ctx, ops...)
 	}
+}
+
+// OnlyTidies reports whether a batch changes nothing but counts of tries, as the one that follows a move does.
+func OnlyTidies(ops []Op) bool {
+	return !slices.ContainsFunc(ops, func(op Op) bool { return op.Kind != Check && nameOf(path.Dir(op.Key)) != triesDir })
 }

@@ -103,6 +103,8 @@ func (n Name) ShowsUse(key string) bool {
 
 // leaveTrace lets a queue count as idle once it is empty. Jobs alone look like any in-order keys, and a purge
 // removes the other traces. After a failure only an empty directory stays.
+//
+// It is called before a removal, so that the removal is the newest change of the queue, which a user would undo.
 func (q Queue) leaveTrace(ctx context.Context) {
 	key := q.dir(SweepName)
 	if _, swept := NameOf(key); !swept || q.Dir == QueuesDir {

@@ -172,12 +172,21 @@ func (c *call) respond(status int, v any) error {
 	if len(body) > reply.Chunk { // too late to reject, but it counts against the budget
 		c.memory.Force(len(body))
 	}
-	c.setIndex(c.keys.index.Load())
+	c.setIndex(c.responseIndex())
 	if c.r.Method != http.MethodPost && c.r.Method != http.MethodPut && c.r.Method != http.MethodDelete {
 		c.w.Header()["Cache-Control"] = noStore
 	}
 	reply.Document(c.w, status, append(body, '\n'))
 	return nil
+}
+
+// responseIndex returns the index of the request's own change, which a user may pass to undo. A request that can wait
+// reports the last index that it has seen instead, because a lock's new holder must see what its predecessor wrote.
+func (c *call) responseIndex() uint64 {
+	if written := c.keys.written.Load(); written != 0 && route.Of(c.r).Waits == route.Never {
+		return written
+	}
+	return c.keys.index.Load()
 }
 
 var noStore = []string{"no-store"}

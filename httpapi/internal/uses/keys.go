@@ -22,6 +22,7 @@ type keys struct {
 	backend v2api.Backend
 	config  *Config
 	index   atomic.Uint64 // of the last read or write; renewals run beside the handler
+	written atomic.Uint64 // the index of the last write that did more than tidy up, or 0
 }
 
 func (k *keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, error) {
@@ -100,6 +101,9 @@ func (k *keys) Do(ctx context.Context, ops ...coord.Op) ([]coord.Node, error) {
 		return nil, err
 	}
 	k.index.Store(a.Index)
+	if !coord.OnlyTidies(ops) {
+		k.written.Store(a.Index)
+	}
 	if len(ops) == 1 {
 		return []coord.Node{nodeOf(a.Event.Node)}, nil
 	}
