@@ -22,15 +22,21 @@ type Change struct {
 	Outside Outside
 	Busy    []string // see Coverage
 
+	Spared []string // the collections, such as /queues, whose changes in a range are left alone
+	Split  bool     // one of those changes has other keys too, and so is reverted only in part
+
 	// Unverified says that the change may have further keys, which the caller may not read.
 	Unverified bool
 
 	source     Source
-	edits      []*edit             // in the order of comparePaths
+	edits      []*edit             // in the order of ComparePaths
 	rows       map[uint64]Span     // the events of each change that was found, by its index
 	expiring   map[uint64][]string // see changelist.Row, by index
 	first      uint64              // the index of the earliest event
 	incomplete bool                // the history has lost some keys
+
+	// lacksValues says that the changes may have removed a value that this undo cannot see, here or beyond the root.
+	lacksValues bool
 }
 
 // Outside describes what the same changes did beyond the root.
@@ -51,7 +57,7 @@ type edit struct {
 }
 
 // Find reads the selected changes. Apart from the errors of the source, it fails with ErrNoChange, ErrUnreadable,
-// a *GoneError or an *InsideBatchError.
+// a *GoneError, a *TooLargeError or an *InsideBatchError.
 func Find(ctx context.Context, source Source, r Request) (*Change, error) {
 	c := &Change{Request: r, source: source, rows: map[uint64]Span{}, expiring: map[uint64][]string{}}
 	byKey := map[string]*edit{}
@@ -67,9 +73,10 @@ func Find(ctx context.Context, source Source, r Request) (*Change, error) {
 	for _, e := range byKey {
 		if e.Matters() {
 			c.edits = append(c.edits, e)
+			c.lacksValues = c.lacksValues || lacksOld(e.Edit)
 		}
 	}
-	slices.SortFunc(c.edits, func(a, b *edit) int { return comparePaths(a.Key, b.Key) })
+	slices.SortFunc(c.edits, func(a, b *edit) int { return ComparePaths(a.Key, b.Key) })
 	if r.Root == r.Layout.All() {
 		return c, nil
 	}
@@ -79,11 +86,15 @@ func Find(ctx context.Context, source Source, r Request) (*Change, error) {
 func (c *Change) mayRead(e changelist.Edit) bool { return c.MayRead == nil || c.MayRead(e) }
 
 func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
+	if len(row.Edits) == 0 && len(row.Expiring) > 0 { // expiring keys alone do not count as a change
+		return c.addExpiring(row)
+	}
+	row = c.spareCollections(row)
+	if row.Truncated && slices.ContainsFunc(row.Edits, removesDir) {
+		return c.tooLarge(row)
+	}
 	if err := c.addExpiring(row); err != nil {
 		return err
-	}
-	if len(row.Edits) == 0 && len(row.Expiring) > 0 { // expiring keys alone do not count as a change
-		return nil
 	}
 	c.rows[row.Index] = Span{row.First, row.Index}
 	c.incomplete = c.incomplete || row.Incomplete
@@ -116,6 +127,22 @@ func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
 	}
 	return nil
 }
+
+// tooLarge returns the error for a truncated row.
+func (c *Change) tooLarge(row changelist.Row) error {
+	failure := &TooLargeError{Before: row.First - 1}
+	for _, e := range row.Edits { // a directory comes before its contents
+		if !c.mayRead(e) && !e.OnlyDir() {
+			return ErrUnreadable
+		}
+		if removesDir(e) && c.mayRead(e) && !slices.ContainsFunc(failure.Dirs, func(dir string) bool { return Within(e.Key, dir) }) {
+			failure.Dirs = append(failure.Dirs, e.Key)
+		}
+	}
+	return failure
+}
+
+func lacksOld(e changelist.Edit) bool { return e.Old != nil && e.Old.Unknown }
 
 func (c *Change) addExpiring(row changelist.Row) error {
 	for _, key := range row.Expiring {
@@ -151,18 +178,31 @@ func (c *Change) checkCoverage(coverage Coverage) error {
 		if _, found := c.rows[span.First]; !found {
 			return &GoneError{Index: span.First, Coverage: coverage}
 		}
-		c.incomplete = c.incomplete || span.First < span.Last
+		c.incomplete = c.incomplete || !c.hasEveryIndex(span)
 	}
 	if len(c.rows) == 0 {
 		return ErrNoChange
 	}
 	c.Unverified = coverage.Filtered
-	for _, key := range coverage.Busy {
+	c.lacksValues = c.lacksValues || c.incomplete || coverage.Unseen || len(coverage.Busy) > 0
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(coverage.Busy))) {
 		if c.mayRead(changelist.Edit{Key: key, Old: &changelist.State{}}) {
 			c.Busy = append(c.Busy, key)
 		}
 	}
 	return nil
+}
+
+// hasEveryIndex reports whether the changes that were found leave no room in a span for one that was lost.
+func (c *Change) hasEveryIndex(span Span) bool {
+	for index := span.Last; index >= span.First; {
+		events, found := c.rows[index]
+		if !found {
+			return false
+		}
+		index = events.First - 1
+	}
+	return true
 }
 
 // findOutside reads the same changes again without a root. Changes in a range that have no key below the root
@@ -172,16 +212,22 @@ func (c *Change) findOutside(ctx context.Context) error {
 		return nil
 	}
 	found := false
+	selectWhole := Select
 	coverage, err := c.source.History(ctx, Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: true}, func(row changelist.Row) error {
 		if _, selected := c.rows[row.Index]; !selected {
 			return nil
 		}
+		c.lacksValues = c.lacksValues || row.Incomplete && !row.Truncated
 		for _, e := range row.Edits {
+			if c.Layout.Collection(e.Key) != "" {
+				selectWhole = SelectEach
+			}
 			impliedParent := e.OnlyDir() && e.Action() != "change" && Within(c.Root, e.Key)
 			if impliedParent || Within(e.Key, c.Root) && c.mayRead(e) {
 				continue
 			}
 			found = true
+			c.lacksValues = c.lacksValues || lacksOld(e)
 			c.Outside.Unreadable = c.Outside.Unreadable || !c.mayRead(e) && !e.OnlyDir()
 			if c.mayRead(e) {
 				c.Outside.add(e.Key)
@@ -194,8 +240,9 @@ func (c *Change) findOutside(ctx context.Context) error {
 		return nil
 	}
 	c.Unverified = coverage.Filtered
+	c.lacksValues = c.lacksValues || len(coverage.Busy) > 0
 	if found {
-		c.Outside.Whole = Select(slices.Collect(maps.Values(c.rows)))
+		c.Outside.Whole = selectWhole(slices.Collect(maps.Values(c.rows)))
 	}
 	return err
 }
@@ -224,7 +271,7 @@ func (o *Outside) add(key string) {
 // Contest makes later plans treat a key as a conflict, whatever its value. It is for a key that is rewritten with
 // the same value so often that no conditional write succeeds.
 func (c *Change) Contest(key string) {
-	if i, found := slices.BinarySearchFunc(c.edits, key, func(e *edit, key string) int { return comparePaths(e.Key, key) }); found {
+	if i, found := slices.BinarySearchFunc(c.edits, key, func(e *edit, key string) int { return ComparePaths(e.Key, key) }); found {
 		c.edits[i].contested = true
 	}
 }

@@ -58,9 +58,9 @@ func (l Layout) parents(key string) iter.Seq[string] {
 	}
 }
 
-// comparePaths orders keys depth first, so that the contents of a directory follow it without a gap.
+// ComparePaths orders keys depth first, so that the contents of a directory follow it without a gap.
 // In byte order, /a-b would come between /a and /a/b.
-func comparePaths(a, b string) int {
+func ComparePaths(a, b string) int {
 	for i := range min(len(a), len(b)) {
 		switch {
 		case a[i] == b[i]:

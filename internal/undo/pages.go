@@ -40,7 +40,7 @@ type pager struct {
 
 // readSpan visits the changes of a span, newest first.
 func (p *pager) readSpan(span Span) error {
-	inside, err := p.readOne(span.Last)
+	inside, err := p.readOne(span.Last, true)
 	if inside != nil {
 		p.coverage.Inside = inside
 	}
@@ -56,7 +56,7 @@ func (p *pager) readSpan(span Span) error {
 			switch {
 			case row.Index <= span.First:
 			case row.Incomplete, slices.ContainsFunc(row.Edits, removesDir): // a list shows less of a deletion than a request for that change alone
-				_, err = p.readOne(row.Index)
+				_, err = p.readOne(row.Index, false)
 			default:
 				err = p.visit(row)
 			}
@@ -66,14 +66,14 @@ func (p *pager) readSpan(span Span) error {
 		}
 		before = page.Next
 	}
-	_, err = p.readOne(span.First) // a batch in which the span begins has been visited whole
+	_, err = p.readOne(span.First, false) // a batch in which the span begins has been visited whole
 	return err
 }
 
 func removesDir(e changelist.Edit) bool { return isDir(e.Old) && e.New == nil }
 
 // readOne visits the change with an index. If there is none, it returns the batch that spans the index, if any.
-func (p *pager) readOne(index uint64) (inside *InsideBatchError, _ error) {
+func (p *pager) readOne(index uint64, endsSpan bool) (inside *InsideBatchError, _ error) {
 	page, err := p.get(changelist.Query{Index: index, Limit: rowsPerPage, Expiring: true})
 	if err != nil {
 		return nil, err
@@ -87,10 +87,14 @@ func (p *pager) readOne(index uint64) (inside *InsideBatchError, _ error) {
 			inside = &InsideBatchError{Index: index, Batch: Span{row.First, row.Index}}
 			continue
 		}
-		if row.First < row.Index {
+		// Members up to 0.8.0 name all busy keys, even for a write of one key.
+		if row.First < row.Index || slices.ContainsFunc(row.Edits, removesDir) {
 			p.coverage.Busy = append(p.coverage.Busy, page.Busy...)
 		}
 		return nil, p.visit(row)
+	}
+	if endsSpan && len(page.Busy) > 0 { // such as the last batch of a large move out of /services
+		p.coverage.Unseen = true
 	}
 	return inside, nil
 }

@@ -16,6 +16,12 @@ type Plan struct {
 	Expiring []string
 	// Unknown are the keys at or below which earlier values were forgotten or evicted.
 	Unknown []string
+	// Kept are the keys that the change has added, and that stay because some of its old values cannot be restored.
+	// If it was a move, they are the only copy.
+	Kept []string
+
+	// Futile says that keys are left out, and that none is reverted, either by the steps or already.
+	Futile bool
 
 	// Lapsed says that Request.WithoutTTL would restore some of the expiring keys.
 	Lapsed bool
@@ -34,6 +40,7 @@ const (
 	expiring
 	lapsed
 	unknown
+	onlyCopy
 )
 
 // Plan compares the change with the present keys. It may be called again, for example after a write has failed.
@@ -61,6 +68,8 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 			plan.Lapsed = plan.Lapsed || en.verdict == lapsed && !c.WithoutTTL
 		case unknown:
 			plan.Unknown = append(plan.Unknown, en.key)
+		case onlyCopy:
+			plan.Kept = append(plan.Kept, en.key)
 		case keep, revert:
 		}
 	}
@@ -71,11 +80,13 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 			}
 		}
 	}
-	slices.SortFunc(plan.Expiring, comparePaths)
+	slices.SortFunc(plan.Expiring, ComparePaths)
 	plan.Expiring = slices.Compact(plan.Expiring)
 	if c.incomplete {
 		plan.Unknown = []string{c.Root}
 	}
+	leftOut := len(plan.Conflicts) + len(plan.Expiring) + len(plan.Unknown) + len(plan.Kept) + len(c.Busy) + len(c.Spared)
+	plan.Futile = leftOut > 0 && !slices.ContainsFunc(p.entries, (*entry).endsReverted)
 	plan.Steps = p.steps()
 	return plan, nil
 }
@@ -118,6 +129,8 @@ func (p *present) judgeAdded(en *entry) verdict {
 		return conflict
 	case en.now.Dir && en.key == p.Root:
 		return keep // a role such as /app/* may not remove /app
+	case !en.now.Dir && p.lacksValues && !p.DeleteAdded:
+		return onlyCopy
 	}
 	return revert
 }
@@ -133,6 +146,15 @@ func (en *entry) keepIfOccupied() {
 	if en.parent != nil && (en.occupied || en.now != nil && !en.removesNode()) {
 		en.parent.occupied = true
 	}
+}
+
+// endsReverted reports whether the plan leaves a node as it was before the change. A directory that only comes or
+// goes does not count.
+func (en *entry) endsReverted() bool {
+	if en.edit == nil || en.edit.OnlyDir() && en.edit.Action() != "change" {
+		return false
+	}
+	return en.asOld || en.verdict == revert
 }
 
 // below reports whether some directory above en matches.

@@ -33,7 +33,7 @@ type entry struct {
 type present struct {
 	*Change
 	byKey   map[string]*entry
-	entries []*entry // in the order of comparePaths
+	entries []*entry // in the order of ComparePaths
 
 	anyLapsed bool // some entry is lapsed
 }

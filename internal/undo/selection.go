@@ -62,6 +62,16 @@ func Select(changes []Span) Selection {
 	return s
 }
 
+// SelectEach is Select without ranges, for changes that have keys in a Layout.Collection.
+func SelectEach(changes []Span) Selection {
+	var s Selection
+	for _, c := range changes {
+		s = append(s, Span{c.Last, c.Last})
+	}
+	slices.SortFunc(s, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) })
+	return s
+}
+
 // Contains reports whether the change with this index is selected.
 func (s Selection) Contains(index uint64) bool {
 	i, _ := slices.BinarySearchFunc(s, index, func(span Span, index uint64) int { return cmp.Compare(span.Last, index) })

@@ -8,6 +8,7 @@
 //
 //	selection.go  which changes are meant
 //	history.go    their net effect, and whether they reach beyond the directory
+//	queues.go     what a range leaves alone
 //	pages.go      reading them from v2's list of changes
 //	present.go    the present state of their keys
 //	plan.go       the rules
@@ -17,9 +18,12 @@ package undo
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/internal/changelist"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 // Request says what to revert.
@@ -31,6 +35,8 @@ type Request struct {
 	// WithoutTTL also restores keys whose directory had a TTL and is gone. That directory becomes permanent.
 	// Directories inside it that had their own TTL stay deleted.
 	WithoutTTL bool
+	// DeleteAdded deletes the keys that would otherwise be Plan.Kept.
+	DeleteAdded bool
 
 	// MayRead is for a Source whose History returns more than the caller may read. It may be nil.
 	MayRead func(changelist.Edit) bool
@@ -63,7 +69,8 @@ type Query struct {
 type Coverage struct {
 	Since     uint64    // changes up to this index may be missing
 	SinceTime time.Time // zero if unknown
-	Busy      []string  // keys that change too often to have a past, and may have been part of a batch
+	Busy      []string  // keys that change too often to have a past, and may have been part of a change
+	Unseen    bool      // a span ends at no known change, which may be one of keys that have no past
 	Filtered  bool      // only the keys that the caller may read were searched
 
 	Inside *InsideBatchError // set if the selection ends in the middle of a batch
@@ -94,3 +101,19 @@ type GoneError struct {
 }
 
 func (*GoneError) Error() string { return "the change is older than the history" }
+
+// TooLargeError means that a change has deleted more than a list of changes can hold. Nothing is reverted, because
+// the writes for one part could push the remainder out of the history, from which a rollback can still read it.
+type TooLargeError struct {
+	Dirs   []string // that the change has deleted
+	Before uint64   // the last index at which they existed
+}
+
+func (e *TooLargeError) Error() string {
+	var commands []string
+	for _, dir := range e.Dirs {
+		commands = append(commands, fmt.Sprintf("witanctl rollback %s %d", shell.Quote(dir), e.Before))
+	}
+	return "nothing was changed, because the change has deleted too much for one undo; the history still has all values, so restore them with: " +
+		strings.Join(commands, " && ")
+}

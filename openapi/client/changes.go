@@ -18,7 +18,7 @@ type ChangesOptions struct {
 	Limit  int    // at most so many changes, up to 10,000; 0 means 100
 	Values bool   // also the old and the new values
 	All    bool   // all changes of busy keys, and not only the newest
-	Quorum bool   // see every write that was acknowledged before
+	Quorum bool   // fail rather than return a page that is ChangePage.Stale
 }
 
 // ChangePage is one page of the changes at and below a key. It may be short or empty though Next is not 0.
@@ -28,6 +28,7 @@ type ChangePage struct {
 	Since     uint64     `json:"since"`               // no later change is missing; 0 if none is missing at all
 	SinceTime *time.Time `json:"sinceTime,omitempty"` // no later change is missing
 	Busy      []string   `json:"busy,omitempty"`      // some of the keys whose changes only ChangesOptions.All lists
+	Stale     bool       `json:"stale,omitempty"`     // the member could not catch up, so the newest changes may be missing
 }
 
 // Change is the net effect of one write or batch.
@@ -38,6 +39,7 @@ type Change struct {
 	User       string       `json:"user,omitempty"`
 	Keys       []ChangedKey `json:"keys"`
 	Incomplete bool         `json:"incomplete,omitempty"` // it may have changed more keys
+	Truncated  bool         `json:"truncated,omitempty"`  // it is incomplete only because it is too large to list
 
 	// Expiring are the keys that Keys omits because they have a TTL. It is set only for a recent change that
 	// was requested by its index.

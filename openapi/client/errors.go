@@ -55,6 +55,10 @@ type Error struct {
 	Index   uint64 `json:"index"`        // the index at which the request failed
 	Op      *int   `json:"op,omitempty"` // the position of the operation that failed a batch
 
+	// Reason says why an undo was refused, such as "changed", and Keys has the keys concerned.
+	Reason string    `json:"reason,omitempty"`
+	Keys   *[]string `json:"keys,omitempty"` // a pointer, so that an Error stays comparable
+
 	outcomeUnknown, needsWitan bool
 }
 

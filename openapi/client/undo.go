@@ -15,6 +15,7 @@ type UndoOptions struct {
 	DryRun      bool   // return the plan, and change nothing
 	SkipChanged bool   // leave the keys that have changed since, instead of failing
 	WithoutTTL  bool   // restore a deleted or expired directory that had a TTL as a permanent one
+	DeleteAdded bool   // also delete the keys that would be UndoResult.Kept
 }
 
 // UndoResult says what an undo has changed, or in a dry run what it would change.
@@ -23,15 +24,24 @@ type UndoResult struct {
 	Batches  int          `json:"batches"`            // if there were several, the undo was not atomic
 	Complete bool         `json:"complete"`           // false if some part of the change is not reverted
 	Warnings []string     `json:"warnings,omitempty"` // explanations for a person
+	Notices  []UndoNotice `json:"notices,omitempty"`  // the same for a program; from releases after 0.8.0
 
 	Skipped  []string `json:"skipped"`  // keys that have changed since
 	Expiring []string `json:"expiring"` // keys that had a TTL, or a directory with a TTL
 	Unknown  []string `json:"unknown"`  // keys at or below which earlier values were forgotten or evicted
 	Outside  []string `json:"outside"`  // some keys of the same change that are not below the given key
+	Kept     []string `json:"kept"`     // added keys that stay, because they may be the only copy of a lost value
 
 	// These are an index, a range or a list, as "witanctl undo" takes them.
 	UndoIndex  string `json:"undoIndex,omitempty"`  // the undo's own writes
 	WholeIndex string `json:"wholeIndex,omitempty"` // the whole change, if only a part of it is below the given key
+}
+
+// UndoNotice is one warning of an undo.
+type UndoNotice struct {
+	Code string   `json:"code"` // such as "skipped" or "kept"; the API reference lists them
+	Text string   `json:"text"`
+	Keys []string `json:"keys"` // up to 1,000
 }
 
 // Undo reverts what the change with an index did at and below key, and keeps later changes. The key "/" reverts the
@@ -54,6 +64,9 @@ func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoO
 		"skipChanged": {strconv.FormatBool(o.SkipChanged)},
 		"withoutTTL":  {strconv.FormatBool(o.WithoutTTL)},
 		"encoding":    {"base64"},
+	}
+	if o.DeleteAdded { // 0.8.0 rejects the parameter
+		query.Set("deleteAdded", "true")
 	}
 	var result UndoResult
 	if err := c.callWithKey(ctx, http.MethodPost, "/v2/undo", key, query, &result); err != nil {

@@ -42,7 +42,7 @@ func (f *Reporter) Rejection(r *http.Request, err error) *apierror.Error {
 	if !errors.Is(err, context.Canceled) { // else the client is gone
 		f.Log(r.Method, r.URL.Path, r.RemoteAddr, err)
 	}
-	if route.Of(r).Declines {
+	if route.Of(r).Declines && route.OnlyReads(r) {
 		return apierror.New(apierror.Unavailable, f.Cause(err)+"; this member may have no quorum, so ask another member").Retry(time.Second)
 	}
 	return apierror.New(apierror.Internal, f.Cause(err))

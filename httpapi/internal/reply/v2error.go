@@ -18,6 +18,7 @@ type V2Error struct {
 	Cause      string
 	Index      uint64
 	RetryAfter time.Duration // 0 omits the header
+	Detail     *Detail       // may be nil
 
 	// InBatch says that operation number Op of a batch was rejected, counted from 0.
 	InBatch bool
@@ -78,7 +79,7 @@ func (e *V2Error) Append(b []byte) []byte {
 		b = append(b, `,"op":`...)
 		b = strconv.AppendInt(b, int64(e.Op), 10)
 	}
-	return append(b, "}\n"...)
+	return append(e.Detail.appendFields(b), "}\n"...)
 }
 
 // Write responds with e.

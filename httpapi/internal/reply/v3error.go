@@ -14,6 +14,7 @@ type V3Error struct {
 	Code       int // of gRPC
 	Text       string
 	RetryAfter time.Duration
+	Detail     *Detail // may be nil
 }
 
 // V3 returns e as an error of the v3 API.
@@ -29,7 +30,8 @@ func (e *V3Error) Error() string { return e.Text }
 func (e *V3Error) Append(b []byte) []byte {
 	b = AppendString(append(b, `{"error":`...), e.Text)
 	b = AppendString(append(b, `,"message":`...), e.Text)
-	return append(strconv.AppendInt(append(b, `,"code":`...), int64(e.Code), 10), '}')
+	b = strconv.AppendInt(append(b, `,"code":`...), int64(e.Code), 10)
+	return append(e.Detail.appendFields(b), '}')
 }
 
 // Record tells the metrics of w's request that it ends with e. The status does not tell the code, and a

@@ -17,6 +17,7 @@ type (
 		Since     uint64      `json:"since"`
 		SinceTime time.Time   `json:"sinceTime,omitzero"`
 		Busy      []string    `json:"busy,omitempty"`
+		Stale     bool        `json:"stale,omitempty"`
 	}
 	changeRow struct {
 		Index      uint64       `json:"index"`
@@ -25,6 +26,7 @@ type (
 		User       string       `json:"user,omitempty"`
 		Keys       []changedKey `json:"keys"`
 		Incomplete bool         `json:"incomplete,omitempty"`
+		Truncated  bool         `json:"truncated,omitempty"`
 		Expiring   []string     `json:"expiring,omitempty"`
 	}
 	changedKey struct {
@@ -47,9 +49,12 @@ type Format struct{ Values, base64 bool }
 
 // Page returns the body for a page of changes.
 func (f Format) Page(p *changelist.Page) ([]byte, error) {
-	page := changePage{Changes: []changeRow{}, Next: p.Next, Since: p.Since, SinceTime: timeOrZero(p.SinceTime), Busy: p.Busy}
+	page := changePage{Changes: []changeRow{}, Next: p.Next, Since: p.Since, SinceTime: timeOrZero(p.SinceTime), Busy: p.Busy, Stale: p.Stale}
 	for _, r := range p.Rows {
-		row := changeRow{Index: r.Index, FirstIndex: r.First, Time: timeOrZero(r.Time), User: r.User, Incomplete: r.Incomplete, Expiring: r.Expiring}
+		row := changeRow{
+			Index: r.Index, FirstIndex: r.First, Time: timeOrZero(r.Time), User: r.User,
+			Incomplete: r.Incomplete, Truncated: r.Truncated, Expiring: r.Expiring,
+		}
 		for _, e := range r.Edits {
 			row.Keys = append(row.Keys, f.edit(e))
 		}

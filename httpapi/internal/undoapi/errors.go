@@ -33,33 +33,39 @@ var (
 
 // RefusedError says why a change cannot be undone.
 type RefusedError struct {
-	kind refusal
-	text string
+	kind   refusal
+	text   string
+	detail *reply.Detail
 }
 
-func refuse(kind refusal, format string, args ...any) error {
-	return &RefusedError{kind, fmt.Sprintf(format, args...)}
+// refuse returns a *RefusedError. The OpenAPI document lists the reasons.
+func (r *Run) refuse(kind refusal, reason string, keys []string, format string, args ...any) error {
+	return &RefusedError{kind, fmt.Sprintf(format, args...), &reply.Detail{Reason: reason, Keys: r.someOf(keys)}}
 }
 
 func (e *RefusedError) Error() string { return e.text }
 
 // V2 returns e as an error of the v2 API.
 func (e *RefusedError) V2() *reply.V2Error {
-	return &reply.V2Error{Status: e.kind.status, Code: e.kind.v2, Cause: e.text}
+	return &reply.V2Error{Status: e.kind.status, Code: e.kind.v2, Cause: e.text, Detail: e.detail}
 }
 
 // V3 returns e as an error of the v3 API.
 func (e *RefusedError) V3() *reply.V3Error {
-	return &reply.V3Error{Status: e.kind.status, Code: int(e.kind.v3), Text: e.text}
+	return &reply.V3Error{Status: e.kind.status, Code: int(e.kind.v3), Text: e.text, Detail: e.detail}
 }
 
 // explain turns an error of undo.Find into one that names a cure.
 func (r *Run) explain(err error) error {
 	if e, ok := errors.AsType[*undo.GoneError](err); ok {
-		return refuse(gone, "no change is known at index %d, and the history is complete only after index %d; restore older values from a backup", e.Index, e.Since)
+		return r.refuse(gone, "tooOld", nil,
+			"no change is known at index %d, and the history is complete only after index %d; restore older values from a backup", e.Index, e.Since)
 	}
 	if e, ok := errors.AsType[*undo.InsideBatchError](err); ok {
-		return refuse(invalid, "%v", e)
+		return r.refuse(invalid, "insideBatch", nil, "%v", e)
+	}
+	if e, ok := errors.AsType[*undo.TooLargeError](err); ok {
+		return r.refuse(tooLarge, "needsRollback", e.Dirs, "%v", e)
 	}
 	if !errors.Is(err, undo.ErrNoChange) {
 		return err
@@ -68,12 +74,13 @@ func (r *Run) explain(err error) error {
 	if r.Root != r.Layout.All() {
 		where = " at or below " + r.Root
 	}
-	return refuse(notFound, "there is no change with index %s%s, or it is too old for the history of its keys; %s lists the changes that can be undone", r.Selection, where, r.changesRoute())
+	return r.refuse(notFound, "noChange", nil,
+		"there is no change with index %s%s, or it is too old for the history of its keys; %s lists the changes that can be undone", r.Selection, where, r.changesRoute())
 }
 
 func (r *Run) refuseConflicts() error {
 	if r.plan.Expired != "" && len(r.batches) == 0 {
-		return refuse(conflict, "nothing was changed, because %s has expired or was deleted since; "+
+		return r.refuse(conflict, "expired", []string{r.plan.Expired}, "nothing was changed, because %s has expired or was deleted since; "+
 			"to restore its keys, undo the index of the expiry with withoutTTL=true; %s lists it",
 			r.plan.Expired, r.changesRoute())
 	}
@@ -83,7 +90,7 @@ func (r *Run) refuseConflicts() error {
 		names += fmt.Sprintf(" and %d more", len(keys)-maxNamed)
 	}
 	if len(r.batches) > 0 {
-		return refuse(conflict, "another client has changed %s; add skipChanged=true to revert the other keys", names)
+		return r.refuse(conflict, "interrupted", keys, "another client has changed %s; add skipChanged=true to revert the other keys", names)
 	}
-	return refuse(conflict, "nothing was changed, because of later changes of %s; add skipChanged=true to revert the other keys", names)
+	return r.refuse(conflict, "changed", keys, "nothing was changed, because of later changes of %s; add skipChanged=true to revert the other keys", names)
 }

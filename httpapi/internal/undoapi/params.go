@@ -49,7 +49,7 @@ func Parse(r *http.Request, q *queryvalue.Strict, layout undo.Layout, root strin
 	index := q.Text("index")
 	selection, valid := undo.ParseSelection(index)
 	p := Params{
-		Request:     undo.Request{Layout: layout, Root: root, Selection: selection},
+		Request:     undo.Request{Layout: layout, Root: root, Selection: selection, DeleteAdded: q.Bool("deleteAdded")},
 		dryRun:      q.Bool("dryRun"),
 		skipChanged: q.Bool("skipChanged"),
 		limit:       int(cmp.Or(q.Number("limit", math.MaxInt32), math.MaxInt32)),

@@ -20,6 +20,7 @@ type summary struct {
 	UndoIndex  string         `json:"undoIndex,omitempty"`
 	WholeIndex string         `json:"wholeIndex,omitempty"`
 	Warnings   []string       `json:"warnings,omitempty"`
+	Notices    []notice       `json:"notices,omitempty"`
 	Counts     map[string]int `json:"counts"`
 }
 
@@ -28,15 +29,21 @@ func (r *Run) Respond(w http.ResponseWriter) {
 	lists := []struct {
 		name string
 		keys []string
-	}{{"skipped", r.plan.Conflicts}, {"expiring", r.plan.Expiring}, {"unknown", r.plan.Unknown}, {"outside", r.change.Outside.Keys}}
+	}{
+		{"skipped", r.plan.Conflicts}, {"expiring", r.plan.Expiring}, {"unknown", r.plan.Unknown},
+		{"outside", r.change.Outside.Keys}, {"kept", r.plan.Kept},
+	}
 	s := summary{
 		DryRun:     r.dryRun,
-		Complete:   r.change.Outside.Whole == nil && len(r.change.Busy) == 0,
+		Complete:   r.change.Outside.Whole == nil && len(r.change.Busy) == 0 && !r.change.Split && !r.plan.Futile,
 		Batches:    len(r.batches),
-		UndoIndex:  undo.Select(r.batches).String(),
+		UndoIndex:  r.undoIndex().String(),
 		WholeIndex: r.change.Outside.Whole.String(),
-		Warnings:   r.warnings(),
+		Notices:    r.notices(),
 		Counts:     map[string]int{"add": 0, "change": 0, "remove": 0},
+	}
+	for _, n := range s.Notices {
+		s.Warnings = append(s.Warnings, n.Text)
 	}
 	for _, list := range lists {
 		s.Counts[list.name] = len(list.keys)
@@ -87,23 +94,19 @@ func editOf(s undo.Step) changelist.Edit {
 	return changelist.Edit{Key: s.Key(), Old: state(s.Old), New: state(s.New)}
 }
 
-func (r *Run) warnings() (texts []string) {
-	warn := func(condition bool, format string, args ...any) {
-		if condition {
-			texts = append(texts, fmt.Sprintf(format, args...))
-		}
+// undoIndex returns the selection that reverts the writes of r.
+func (r *Run) undoIndex() undo.Selection {
+	if slices.ContainsFunc(r.made, func(s undo.Step) bool { return r.Layout.Collection(s.Key()) != "" }) {
+		return undo.SelectEach(r.batches)
 	}
-	whole := r.change.Outside.Whole
-	unreadable := r.change.Outside.Unreadable
-	warn(unreadable, "The change also has keys that you may not read. If it was a move, this undo deletes the only copy. "+
-		"Ask a user who may read and write all of its keys to undo index %s.", whole)
-	warn(whole != nil && !unreadable, "The change also has keys outside %s. To revert all of it: POST %s/undo?index=%s", r.Root, r.api(), whole)
-	warn(len(r.plan.Conflicts) > 0, "Keys that have changed since are skipped.")
-	warn(len(r.plan.Expiring) > 0, "Keys that had a TTL, a lease or a directory with a TTL are left alone.")
-	warn(r.plan.Lapsed, "To restore a directory that had a TTL as a permanent one, add withoutTTL=true.")
-	warn(len(r.plan.Unknown) > 0, "Some earlier values were forgotten or evicted, and can only be restored from a backup.")
-	warn(len(r.change.Busy) > 0, "Keys that change too often to have a history are left alone, at or below %q.", slices.Compact(slices.Sorted(slices.Values(r.change.Busy))))
-	warn(len(r.batches) > 1, "The undo took %d batches, so it was not atomic.", len(r.batches))
-	warn(r.dryRun && len(r.made) > 0 && r.keys.Fit(r.made) < len(r.made), "The undo will probably take several batches, and then it is not atomic.")
-	return texts
+	return undo.Select(r.batches)
+}
+
+// Steps returns writes as the JSON list "changes".
+func (f Format) Steps(steps []undo.Step) []byte {
+	list := make([]changedKey, len(steps))
+	for i, s := range steps {
+		list[i] = f.edit(editOf(s))
+	}
+	return encode(list)
 }

@@ -62,7 +62,7 @@ func (r *Run) Close() { r.share.Close() }
 func (r *Run) reserve(bytes int) error {
 	r.bytes += bytes
 	if int64(r.bytes) > r.memory.Limit() {
-		return refuse(tooLarge, "the change needs more memory than --max-buffer-bytes allows; undo one subdirectory at a time, or use witanctl undo")
+		return r.refuse(tooLarge, "tooLarge", nil, "the change needs more memory than --max-buffer-bytes allows; undo one subdirectory at a time, or use witanctl undo")
 	}
 	if missing := r.bytes - r.share.Held(); missing > reply.Chunk && !r.share.Take(missing) {
 		return budget.ErrExhausted
@@ -104,7 +104,7 @@ func (r *Run) Do(ctx context.Context) (err error) {
 		}
 		futile++
 	}
-	return refuse(conflict, "other clients keep changing these keys; repeat the request")
+	return r.refuse(conflict, "contended", nil, "other clients keep changing these keys; repeat the request")
 }
 
 // write makes steps until a batch fails, and returns those that are left.

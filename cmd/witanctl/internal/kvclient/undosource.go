@@ -57,6 +57,7 @@ func (s undoSource) History(ctx context.Context, q undo.Query, visit func(change
 		}
 		searched = append(searched, root)
 		all.Busy = append(all.Busy, part.Busy...)
+		all.Unseen = all.Unseen || part.Unseen
 		if part.Since > all.Since {
 			all.Since = part.Since
 			all.SinceTime = part.SinceTime

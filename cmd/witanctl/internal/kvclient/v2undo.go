@@ -28,7 +28,7 @@ func listPage(from *client.ChangePage) *changelist.Page {
 		page.SinceTime = from.SinceTime.UnixMilli()
 	}
 	for _, c := range from.Changes {
-		row := changelist.Row{First: c.FirstIndex, Index: c.Index, Incomplete: c.Incomplete, Expiring: c.Expiring}
+		row := changelist.Row{First: c.FirstIndex, Index: c.Index, Incomplete: c.Incomplete, Truncated: c.Truncated, Expiring: c.Expiring}
 		for _, k := range c.Keys {
 			row.Edits = append(row.Edits, changelist.Edit{Key: k.Key, Old: (*changelist.State)(k.Old), New: (*changelist.State)(k.New)})
 		}

@@ -26,6 +26,11 @@ func (p *Plan) LeaveExpiring(ctx context.Context, s kvclient.Client) (left int, 
 	}), nil
 }
 
+// LeaveBelow drops the changes at and below dir, and returns their number.
+func (p *Plan) LeaveBelow(dir string) (left int) {
+	return p.leave(func(key string) bool { return treefile.Within(key, dir) })
+}
+
 // leave drops the changes of the chosen keys, and of the directories that hold them. It returns the number of those keys.
 func (p *Plan) leave(chosen func(key string) bool) (left int) {
 	stays := map[string]bool{}

@@ -67,6 +67,12 @@ const maxListedBatches = 200
 func printUndoCommand(app *cli.App, layout undo.Layout, changes iter.Seq[kvclient.Change], batches []undo.Span) {
 	what := "all that were made"
 	selection := undo.Select(batches)
+	for c := range changes {
+		if layout.Collection(c.Key()) != "" {
+			selection = undo.SelectEach(batches)
+			break
+		}
+	}
 	exact := len(selection) <= maxListedBatches
 	if !exact {
 		what += ", together with what other clients wrote there meanwhile"

@@ -41,6 +41,9 @@ func (r *review) fitIDs(ctx context.Context, s kvclient.Client, wanted *treefile
 	}
 	changed := map[int]treefile.Node{}
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		if slices.ContainsFunc(r.spared, func(top string) bool { return treefile.Within(dir, top) }) {
+			continue
+		}
 		fitted, err := r.fitDir(ctx, s, max(dir, wanted.Root), byDir[dir]) // one is below the other
 		if err != nil {
 			return nil, err

@@ -26,6 +26,8 @@ type review struct {
 	renumber                  bool // queues and topics may be changed so that they work
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 
+	spared []string // directories that are left alone
+
 	// write makes the confirmed changes, in place of apply.
 	write func(context.Context, kvclient.Client, iter.Seq[kvclient.Change]) error
 }
@@ -44,6 +46,11 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 	p, err := r.compare(ctx, s, wanted)
 	if err != nil {
 		return err
+	}
+	for _, dir := range r.spared {
+		if p.LeaveBelow(dir) > 0 {
+			r.app.Warnf("Left %s alone; to roll back a queue or a topic, name its directory.", dir)
+		}
 	}
 	if r.leaveExpiring {
 		left, err := p.LeaveExpiring(ctx, s)

@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/moment"
 )
 
@@ -49,6 +50,7 @@ func rollbackCommand(app *cli.App) *cobra.Command {
 		Long: `Revert a key, or a directory with everything below it, to its state at a given
 time or right after an index. Keys that were added since then are deleted.
 In v3, /app means that key and the keys below /app/, but not /apple.
+In v2, a rollback of / leaves /queues and /topics alone; name them to revert them.
 
 rollback shows the changes first, and asks for confirmation on a terminal. It
 makes them as new writes, so you can revert a rollback too.
@@ -65,7 +67,7 @@ history, such as locks, unless the history of KEY itself is missing.
 
 If a rollback stops partway, it prints the command that finishes it. One that takes
 several batches saves the old values in ~/.local/state/witanctl until it is done.`,
-		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run --at 14:02 /app\n  witanctl rollback /app/db/host 41",
+		Example:           "  witanctl rollback /app 10m\n  witanctl rollback --dry-run --at 14:02 /app\n  witanctl rollback /app/db/host INDEX",
 		Args:              r.checkArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE:              withSpace(app, r.rollBack),
@@ -98,6 +100,9 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		return err
 	}
 	r.root, r.leaveExpiring = s.Layout().Key(args[0]), r.at.Time != nil && !r.expiring
+	if s.Layout() == treefile.V2 && r.root == "/" { // otherwise waiting jobs would go, and finished ones come back
+		r.spared = []string{coord.QueuesDir, coord.TopicsDir}
+	}
 	if err := r.chooseJournal(ctx, s, args[1]); err != nil {
 		return err
 	}

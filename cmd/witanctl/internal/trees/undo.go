@@ -41,10 +41,17 @@ DIR are, and a warning tells you if the change has other keys.
 If one of the keys has changed again since, undo names it and changes nothing.
 Add --skip-changed to revert the other keys. Keys that had a TTL or a lease are
 not restored, and neither are the keys of a deleted directory that had a TTL.
+If that leaves nothing to restore, undo fails.
+
+A range without DIR leaves queues, topics, locks, elections and barriers alone.
+
+If some old values are no longer known, undo restores the others and fails. It
+keeps the keys that the change added, because after a move they are the only
+copy. Add --delete-added to delete them anyway.
 
 undo shows its plan first, and asks for confirmation on a terminal. It is safe to
 repeat, for example after an interruption. You can also undo an undo.`,
-		Example:           "  witanctl undo 812\n  witanctl undo --dry-run /app 812..815\n  witanctl undo --skip-changed /app 812",
+		Example:           "  witanctl undo /app INDEX\n  witanctl undo --dry-run /app 812..815\n  witanctl undo --skip-changed /app INDEX",
 		Args:              undoArgs,
 		ValidArgsFunction: app.CompleteKeys(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,6 +65,7 @@ repeat, for example after an interruption. You can also undo an undo.`,
 	u.bind(cmd)
 	cmd.Flags().BoolVar(&u.skipChanged, "skip-changed", false, "leave keys that have changed since, and revert the others")
 	cmd.Flags().BoolVar(&u.WithoutTTL, "without-ttl", false, "restore a deleted or expired directory that had a TTL as a permanent one")
+	cmd.Flags().BoolVar(&u.DeleteAdded, "delete-added", false, "delete the keys that the change added, even if some of its old values are unknown")
 	return cmd
 }
 
@@ -106,12 +114,32 @@ func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) err
 	if p.Lapsed {
 		u.app.Warnf("If the TTL of their directory was a mistake, --without-ttl restores it as a permanent one.")
 	}
-	err = u.carryOut(ctx, s, undoSteps{p.Steps, s.Layout()})
+	if len(change.Spared) > 0 {
+		u.app.Warnf("A range leaves %s alone. To revert changes there, name the directory of the queue or topic.", listKeys(change.Spared))
+	}
+	if len(p.Kept) > 0 {
+		u.app.Warnf("Added keys are kept, because they may be the only copy of values that cannot be restored: %s", listKeys(p.Kept))
+		u.app.Warnf("To delete them anyway, add --delete-added.")
+	}
+	if len(p.Steps) > 0 || !p.Futile { // otherwise "Nothing to change" would be false
+		err = u.carryOut(ctx, s, undoSteps{p.Steps, s.Layout()})
+	}
 	if _, skipped := errors.AsType[*kvclient.SkippedError](err); skipped { // which --skip-changed has allowed
 		u.app.Warnf("Warning: %s.", cli.Message(err))
 		err = nil
 	}
-	return cmp.Or(err, failIfLost(u.app, "undo", p.Unknown), failIfMisnamed(source.misnamed))
+	return cmp.Or(err, failIfLost(u.app, "undo", p.Unknown), failIfMisnamed(source.misnamed), failIfLeftOut(p))
+}
+
+// failIfLeftOut returns the error for a plan that does not do what was asked. Warnings have named the keys and the cure.
+func failIfLeftOut(p *undo.Plan) error {
+	switch {
+	case len(p.Kept) > 0:
+		return cli.Failf(cli.ExitServer, "the undo is incomplete: it keeps %s that the change added", cli.Count(len(p.Kept), "key"))
+	case p.Futile:
+		return errors.New("the undo restores no key, for the reasons above")
+	}
+	return nil
 }
 
 func (u *undoer) parse(s kvclient.Client, args []string) error {
@@ -152,6 +180,9 @@ func (u *undoer) explain(err error) error {
 		}
 		return withArchiveHint(app, cli.Failf(cli.ExitServer, "no change is known at %s %d; the list is complete only since %s",
 			app.IndexName(), gone.Index, formatPoint(app, gone.Since, since)))
+	}
+	if _, ok := errors.AsType[*undo.TooLargeError](err); ok {
+		return cli.Failf(cli.ExitServer, "%v", err)
 	}
 	switch missing := errors.Is(err, undo.ErrNoChange); {
 	case missing && u.isWhole():

@@ -23,7 +23,7 @@ func (u *undoer) checkScope(ctx context.Context, change *undo.Change, p *undo.Pl
 	case u.isWhole():
 		return u.verifyWhole(ctx, p)
 	default:
-		u.warnOfUnseen(ctx, change.Outside)
+		return u.checkUnseen(ctx, change.Outside, p)
 	}
 	return nil
 }
@@ -44,23 +44,33 @@ func (u *undoer) warnOfOutside(outside undo.Outside) {
 	u.app.Warnf("To revert the whole change, run: %s", command)
 }
 
-// warnOfUnseen is warnOfOutside for a user who may have seen only some of the keys outside the directory.
-func (u *undoer) warnOfUnseen(ctx context.Context, seen undo.Outside) {
+// checkUnseen is warnOfOutside for a user who may have seen only some of the keys outside the directory.
+func (u *undoer) checkUnseen(ctx context.Context, seen undo.Outside, p *undo.Plan) error {
 	part, err := u.askServer(ctx, u.Root, u.Selection.String())
 	if err != nil {
 		u.warnOfOutside(seen)
 		u.app.Warnf("Note: you may not read all keys, so witanctl cannot tell whether the change has more than these.")
-		return
+		return nil
 	}
-	if part.WholeIndex == "" {
-		return
+	if err := u.checkKept(p, part); err != nil || part.WholeIndex == "" {
+		return err
 	}
 	if _, err := u.askServer(ctx, u.Layout.All(), part.WholeIndex); !isForbidden(err) && seen.Whole != nil {
 		u.warnOfOutside(seen)
-		return
+		return nil
 	}
 	u.app.Warnf("Warning: this is only a part of the change, which also has keys that you may not read. If it was a move, "+
 		"this undo deletes the only copy. Ask a user who may read and write all of its keys to undo %s.", part.WholeIndex)
+	return nil
+}
+
+// checkKept fails if p deletes keys that the server would keep, because it knows of a loss that the user cannot see.
+func (u *undoer) checkKept(p *undo.Plan, server *client.UndoResult) error {
+	if len(server.Kept) == 0 || len(p.Kept) > 0 || u.DeleteAdded {
+		return nil
+	}
+	return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because some old values of the change are unknown, and these keys may be the only copy: %s",
+		listKeys(server.Kept)), "to delete them anyway, add --delete-added")
 }
 
 // verifyWhole fails unless the server confirms that p has every key of the change.
@@ -71,7 +81,7 @@ func (u *undoer) verifyWhole(ctx context.Context, p *undo.Plan) error {
 		return cli.WithHint(cli.Failf(cli.ExitServer, "nothing was changed, because the change has keys that you may not read"), cure)
 	}
 	if err == nil && covers(p, whole) {
-		return nil
+		return u.checkKept(p, whole)
 	}
 	reason := "it has keys that witanctl cannot list with your roles"
 	if errors.Is(err, client.ErrNeedsWitan) {
@@ -88,13 +98,13 @@ func (u *undoer) verifyWhole(ctx context.Context, p *undo.Plan) error {
 func covers(p *undo.Plan, server *client.UndoResult) bool {
 	asInJSON := func(key string) string { return string([]rune(key)) } // replaces each byte that is not UTF-8
 	planned := map[string]bool{}
-	for _, key := range slices.Concat(p.Conflicts, p.Unknown) {
+	for _, key := range slices.Concat(p.Conflicts, p.Unknown, p.Kept) {
 		planned[asInJSON(key)] = true
 	}
 	for _, step := range p.Steps {
 		planned[asInJSON(step.Key())] = true
 	}
-	needed := slices.Concat(server.Skipped, server.Unknown)
+	needed := slices.Concat(server.Skipped, server.Unknown, server.Kept)
 	for _, c := range server.Changes {
 		if c.Old != nil && !c.Old.Dir || c.New != nil && !c.New.Dir {
 			needed = append(needed, c.Key)
