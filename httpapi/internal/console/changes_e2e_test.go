@@ -22,7 +22,7 @@ func TestE2EUndoAChange(t *testing.T) {
 	p.see("inside the batch from 6 to 7")
 
 	p.open("#/keys?api=v2&dir=/shop")
-	p.click("History")
+	p.within("#view").click("History")
 	p.row("1 changed 1 deleted").click("db/password")
 	p.see("db1", "db2", "complete since the cluster was created")
 	p.gone("hunter2")

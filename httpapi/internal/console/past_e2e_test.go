@@ -32,7 +32,7 @@ func TestE2EBringBack(t *testing.T) {
 		send(t, http.MethodDelete, s.url+map[string]string{"v2": "/v2/keys/app?recursive=true", "v3": "/v3/keys/%2Fapp%2F?prefix=true"}[s.api], "")
 
 		p.open("#/keys?api=" + s.api)
-		p.click("History")
+		p.within("#view").click("History")
 		p.fill("Time", "2999-01-01 14:02")
 		p.press("Enter")
 		p.see("future")

@@ -71,7 +71,7 @@ func TestE2EUndoADeletion(t *testing.T) {
 		s.holds("/app/color", "old")
 		s.holds("/app/status", "running")
 
-		p.click("History")
+		p.within("#view").click("History")
 		p.see("2 added", "2 deleted", "Added")
 	})
 }
@@ -318,4 +318,30 @@ func TestE2EUndoWarnsOfUnreadableKeys(t *testing.T) {
 	if strings.Contains(dialog.text(), "Undo the whole change") {
 		t.Error("the dialog offers an undo that this user may not make")
 	}
+}
+
+func TestE2EHistoryProtectsJobsAndOnlyCopies(t *testing.T) {
+	t.Parallel()
+	url := witantest.Start(t).URL
+	send(t, http.MethodPut, url+"/v2/keys/old?value=v", "")
+	p := newPage(t, url)
+	then := p.moment()
+	send(t, http.MethodPost, url+"/v2/queues/mail/jobs", "invoice")
+	send(t, http.MethodPost, url+"/v2/batch", `{"ops":[{"op":"set","key":"/new","value":"v"},{"op":"delete","key":"/old"}]}`)
+	p.open("#/past?at=" + escapeAll(then))
+	p.click("Roll back…")
+	dialog := p.within("dialog")
+	dialog.see("/queues/ will be left alone", "1 key will be created, 0 overwritten and 1 deleted")
+	p.shot("rollback-spares-queues")
+	dialog.click("Cancel")
+
+	send(t, http.MethodPost, url+"/v2/forget/old", "")
+	p.within("#sidebar").click("History")
+	p.waitFor(`document.querySelector(".history-row") !== null`)
+	p.eval(`document.querySelector(".history-row button").click()`, nil)
+	p.click("Undo this change")
+	dialog.see("may be the only copy of values that cannot be restored: /new", "nothing to revert")
+	p.shot("undo-keeps-only-copy")
+	dialog.click("Delete the added keys")
+	dialog.see("1 deleted")
 }

@@ -34,7 +34,7 @@ async function mount() {
   const next = (shown = /** @type {NonNullable<typeof shown>} */ ({ name, life: new AbortController() }));
   const { signal } = next.life;
   const section = SECTIONS.find((s) => s.name === name);
-  markSection(section?.parent ?? name);
+  markSection(name);
   document.title = `${section?.title ?? "Not found"} · witan`;
   if (!section) {
     fill(root, empty("Page not found", h("a", { href: "#/keys" }, "Go to the keys")));

@@ -10,14 +10,13 @@ import { themeButton } from "./theme.js";
  * @property {string} name the first part of its URL
  * @property {string} title
  * @property {import("./icons.js").IconName} icon
- * @property {string} [parent] the section that leads to it, if the bar does not
  * @property {() => Promise<{mount: import("./router.js").Mount}>} load
  */
 
 /** @type {Section[]} */
 export const SECTIONS = [
   { name: "keys", title: "Keys", icon: "key", load: () => import("../views/keys/view.js") },
-  { name: "past", title: "History", icon: "clock", parent: "keys", load: () => import("../views/past/view.js") },
+  { name: "past", title: "History", icon: "clock", load: () => import("../views/past/view.js") },
   { name: "feed", title: "Live feed", icon: "pulse", load: () => import("../views/feed/view.js") },
   { name: "in-use", title: "In use", icon: "lock", load: () => import("../views/inuse/view.js") },
   { name: "usage", title: "Usage", icon: "bars", load: () => import("../views/usage/view.js") },
@@ -25,7 +24,7 @@ export const SECTIONS = [
   { name: "users", title: "Users", icon: "user", load: () => import("../views/users/view.js") },
 ];
 
-const links = new Map(SECTIONS.filter((s) => !s.parent).map((s) => [s.name, h("a", { href: `#/${s.name}` }, icon(s.icon), s.title)]));
+const links = new Map(SECTIONS.map((s) => [s.name, h("a", { href: `#/${s.name}` }, icon(s.icon), s.title)]));
 
 /**
  * @param {HTMLElement} bar

@@ -10,7 +10,10 @@ import { checkNames, readSubtree } from "../value/subtree.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../value/subtree.js").Item} Item */
-/** @typedef {{items: Map<string, Item>, expiring: Set<string>, unknown: import("../value/subtree.js").Gap[]}} State a directory precedes its content; expiring also covers the ancestors */
+/** @typedef {{items: Map<string, Item>, expiring: Set<string>, unknown: import("../value/subtree.js").Gap[], spared: Set<string>}} State a directory precedes its content; expiring also covers the ancestors */
+
+// A rollback of all keys leaves these alone. Otherwise waiting jobs would go, and finished ones come back.
+const SPARED = ["/queues/", "/topics/"];
 
 const ITEM_BYTES = 200; // about what a key takes in memory besides its name and value
 
@@ -20,7 +23,9 @@ const withAncestors = (api, key) => (api === "v3" ? [key] : key === "/" ? [] : [
 /** @type {(api: Api, dir: string, at: number | undefined, signal: AbortSignal) => Promise<State>} at an index or a revision, or now */
 export async function readState(api, dir, at, signal) {
   /** @type {State} */
-  const state = { items: new Map(), expiring: new Set(), unknown: [] };
+  const state = { items: new Map(), expiring: new Set(), unknown: [], spared: new Set() };
+  /** @type {(key: string) => string | undefined} */
+  const sparedDir = (key) => (api === "v2" && dir === "/" ? SPARED.find((top) => `${key}/`.startsWith(top)) : undefined);
   let size = 0;
   try {
     for (const key of withAncestors(api, dir).slice(1).reverse().filter((above) => may(api, "read", above))) {
@@ -28,9 +33,14 @@ export async function readState(api, dir, at, signal) {
       if (node.expiration) state.expiring.add(key);
     }
     for await (const { items, unknown = [] } of readSubtree(api, dir, signal, at)) {
-      state.unknown.push(...unknown);
+      state.unknown.push(...unknown.filter((gap) => !sparedDir(gap.key)));
       if (api === "v2") checkNames(items);
       for (const item of items) {
+        const spared = sparedDir(item.key);
+        if (spared) {
+          state.spared.add(spared);
+          continue;
+        }
         state.items.set(item.key, item);
         if (item.ttl || item.lease) state.expiring.add(item.key);
         size += ITEM_BYTES + item.key.length + item.value.length;

@@ -5,7 +5,7 @@ import { openDialog } from "../../core/dialog.js";
 import { fill, h } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
 import { go, href } from "../../core/router.js";
-import { errorNotice, messageOf, toast } from "../../core/widgets.js";
+import { errorNotice, messageOf, notice, toast } from "../../core/widgets.js";
 import { ROOT } from "../keys/paths.js";
 import { changeList } from "../value/import.js";
 import { apply } from "../value/merge.js";
@@ -76,11 +76,14 @@ export async function rollBack(api, dir, moment, effect = "") {
     fill(preview, h("p", { class: "muted" }, "Comparing…"));
     try {
       const past = await readState(api, dir, moment.position, signal);
-      const { changes, left } = plan(api, past, await readState(api, dir, undefined, signal), expiring.checked);
+      const now = await readState(api, dir, undefined, signal);
+      const { changes, left } = plan(api, past, now, expiring.checked);
+      const spared = [...new Set([...past.spared, ...now.spared])].join(" and ");
+      const sparedNotice = spared !== "" && notice("info", `${spared} will be left alone. To roll back a queue or a topic, open its directory.`);
       signal.throwIfAborted();
       then = past;
       shown = changes;
-      fill(preview, unknownNotices(past.unknown, "skipped"), describe(changes, left));
+      fill(preview, unknownNotices(past.unknown, "skipped"), sparedNotice, describe(changes, left));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, compare));
     }

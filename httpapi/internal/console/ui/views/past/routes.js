@@ -9,9 +9,10 @@ import { fromBase64, percentEncode, toKey } from "../../core/bytes.js";
  * @typedef {{key: string, keyBase64?: string, action: "add" | "change" | "remove", old?: KeyState, new?: KeyState}} Edit
  * @typedef {{index: number, firstIndex: number, time?: string, user?: string, incomplete?: boolean, keys: Edit[]}} Change
  * @typedef {{changes: Change[], next?: number, since: number, sinceTime?: string, busy?: string[]}} ChangePage
- * @typedef {"skipped" | "expiring" | "unknown" | "outside"} Omission
+ * @typedef {"skipped" | "expiring" | "unknown" | "outside" | "kept"} Omission
+ * @typedef {{code: string, text: string, keys: string[]}} Notice
  * @typedef {Record<Omission, string[]> & {changes: Edit[], counts: Record<Edit["action"] | Omission, number>,
- *   complete: boolean, batches: number, wholeIndex?: string, warnings?: string[]}} UndoResult
+ *   complete: boolean, batches: number, wholeIndex?: string, warnings?: string[], notices?: Notice[]}} UndoResult
  */
 /** @typedef {import("../../core/api.js").Api} Api */
 /** @typedef {import("../../core/api.js").Call} Call */
@@ -49,10 +50,10 @@ export async function request(call, signal) {
     return await fetchJSON(call, signal);
   } catch (error) {
     if (hasStatus(error, 404)) {
-      const routeExists = error.message.includes("no change");
-      throw new Error(routeExists
+      // 0.8.0 gives no reason. In v2 its error code shows that the route exists.
+      throw new Error(error.body.reason === "noChange" || error.body.errorCode
         ? "This change is not in the history. Changes that affect only keys with a TTL or a lease cannot be undone."
-        : "This member runs an older release that does not support this request. Use witanctl to list and undo changes.");
+        : "This member runs an older release that does not support this request, or does not know this change. Use witanctl to list and undo changes.");
     }
     throw hasStatus(error, 400, 410, 413) && error.body.cause ? new Error(error.body.cause) : error;
   }

@@ -30,6 +30,7 @@ export async function undo(api, dir, index, title, refresh) {
   const skip = option("Skip the changed keys, and undo the rest");
   const whole = option("Undo the whole change, including the keys outside this directory", plan);
   const withoutTTL = option("Restore directories that had a TTL as permanent directories", plan);
+  const deleteAdded = option("Delete the added keys, even if they are the only copy", plan);
   /** @type {UndoResult | undefined} set only while the preview is on screen */
   let shown;
   let wholeIndex = index;
@@ -41,7 +42,7 @@ export async function undo(api, dir, index, title, refresh) {
     wide: true,
     danger: true,
     action: "Undo",
-    content: [h("p", {}, "Later changes are kept."), preview, skip.label, whole.label, withoutTTL.label],
+    content: [h("p", {}, "Later changes are kept."), preview, skip.label, whole.label, withoutTTL.label, deleteAdded.label],
     aside: curlButton(() => call({})),
     submit,
   });
@@ -50,7 +51,7 @@ export async function undo(api, dir, index, title, refresh) {
 
   /** @type {(query: import("./routes.js").Query) => import("./routes.js").Call} */
   function call(query) {
-    const options = { skipChanged: skip.box.checked, withoutTTL: withoutTTL.box.checked, ...query };
+    const options = { skipChanged: skip.box.checked, withoutTTL: withoutTTL.box.checked, deleteAdded: deleteAdded.box.checked, ...query };
     return whole.box.checked ? undoCall(api, ROOT[api], { index: wholeIndex, ...options }) : undoCall(api, dir, { index, ...options });
   }
 
@@ -69,8 +70,9 @@ export async function undo(api, dir, index, title, refresh) {
       shown = result;
       wholeIndex = result.wholeIndex ?? wholeIndex;
       if (result.counts.skipped) skip.label.hidden = false;
-      if (result.wholeIndex && !unreadableWarning(result)) whole.label.hidden = false;
-      if (result.warnings?.some((text) => text.includes("withoutTTL"))) withoutTTL.label.hidden = false;
+      if (result.wholeIndex && !hasNotice(result, "unreadable")) whole.label.hidden = false;
+      if (hasNotice(result, "directoryTTL")) withoutTTL.label.hidden = false;
+      if (hasNotice(result, "kept")) deleteAdded.label.hidden = false;
       fill(preview, warnings(result), describe(api, result));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, plan));
@@ -85,7 +87,7 @@ export async function undo(api, dir, index, title, refresh) {
     try {
       /** @type {UndoResult} */
       const result = await request(call({ keysOnly: true, limit: 1 }));
-      if (result.counts.unknown || result.counts.skipped > expected.skipped) {
+      if (result.counts.unknown || result.counts.kept || result.counts.skipped > expected.skipped) {
         throw new Error("The keys in the warning above could not be reverted. All other keys were reverted.");
       }
       toast(outcome(result));
@@ -93,7 +95,7 @@ export async function undo(api, dir, index, title, refresh) {
     } catch (error) {
       plan();
       // A conflict after the first batch keeps the server's text, which says how many changes were made.
-      if (hasStatus(error, 409) && error.message.includes("nothing was changed")) {
+      if (hasStatus(error, 409) && ["changed", "expired"].includes(error.body.reason)) {
         throw new Error("Nothing was changed. Skip the changed keys, or undo their later changes first.");
       }
       throw error;
@@ -118,30 +120,28 @@ function outcome({ batches, complete, counts }) {
   return (complete ? "Undone" : "Partly undone") + (batches > 1 ? ` in ${batches} batches` : "") + (skipped ? `: ${formatCount(skipped, "key")} skipped` : "");
 }
 
-/**
- * @param {UndoResult} result
- * @returns {string | undefined} the server's warning if the change also has keys that are hidden from the user
- */
-function unreadableWarning(result) {
-  return result.warnings?.find((text) => text.startsWith("The change also has keys that you may not read"));
+/** @type {(result: UndoResult, code: string) => boolean} */
+function hasNotice(result, code) {
+  return result.notices?.some((n) => n.code === code) ?? false;
 }
 
 /** @type {(result: UndoResult) => import("../../core/dom.js").Leaf[]} */
-function warnings(result) {
-  const { counts } = result;
-  /** @type {(list: import("./routes.js").Omission) => string} */
-  const names = (list) => result[list].slice(0, MAX_NAMED).map(printable).join(", ") + (counts[list] > MAX_NAMED ? ` and ${formatCount(counts[list] - MAX_NAMED)} more` : "");
-  // These two warnings have no field of their own in the response.
-  const others = result.warnings?.filter((text) => /too often|not atomic/.test(text)) ?? [];
-  const unreadable = unreadableWarning(result);
-  return [
-    unreadable && notice("bad", unreadable),
-    counts.skipped > 0 && notice("bad", `These keys were changed again later, so they cannot be reverted: ${names("skipped")}`),
-    counts.unknown > 0 && notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names("unknown")}`),
-    counts.expiring > 0 && notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names("expiring")}`),
-    result.wholeIndex && !unreadable && notice("warn", "This reverts only part of the change, which also affected keys outside this directory", result.outside.length ? `: ${names("outside")}` : "."),
-    ...others.map((text) => notice("warn", text)),
-  ];
+function warnings({ notices, warnings: texts = [], counts }) {
+  if (!notices) return texts.map((text) => notice("warn", text)); // 0.8.0 sends only these
+  return notices.map(({ code, text, keys }) => {
+    /** @type {(total: number) => string} */
+    const names = (total) => keys.slice(0, MAX_NAMED).map(printable).join(", ") + (total > MAX_NAMED ? ` and ${formatCount(total - MAX_NAMED)} more` : "");
+    switch (code) {
+      case "unreadable": return notice("bad", text);
+      case "skipped": return notice("bad", `These keys were changed again later, so they cannot be reverted: ${names(counts.skipped)}`);
+      case "unknown": return notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names(counts.unknown)}`);
+      case "kept": return notice("bad", `These added keys will be kept, because they may be the only copy of values that cannot be restored: ${names(counts.kept)}`);
+      case "expiring": return notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names(counts.expiring)}`);
+      case "outside": return notice("warn", "This reverts only part of the change, which also affected keys outside this directory", keys.length ? `: ${names(counts.outside)}` : ".");
+      case "directoryTTL": return false; // its checkbox explains it
+      default: return notice("warn", text);
+    }
+  });
 }
 
 /** @type {(api: import("./routes.js").Api, result: UndoResult) => import("../../core/dom.js").Leaf[]} */
