@@ -125,10 +125,11 @@ var accessRows = map[string]accessRow{
 	"/v2/forget/*":  {rankRoot, rankRoot, "/v2/forget/app/a", ""},
 
 	// A plan only reads. TestUndoPermissions has the writes.
-	"/v2/undo":   {rankReader, rankReader, "/v2/undo?index=999999", ""},
-	"/v2/undo/*": {rankReader, rankReader, "/v2/undo/app?index=999999", ""},
+	"/v2/changes": {rankWriter, rankWriter, "", ""},
+	"/v2/undo":    {rankReader, rankReader, "/v2/undo?index=999999", ""},
+	"/v2/undo/*":  {rankReader, rankReader, "/v2/undo/app?index=999999", ""},
 
-	"/v2/settings/*": {rankReader, rankRoot, "/v2/settings/app", ""},
+	"/v2/settings/*": {rankReader, rankReader, "/v2/settings/app", "{}"},
 
 	"/v2/services":   {read: rankReader, write: rankRoot},
 	"/v2/services/*": {rankReader, rankRoot, "/v2/services/app", ""},

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -165,5 +167,49 @@ func TestWaitersCarryOnAfterForget(t *testing.T) {
 		waiters.Wait()
 		apitest.Expect(t, a, "GET /v2/queues/depth", "", 200, `":3,`)
 		apitest.Expect(t, a, "GET /v2/services/web", "", 200, "third")
+	})
+}
+
+func TestChangesCatchUp(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		writer := apitest.ServeMember(t, c, 0, httpapi.Config{Now: time.Now})
+		lagging := apitest.ServeMember(t, c, 2, httpapi.Config{Now: time.Now})
+		simtest.Partition([]*simtest.Host{c.Host(2)}, []*simtest.Host{c.Host(0), c.Host(1)})
+		time.Sleep(10 * time.Second)
+		apitest.Expect(t, writer, "PUT /v2/keys/app/mistake", "", 201, "")
+		apitest.Expect(t, lagging, "GET /v2/changes", "", 200, `"changes":[],"since":0,"stale":true`)
+		simtest.Of(t).Heal()
+		var page string
+		poll.Until(t, "the list is not stale", func() bool {
+			_, page = apitest.Expect(t, lagging, "GET /v2/changes/app?limit=1", "", 200, "")
+			return !strings.Contains(page, "stale")
+		})
+		if !strings.Contains(page, "/app/mistake") {
+			t.Errorf("the list lacks an acknowledged change: %s", page)
+		}
+	})
+}
+
+func TestV3ChangesSkipTheRevisionsOfOtherKeys(t *testing.T) {
+	t.Parallel()
+	simtest.Long(t)
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		s.expect("PUT /v3/keys?key=/app/k", 201, "")
+		space := apitest.AwaitV3(t, s.Node)
+		var writers sync.WaitGroup
+		for range 101 {
+			writers.Go(func() {
+				for range 100 {
+					if _, err := space.Put(t.Context(), &pb.PutRequest{Key: []byte("beat")}); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		writers.Wait()
+		s.expect("GET /v3/changes?key=/app", 200, "/app/k")
 	})
 }

@@ -137,11 +137,11 @@ func TestE2EDocsPage(t *testing.T) {
 	t.Cleanup(site.Close)
 	startBrowser(t, chromium, site.URL+"/witan/docs")
 	witantest.Eventually(t, "the page reports", func() bool { return report.String() != "" })
-	const want = `/message Hello world stays
-/jobs/N job1 stays
-/message typed expires
-/message a=b&c expires
-/message a=b&c expires
+	const want = `/example-message Hello world stays
+/example-jobs/N job1 stays
+/example-message typed expires
+/example-message a=b&c expires
+/example-message a=b&c expires
 Hello world
 `
 	if got := report.String(); got != want {

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,13 +38,12 @@ var exampleNotes = map[string]struct {
 	"getV3alpha": {rejection: "Method Not Allowed"},
 	"postV3":     {rejection: "key is not provided"}, // it has no body
 
-	"createInOrder": {typed: map[string]any{"key": "jobs"}}, // as /docs/ has it
+	"createInOrder": {typed: map[string]any{"key": "example-jobs"}}, // as /docs/ has it
 	"awaitBarrier":  {typed: map[string]any{"count": 1}},
 
 	"deleteFlatKey": {after: "putFlatKey"},
 	"finishJob":     {after: "addJob claimJob"},
 	"cancelJob":     {after: "addJob"},
-	"forget":        {after: "setKey"},
 	"v3RoleGet":     {after: "v3RoleAdd"},
 	"v3UserGet":     {after: "v3UserAdd"},
 
@@ -52,10 +52,15 @@ var exampleNotes = map[string]struct {
 	"v3AuthEnable":   {rejection: "root user does not exist"},
 	"v3Authenticate": {rejection: "not enabled"},
 
+	// On a cluster in use, a success would do harm.
+	"forget":       {rejection: "knows no past"},
+	"addMember":    {rejection: "PORT"},
+	"updateMember": {rejection: "PORT"},
+	"v3MemberAdd":  {rejection: "invalid"},
+
 	// The server chooses these ids, and sends no Location for them.
 	"retryFailedJob":  {rejection: "Key not found"},
 	"dropFailedJob":   {rejection: "Key not found"},
-	"updateMember":    {rejection: "No such member"},
 	"removeMember":    {rejection: "No such member"},
 	"v3MemberUpdate":  {rejection: "member not found"},
 	"v3MemberPromote": {rejection: "member not found"},
@@ -100,6 +105,24 @@ func TestDocumentedExamples(t *testing.T) {
 	})
 }
 
+// TestDocumentedExamplesAreHarmless checks what /docs/ fills in. Somebody will press Execute on a cluster in use.
+func TestDocumentedExamplesAreHarmless(t *testing.T) {
+	t.Parallel()
+	named := regexp.MustCompile(`\{(key|name|barrier)\}`)
+	for id, op := range operationsOf(loadDocument(t)) {
+		if op.method == http.MethodGet || op.method == http.MethodHead {
+			continue
+		}
+		target := exampleClient{t: t}.request(op).Target
+		if named.MatchString(op.path) && !strings.Contains(target, "/example") {
+			t.Errorf("%s writes to a name that a real program may use: %s", id, target)
+		}
+		if strings.Contains(op.path, "/undo") && !strings.Contains(target, "dryRun=true") {
+			t.Errorf("%s reverts somebody's change: %s", id, target)
+		}
+	}
+}
+
 type documentedOperation struct {
 	*openapi3.Operation
 	item         *openapi3.PathItem
@@ -117,13 +140,10 @@ func operationsOf(doc *openapi3.T) map[string]documentedOperation {
 	return all
 }
 
-// writesFirst orders operations so that most find what they name. New members never start, so they come last.
+// writesFirst orders operations so that most find what they name.
 func writesFirst(a, b documentedOperation) int {
 	rank := func(op documentedOperation) int {
 		methods := []string{"POST", "PUT", "PATCH", "GET", "HEAD", "DELETE"}
-		if op.OperationID == "addMember" || op.OperationID == "v3MemberAdd" {
-			return len(methods)
-		}
 		return slices.Index(methods, op.method)
 	}
 	return cmp.Or(rank(a)-rank(b), strings.Compare(a.path, b.path))

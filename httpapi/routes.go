@@ -92,7 +92,7 @@ func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *rou
 // chain returns h behind the steps that a request passes. A step that the route, the method or the
 // configuration does not need is left out. They are added from the last to the first:
 //
-//	host → CORS → body → challenge → requests in flight → audit → quorum → caller → meter → rate → headers → method → h
+//	host → CORS → body → challenge → requests in flight → audit → quorum → caller → meter → rate → dry run → headers → method → h
 func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h http.Handler) http.Handler {
 	need := rt.Write
 	if method == http.MethodGet || method == http.MethodHead {
@@ -104,6 +104,9 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	changes := method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete || method == http.MethodPatch && rt.Allows(method)
 	if !rt.Streams && rt.Protocol == route.HTTP1 && changes {
 		h = httpserver.RefuseUnsupported(h)
+	}
+	if needsDryRunGuard(rt, method) {
+		h = rejectDryRun(rt, h)
 	}
 	h = guard.Authorize(need, s.meter.Requests(rt, method, s.limitRate(h)))
 	if rt.Pattern == admin.BackupPath && rt.Allows(method) {

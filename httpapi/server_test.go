@@ -333,6 +333,7 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/services/*": "TestServices",
 		"/v2/settings/*": "TestSettings",
 		"/v2/changes/*":  "TestChangesAndForget",
+		"/v2/changes":    "TestChangesCatchUp",
 		"/v2/undo":       "TestUndo",
 		"/v2/undo/*":     "TestUndo",
 		"/v2/forget/*":   "TestChangesAndForget",

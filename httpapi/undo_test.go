@@ -140,7 +140,7 @@ func TestUndo(t *testing.T) {
 
 		first := s.write("/live/host=b")
 		s.write("/live/host=other")
-		s.expect("POST /v2/undo?index="+first+","+s.write("/live/host=c"), 409, "/live/host")
+		s.expect("POST /v2/undo?index="+first+","+s.write("/live/host=c"), 409, `"reason":"changed","keys":["/live/host"]`)
 
 		added := s.write("/new/dir/a=1", "/new/dir/b=1")
 		s.write("/new/dir/a=2")
@@ -331,13 +331,16 @@ func TestV3ChangesAndUndo(t *testing.T) {
 			t.Errorf("the page is %s", page)
 		}
 		s.expect("GET /v3/changes?key=/app&after=3&values=true", 200, `"keys":[{"key":"/app","action":"add","new":{"value":"good"}}]}],"since":0`)
+		if h, _ := apitest.Expect(t, s.address, "GET /v3/changes?key=/app&limit=2", "", 200, ""); h.Get("Link") != `<?after=3&key=%2Fapp&limit=2>; rel="next"` {
+			t.Errorf("the link is %q", h.Get("Link"))
+		}
 		s.expect("GET /v3/changes?key=/none", 200, `"changes":[]`)
 
 		put("k7", "later")
 		s.expect("POST /v3/undo?key=&index=200", 400, "not empty")
 		s.expect("POST /v3/undo?index=200", 403, "origin", "Origin: https://page.example")
 		s.expect("POST /v3/undo?index=999", 404, "no change")
-		s.expect("POST /v3/undo?index=200", 409, "of k7;")
+		s.expect("POST /v3/undo?index=200", 409, `"reason":"changed","keys":["k7"]`)
 		s.expect("POST /v3/undo?index=200&key=/app", 200, `"outside":196`)
 		s.expect("POST /v3/undo?index=200&skipChanged=true", 200, `"batches":2,"undoIndex":"203..204"`)
 		s.expect("GET /v3/keys?prefix=true&count=true", 200, `"count":198`)

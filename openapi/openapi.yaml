@@ -6,12 +6,12 @@ info:
     witan is a highly available key-value store for configuration, service discovery, locks and leader election. These commands write a key, read it, and wait for its next change:
 
     ```sh
-    curl -X PUT http://127.0.0.1:2379/v2/keys/app/color --data-urlencode value=blue
-    curl http://127.0.0.1:2379/v2/keys/app/color
-    curl 'http://127.0.0.1:2379/v2/keys/app/color?wait=true'
+    curl -X PUT http://127.0.0.1:2379/v2/keys/example/color --data-urlencode value=blue
+    curl http://127.0.0.1:2379/v2/keys/example/color
+    curl 'http://127.0.0.1:2379/v2/keys/example/color?wait=true'
     ```
 
-    To follow all values in the directory `/app`, use `/v2/settings/app`. To see who changed them, use `/v2/changes/app`.
+    To follow all values in the directory `/example`, use `/v2/settings/example`. To see who changed them, use `/v2/changes/example`.
     Open a section to see its requests and try them. Start with *keys* for etcd's v2 API, or with *flat keys* for the v3 API.
 
     ## Conventions
@@ -35,6 +35,8 @@ info:
     **Parameters.** You can send the parameters of a PUT or POST in the query string or in a form body. If a parameter is in both, the form takes precedence.
     An empty `ttl` means no TTL. If a write contains a value, TTL or condition that would be ignored, the write is rejected.
     With curl, send values with `--data-urlencode`, because `-d` does not escape characters such as `&`.
+
+    **Dry runs.** `PUT /v2/settings` and the undo routes accept `dryRun=true`. Every other write, in either API, rejects it with 400 Bad Request.
 
     **Locks, elections, barriers, queues and topics** are stored as keys, so the permissions for those keys apply. Send the value as the request body,
     and the options in the query string. A request with an unknown parameter fails with 400 Bad Request. Write durations as `30s` or `1m30s`.
@@ -138,18 +140,18 @@ paths:
       operationId: getKey
       summary: Read a key, list a directory, or watch for changes
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys/app/color
-        {"action":"get","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true'
+        $ curl http://127.0.0.1:2379/v2/keys/example/color
+        {"action":"get","node":{"key":"/example/color","value":"green","modifiedIndex":5,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example/limits?raw=true'
         {"max":3}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app/color?atIndex=4'
-        {"action":"get","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?keysOnly=true&limit=1&after=/app/color'
-        {"action":"get","node":{"key":"/app","dir":true,"nodes":[{"key":"/app/limits","modifiedIndex":6,"createdIndex":6}],"modifiedIndex":4,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?count=true'
-        {"action":"count","node":{"key":"/app","dir":true,"modifiedIndex":4,"createdIndex":4},"count":2}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?wait=true&recursive=true&waitIndex=5'
-        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example/color?atIndex=4'
+        {"action":"get","node":{"key":"/example/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example?keysOnly=true&limit=1&after=/example/color'
+        {"action":"get","node":{"key":"/example","dir":true,"nodes":[{"key":"/example/limits","modifiedIndex":6,"createdIndex":6}],"modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example?count=true'
+        {"action":"count","node":{"key":"/example","dir":true,"modifiedIndex":4,"createdIndex":4},"count":2}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example?wait=true&recursive=true&waitIndex=5'
+        {"action":"compareAndSwap","node":{"key":"/example/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/example/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
       description: |
         If the key is a directory, the response lists its children, or all its descendants if you set `recursive`. Names that begin with `_`
         are hidden from listings.
@@ -252,16 +254,16 @@ paths:
       operationId: setKey
       summary: Write a key, with an optional condition
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=blue
-        {"action":"set","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
-        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=green -d prevValue=blue
-        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
-        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=red -d prevExist=false
-        {"errorCode":105,"message":"Key already exists","cause":"/app/color","index":5}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true' -XPUT --data-binary '{"max":3}'
-        {"action":"set","node":{"key":"/app/limits","value":"{\"max\":3}","modifiedIndex":6,"createdIndex":6}}
-        $ curl http://127.0.0.1:2379/v2/keys/session -XPUT -d value=me -d ttl=3600
-        {"action":"set","node":{"key":"/session","value":"me","expiration":"…","ttl":3600,"modifiedIndex":7,"createdIndex":7}}
+        $ curl http://127.0.0.1:2379/v2/keys/example/color -XPUT -d value=blue
+        {"action":"set","node":{"key":"/example/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl http://127.0.0.1:2379/v2/keys/example/color -XPUT -d value=green -d prevValue=blue
+        {"action":"compareAndSwap","node":{"key":"/example/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/example/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl http://127.0.0.1:2379/v2/keys/example/color -XPUT -d value=red -d prevExist=false
+        {"errorCode":105,"message":"Key already exists","cause":"/example/color","index":5}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example/limits?raw=true' -XPUT --data-binary '{"max":3}'
+        {"action":"set","node":{"key":"/example/limits","value":"{\"max\":3}","modifiedIndex":6,"createdIndex":6}}
+        $ curl http://127.0.0.1:2379/v2/keys/example-session -XPUT -d value=me -d ttl=3600
+        {"action":"set","node":{"key":"/example-session","value":"me","expiration":"…","ttl":3600,"modifiedIndex":7,"createdIndex":7}}
       description: |
         By default, the write replaces any existing value. Set `prevExist=false` to write only if the key does not exist, or
         `prevExist=true` to write only if it does. `prevIndex` and `prevValue` turn the write into a compare-and-swap, which is the basis of
@@ -299,8 +301,8 @@ paths:
       operationId: createInOrder
       summary: Create an in-order key in a directory
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys/jobs -d value=first
-        {"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}}
+        $ curl http://127.0.0.1:2379/v2/keys/example-jobs -d value=first
+        {"action":"create","node":{"key":"/example-jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}}
       description: The server generates a name that sorts after all names it generated earlier, which is useful for queues. If the directory does not exist, it is created.
       parameters: &createParameters
         - $ref: '#/components/parameters/value'
@@ -317,10 +319,10 @@ paths:
       operationId: deleteKey
       summary: Delete a key or a directory
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/keys/jobs?dir=true' -XDELETE
-        {"errorCode":108,"message":"Directory not empty","cause":"/jobs","index":8}
-        $ curl 'http://127.0.0.1:2379/v2/keys/jobs?recursive=true' -XDELETE
-        {"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example-jobs?dir=true' -XDELETE
+        {"errorCode":108,"message":"Directory not empty","cause":"/example-jobs","index":8}
+        $ curl 'http://127.0.0.1:2379/v2/keys/example-jobs?recursive=true' -XDELETE
+        {"action":"delete","node":{"key":"/example-jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/example-jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}
       description: To delete an empty directory, set `dir=true`. To delete a directory and its contents, set `recursive=true`.
       parameters:
         - $ref: '#/components/parameters/recursive'
@@ -379,8 +381,8 @@ paths:
       operationId: getEvents
       summary: Read many changes below a prefix in one request
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/events?prefix=/jobs&since=4'
-        {"index":9,"events":[{"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}},{"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}]}
+        $ curl 'http://127.0.0.1:2379/v2/events?prefix=/example-jobs&since=4'
+        {"index":9,"events":[{"action":"create","node":{"key":"/example-jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}},{"action":"delete","node":{"key":"/example-jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/example-jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}]}
       description: |
         The response contains the same events as a recursive watch on `prefix`, in order. To continue without gaps or duplicates, set
         `since` to the response's `index` + 1. `index` advances even if nothing changes below the prefix. Not in etcd.
@@ -443,13 +445,13 @@ paths:
         required: true
         description: The directory, without its leading slash.
         schema: { type: string, maxLength: 32768 }
-        example: app
+        example: example
     get:
       tags: [keys]
       operationId: getSettings
       summary: Read all values below a directory, or wait until they change
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/settings/app
+        $ curl http://127.0.0.1:2379/v2/settings/example
         {"view":"…","index":9,"exists":true,"values":{"color":"green"…}}
       description: |
         This is a quorum read, and it never shows a partly applied batch. If the member is cut off from the cluster or is shutting down, the
@@ -494,6 +496,75 @@ paths:
         '413': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         default: { $ref: '#/components/responses/OtherError' }
+    put:
+      tags: [keys]
+      operationId: putSettings
+      summary: Write a JSON document to a directory, as one atomic change
+      x-curl: |
+        $ curl -X PUT 'http://127.0.0.1:2379/v2/settings/example?dryRun=true' -H 'Content-Type: application/json' -d '{"color":"green","db":{"pool":9}}'
+        {"dryRun":true,"index":0,"view":"…","changes":[{"key":"/example/db/pool","action":"add","new":{"value":"9"}}]}
+      description: |
+        Writes the same keys as `witanctl load --plain`. Objects and lists become directories, numbers and booleans become text, and `null` becomes
+        an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. Not in etcd.
+
+        Unchanged values are not written, and keep their TTL. A key that is written has no TTL. You need permission to read the whole directory,
+        and to write the keys that change. The directory cannot be `/`.
+
+        The change must fit into one batch of 1,000 operations and `--max-batch-bytes`. Unchanged keys of the document count too, and with `view`
+        so do all other keys of the directory. Otherwise the request fails with 413 Content Too Large, and you can use `witanctl load`.
+
+        The request fails with 409 Conflict if a key would become a directory or the reverse, unless you set `prune`, and if other clients keep
+        rewriting its keys. Malformed JSON, duplicate names, keys of more than 128 levels and unknown parameters fail with 400 Bad Request.
+      parameters:
+        - name: dryRun
+          in: query
+          description: Return the differences, and change nothing. This checks only the permission to read.
+          schema: { type: boolean }
+          example: true
+        - name: view
+          in: query
+          description: >-
+            Fail with 412 Precondition Failed unless the directory still has this `view`. Of two concurrent edits of existing keys, only one succeeds.
+            A key that another client creates at the same instant, and that your document lacks, goes unnoticed and is not pruned.
+          schema: { type: string, minLength: 1 }
+        - name: prune
+          in: query
+          description: Also delete the keys that the document lacks. Keys that a GET omits from `values` stay.
+          schema: { type: boolean }
+        - name: hidden
+          in: query
+          description: Make `view` and `prune` include the names that begin with `_`.
+          schema: { type: boolean }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, additionalProperties: true }
+            example: { db: { host: db2, pool: 9 } }
+      responses:
+        '200':
+          description: What was changed, or in a dry run what would be changed.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/SettingsResult' }
+              example:
+                dryRun: false
+                index: 813
+                view: 5d1c07be35a68c1d4e0f7a2b86c539f2
+                changes: [{ key: /example/db/host, action: change, old: { value: db1 }, new: { value: db2 } }]
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '409': { $ref: '#/components/responses/Error' }
+        '412': { $ref: '#/components/responses/Error' }
+        '413': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/OtherError' }
     head:
       tags: [keys]
       operationId: headSettings
@@ -522,7 +593,7 @@ paths:
       summary: Search keys and values for text
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/search?q=green&in=value'
-        {"action":"search","index":9,"nodes":[{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}]}
+        {"action":"search","index":9,"nodes":[{"key":"/example/color","value":"green","modifiedIndex":5,"createdIndex":4}]}
       description: |
         The server scans the directory `prefix` in path order. Each request scans at most about 100,000 nodes or 32 MiB, and returns the
         matches in that part. Follow the `Link` header until a response has none, even if a page is short or empty. Not in etcd.
@@ -597,10 +668,10 @@ paths:
       operationId: listServices
       summary: List the services and their instances
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys/services/web/a -XPUT -d 'value={"address":"10.0.0.5:8080","weight":3,"tags":["canary"]}'
-        {"action":"set","node":{"key":"/services/web/a",…}}
+        $ curl http://127.0.0.1:2379/v2/keys/services/example-web/a -XPUT -d 'value={"address":"10.0.0.5:8080","weight":3,"tags":["canary"]}'
+        {"action":"set","node":{"key":"/services/example-web/a",…}}
         $ curl http://127.0.0.1:2379/v2/services
-        {"index":…,"view":"…","services":[{"name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}]}],"skipped":[],"apis":["v2","v3"]}
+        {"index":…,"view":"…","services":[{"name":"example-web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}]}],"skipped":[],"apis":["v2","v3"]}
       description: |
         Each instance is stored in the key `/services/NAME/ID`. The value is either an address, or a JSON object with `address`, `weight`,
         `tags` and `meta`. A unified cluster (see `/v2/auth/unified`) also lists instances that are stored in v3 keys, including those in
@@ -676,14 +747,14 @@ paths:
         required: true
         description: The name of the service.
         schema: { type: string }
-        example: web
+        example: example-web
     get:
       tags: [services]
       operationId: getService
       summary: List the instances of one service
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/services/web?tag=canary'
-        {"index":…,"view":"…","name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}],"skipped":[],"apis":["v2","v3"]}
+        $ curl 'http://127.0.0.1:2379/v2/services/example-web?tag=canary'
+        {"index":…,"view":"…","name":"example-web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{},"api":"v2"}],"skipped":[],"apis":["v2","v3"]}
         $ curl 'http://127.0.0.1:2379/v2/services/db?format=prometheus'
         []
       description: The parameters are the same as for `/v2/services`. If the service does not exist, the list is empty.
@@ -722,8 +793,8 @@ paths:
       operationId: registerInstance
       summary: Register an instance, or renew it
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/services/web/b?ttl=600' -XPUT -d 10.0.0.6:8080
-        {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":1,…,"key":"/services/web/b"}
+        $ curl 'http://127.0.0.1:2379/v2/services/example-web/b?ttl=600' -XPUT -d 10.0.0.6:8080
+        {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":1,…,"key":"/services/example-web/b"}
       description: |
         To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
         again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
@@ -764,7 +835,7 @@ paths:
       operationId: updateInstance
       summary: Drain an instance, or change its attributes
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/services/web/b -XPATCH -d '{"weight":0}'
+        $ curl http://127.0.0.1:2379/v2/services/example-web/b -XPATCH -d '{"weight":0}'
         {"id":"b","address":"10.0.0.6:8080","host":"10.0.0.6","port":8080,"weight":0,…}
       description: The instance keeps its TTL.
       requestBody:
@@ -793,7 +864,7 @@ paths:
       operationId: deregisterInstance
       summary: Remove an instance
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/services/web/b -XDELETE
+        $ curl http://127.0.0.1:2379/v2/services/example-web/b -XDELETE
         {"id":"b",…}
       responses: *instanceWriteResponses
 
@@ -805,15 +876,15 @@ paths:
         required: true
         description: The name of the lock, election, queue or topic. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.
         schema: { type: string }
-        example: nightly
+        example: example-nightly
     post:
       tags: [locks]
       operationId: acquireLock
       summary: Acquire a lock
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/locks/nightly?ttl=600&wait=true' -d host-a
-        {"id":"…","ttl":600,"token":…,"key":"/locks/nightly/…","check":{…},"value":"host-a"}
-        $ curl http://127.0.0.1:2379/v2/locks/nightly -d host-b
+        $ curl 'http://127.0.0.1:2379/v2/locks/example-nightly?ttl=600&wait=true' -d host-a
+        {"id":"…","ttl":600,"token":…,"key":"/locks/example-nightly/…","check":{…},"value":"host-a"}
+        $ curl http://127.0.0.1:2379/v2/locks/example-nightly -d host-b
         {"holders":[{"id":"…",…,"value":"host-a"}],"message":"the lock is held by somebody else"}
       description: >-
         Waiting clients acquire the lock in the order in which they arrived. Use the request body to describe the holder, for example with
@@ -843,8 +914,8 @@ paths:
       operationId: getLock
       summary: Show who holds a lock and who is waiting for it
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/locks/nightly
-        {"name":"nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…",…,"value":"host-a"}],"waiters":[]}
+        $ curl http://127.0.0.1:2379/v2/locks/example-nightly
+        {"name":"example-nightly","holderCount":1,"waiterCount":0,"holders":[{"id":"…",…,"value":"host-a"}],"waiters":[]}
       parameters: &lockParameters
         - name: limit
           in: query
@@ -920,7 +991,7 @@ paths:
       summary: List the locks that are held
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/locks
-        {"locks":[{"name":"nightly","holderCount":1,"waiterCount":0}]}
+        {"locks":[{"name":"example-nightly","holderCount":1,"waiterCount":0}]}
       parameters: &namesParameters
         - $ref: '#/components/parameters/nameFilter'
         - $ref: '#/components/parameters/pageLimit'
@@ -945,8 +1016,8 @@ paths:
       operationId: campaign
       summary: Become the leader
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/elections/scheduler?ttl=600&wait=true' -d 10.0.0.5:8080
-        {"id":"…","ttl":600,"token":…,"key":"/elections/scheduler/…","check":{…},"value":"10.0.0.5:8080"}
+        $ curl 'http://127.0.0.1:2379/v2/elections/example-scheduler?ttl=600&wait=true' -d 10.0.0.5:8080
+        {"id":"…","ttl":600,"token":…,"key":"/elections/example-scheduler/…","check":{…},"value":"10.0.0.5:8080"}
       description: >-
         Candidates become the leader in the order in which they arrived. The request body is the value that the leader publishes, such as
         its address. Renew your leadership before `ttl` expires.
@@ -971,8 +1042,8 @@ paths:
       operationId: getElection
       summary: Show the leader, or wait for the leader to change
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/elections/scheduler
-        {"name":"scheduler","leader":{"id":"…",…,"value":"10.0.0.5:8080"},"candidates":1}
+        $ curl http://127.0.0.1:2379/v2/elections/example-scheduler
+        {"name":"example-scheduler","leader":{"id":"…",…,"value":"10.0.0.5:8080"},"candidates":1}
       description: |
         If you set `wait`, the server responds when the leader's token differs from `token`, or after `timeout`.
 
@@ -1037,13 +1108,13 @@ paths:
 
   /v2/barriers/{barrier}:
     parameters: # not "name": some clients have one set of arguments, and would send it as the waiter's name too
-      - { name: barrier, in: path, required: true, description: 'The name of the barrier. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.', schema: { type: string }, example: start }
+      - { name: barrier, in: path, required: true, description: 'The name of the barrier. It can be up to 255 bytes of text, and must not contain a slash or begin with `_`.', schema: { type: string }, example: example }
     post:
       tags: [barriers]
       operationId: awaitBarrier
       summary: Wait at a barrier for the other participants
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/barriers/start?count=2&name=a&expect=a&expect=b&timeout=0' -XPOST
+        $ curl 'http://127.0.0.1:2379/v2/barriers/example-start?count=2&name=a&expect=a&expect=b&timeout=0' -XPOST
         {"count":2,"left":[],"message":"1 of 2 are at the barrier","missing":["b"],"present":["a"]}
       description: The barrier opens when `count` requests are waiting at the same time. Those requests return, and the barrier closes again for the next round.
       parameters:
@@ -1089,9 +1160,9 @@ paths:
       operationId: addJob
       summary: Add a job
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/queues/mail/jobs -d 'welcome ada'
+        $ curl http://127.0.0.1:2379/v2/queues/example-mail/jobs -d 'welcome ada'
         {"id":"…"}
-        $ curl 'http://127.0.0.1:2379/v2/queues/mail/jobs?delay=24h' -d 'remind ada'
+        $ curl 'http://127.0.0.1:2379/v2/queues/example-mail/jobs?delay=24h' -d 'remind ada'
         {"id":"…"}
       parameters: &addParameters
         - name: delay
@@ -1181,8 +1252,8 @@ paths:
       operationId: claimJob
       summary: Claim the oldest job that is due
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/queues/mail/claims?ttl=600&wait=true' -XPOST
-        {"id":"…","ttl":600,"token":…,"key":"/queues/mail/claims/…","check":{…},"queue":"mail","job":"…","try":1,"value":"welcome ada"}
+        $ curl 'http://127.0.0.1:2379/v2/queues/example-mail/claims?ttl=600&wait=true' -XPOST
+        {"id":"…","ttl":600,"token":…,"key":"/queues/example-mail/claims/…","check":{…},"queue":"example-mail","job":"…","try":1,"value":"welcome ada"}
       description: While you hold the claim, no other worker receives the job. If the claim expires, the job can be claimed again.
       parameters:
         - $ref: '#/components/parameters/holdTTL'
@@ -1369,8 +1440,8 @@ paths:
       operationId: getQueue
       summary: Count the jobs in a queue
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/queues/mail
-        {"name":"mail","ready":0,"claimed":1,"delayed":1,"failed":0}
+        $ curl http://127.0.0.1:2379/v2/queues/example-mail
+        {"name":"example-mail","ready":0,"claimed":1,"delayed":1,"failed":0}
       parameters: &countParameters
         - $ref: '#/components/parameters/maxCount'
       responses:
@@ -1486,7 +1557,7 @@ paths:
       operationId: publishMessage
       summary: Publish a message
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/topics/deploys/messages -H 'Idempotency-Key: deploy-42' -d 'web 1.4'
+        $ curl http://127.0.0.1:2379/v2/topics/example-deploys/messages -H 'Idempotency-Key: deploy-42' -d 'web 1.4'
         {"id":"…"}
       parameters:
         - name: keep
@@ -1508,7 +1579,7 @@ paths:
       operationId: readMessages
       summary: Read messages, or wait for them
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/topics/deploys/messages
+        $ curl http://127.0.0.1:2379/v2/topics/example-deploys/messages
         {"messages":[{"id":"…","value":"web 1.4"}],"missed":0,"position":"…"}
       description: |
         Reading does not advance any saved position. To continue, pass the response's `position` as `after` in your next request, or save it
@@ -1558,7 +1629,7 @@ paths:
       operationId: setSubscriber
       summary: Create a subscriber, or move its position forward
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/topics/deploys/subscribers/audit?position=0' -XPUT
+        $ curl 'http://127.0.0.1:2379/v2/topics/example-deploys/subscribers/audit?position=0' -XPUT
         {"name":"audit","position":"…"}
       description: A subscriber is a named, saved position in a topic. The position never moves backward.
       parameters:
@@ -1613,8 +1684,8 @@ paths:
       operationId: getTopic
       summary: Show a topic and its subscribers
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/topics/deploys
-        {"name":"deploys","messageCount":1,"subscriberCount":1,"lag":1,"subscribers":[{"name":"audit","position":"…","lag":1}]}
+        $ curl http://127.0.0.1:2379/v2/topics/example-deploys
+        {"name":"example-deploys","messageCount":1,"subscriberCount":1,"lag":1,"subscribers":[{"name":"audit","position":"…","lag":1}]}
       parameters: &topicParameters
         - $ref: '#/components/parameters/pageLimit'
         - $ref: '#/components/parameters/pageAfter'
@@ -1649,10 +1720,10 @@ paths:
       operationId: batch
       summary: Apply several operations atomically
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"check","key":"/app/color","prevValue":"green"},{"op":"set","key":"/app/size","value":"2"}]}'
-        {"action":"batch","index":10,"events":[{"action":"set","node":{"key":"/app/size","value":"2","modifiedIndex":10,"createdIndex":10}}]}
-        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"set","key":"/app/size","value":"3"},{"op":"delete","key":"/app/nope"}]}'
-        {"errorCode":100,"message":"Key not found","cause":"/app/nope","index":10,"op":1}
+        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"check","key":"/example/color","prevValue":"green"},{"op":"set","key":"/example/size","value":"2"}]}'
+        {"action":"batch","index":10,"events":[{"action":"set","node":{"key":"/example/size","value":"2","modifiedIndex":10,"createdIndex":10}}]}
+        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"set","key":"/example/size","value":"3"},{"op":"delete","key":"/example/nope"}]}'
+        {"errorCode":100,"message":"Key not found","cause":"/example/nope","index":10,"op":1}
       description: |
         The operations are applied in order, with no other write between them, and each one sees the results of the earlier ones. If an
         operation fails, nothing is applied. The response is then that operation's error, and its `op` field gives the operation's position
@@ -1668,7 +1739,7 @@ paths:
         content:
           application/json:
             schema: { $ref: '#/components/schemas/BatchRequest' }
-            example: { ops: [{ op: check, key: /cfg/owner, prevExist: false }, { op: set, key: /cfg/owner, value: me }, { op: set, key: /cfg/a, value: '1' }] }
+            example: { ops: [{ op: check, key: /example/owner, prevExist: false }, { op: set, key: /example/owner, value: me }, { op: set, key: /example/a, value: '1' }] }
       responses:
         '200':
           description: All operations were applied.
@@ -1705,8 +1776,8 @@ paths:
       operationId: getHistory
       summary: Read the past changes of one key, newest first
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/history/app/color?limit=1'
-        {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
+        $ curl 'http://127.0.0.1:2379/v2/history/example/color?limit=1'
+        {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/example/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/example/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
       description: |
         The response contains the events that a watch on the key would have received. It therefore includes the deletion of a parent
         directory, but not TTL refreshes. `--event-history` and `--keep-versions` determine how far back it reaches. Follow the `Link`
@@ -1737,7 +1808,7 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/HistoryPage' }
-              example: { index: 5, events: [{ action: set, node: { key: /cfg/a, value: '1', modifiedIndex: 5, createdIndex: 5 }, time: '2016-01-01T00:00:00.5Z' }] }
+              example: { index: 5, events: [{ action: set, node: { key: /example/a, value: '1', modifiedIndex: 5, createdIndex: 5 }, time: '2016-01-01T00:00:00.5Z' }] }
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
@@ -1759,11 +1830,14 @@ paths:
       operationId: getChanges
       summary: List the changes to a key or directory, newest first
       x-curl: |
-        $ curl 'http://127.0.0.1:2379/v2/changes/app/color?limit=1&values=true'
-        {"changes":[{"index":5,"firstIndex":5,"time":"…","keys":[{"key":"/app/color","action":"change","old":{"value":"blue"},"new":{"value":"green"}}]}],"next":5,"since":0}
+        $ curl 'http://127.0.0.1:2379/v2/changes/example/color?limit=1&values=true'
+        {"changes":[{"index":5,"firstIndex":5,"time":"…","keys":[{"key":"/example/color","action":"change","old":{"value":"blue"},"new":{"value":"green"}}]}],"next":5,"since":0}
       description: |
         A batch counts as one change. The list omits keys with a TTL, and writes that left the value unchanged. You can also list the
         changes to a directory that has been deleted. Not in etcd.
+
+        The member first catches up with the leader, so the list has every acknowledged change. If it cannot do so within two seconds, it responds
+        from its own copy, and sets `stale`. With `quorum=true` it fails instead, and with `quorum=false` it does not wait.
 
         Follow the `Link` header until a response has none, even if a page is short or empty. A request with an unknown or repeated
         parameter fails with error code 209.
@@ -1795,7 +1869,7 @@ paths:
           schema: { type: boolean }
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/quorum'
-      responses:
+      responses: &changesResponses
         '200':
           description: A page of changes.
           headers:
@@ -1821,6 +1895,21 @@ paths:
       parameters: *changesParameters
       responses: *headResponses
 
+  /v2/changes:
+    get:
+      tags: [keys]
+      operationId: getAllChanges
+      summary: List the changes to all keys, newest first
+      description: Like `/v2/changes/{key}`, for the root directory. Not in etcd.
+      parameters: *changesParameters
+      responses: *changesResponses
+    head:
+      tags: [keys]
+      operationId: headAllChanges
+      summary: Get only the headers of the GET response
+      parameters: *changesParameters
+      responses: *headResponses
+
   /v2/undo/{key}:
     parameters:
       - $ref: '#/components/parameters/key'
@@ -1829,7 +1918,7 @@ paths:
       operationId: undo
       summary: Revert a change at and below a key
       x-curl: |
-        $ curl -X POST 'http://127.0.0.1:2379/v2/undo/app/color?index=5&dryRun=true&skipChanged=true'
+        $ curl -X POST 'http://127.0.0.1:2379/v2/undo/example/color?index=5&dryRun=true&skipChanged=true'
         {"dryRun":true,…}
       description: |
         Reverts a change that `/v2/changes` lists, and keeps later changes. The member reads and writes with your permissions and your name. Not in etcd.
@@ -1851,6 +1940,12 @@ paths:
           name: dryRun
           in: query
           description: Return the plan, and change nothing. This needs only the permission to read.
+          schema: { type: boolean }
+          example: true
+        - &undoDeleteAdded
+          name: deleteAdded
+          in: query
+          description: Delete the keys that the change added, even if some of its old values are unknown. After a move, those keys may be the only copy.
           schema: { type: boolean }
         - &undoSkipChanged
           name: skipChanged
@@ -1888,12 +1983,13 @@ paths:
                 complete: true
                 batches: 1
                 undoIndex: '820'
-                counts: { add: 0, change: 1, remove: 0, skipped: 0, expiring: 0, unknown: 0, outside: 0 }
+                counts: { add: 0, change: 1, remove: 0, skipped: 0, expiring: 0, unknown: 0, outside: 0, kept: 0 }
                 changes: [{ key: /shop/db/host, action: change, old: { value: db2 }, new: { value: db1 } }]
                 skipped: []
                 expiring: []
                 unknown: []
                 outside: []
+                kept: []
         '400': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
@@ -1912,8 +2008,21 @@ paths:
       description: |
         Like `/v2/undo/{key}`, but reverts all keys of the change, wherever they are. You need permissions only for those keys. Not in etcd.
 
-        Both routes fail with 404 if there is no such change, with 410 if it is older than the history,
-        and with 413 if its plan would need more memory than `--max-buffer-bytes`.
+        A range leaves `/queues`, `/topics`, `/locks`, `/elections` and `/barriers` alone. To revert changes there, name the directory, or list their indexes.
+
+        The errors of all undo routes have a `reason`, and the `keys` concerned:
+
+        | status | reason | meaning |
+        |---|---|---|
+        | 400 | `insideBatch` | The index is not the last of its batch. |
+        | 404 | `noChange` | There is no such change. |
+        | 409 | `changed` | The keys have changed since. Nothing was written. |
+        | 409 | `expired` | The directory has expired or was deleted since. Nothing was written. |
+        | 409 | `interrupted` | Another client changed the keys after a part of the undo was written. |
+        | 409 | `contended` | Other clients keep changing the keys. Repeat the request. |
+        | 410 | `tooOld` | The change is older than the history. |
+        | 413 | `tooLarge` | The plan needs more memory than `--max-buffer-bytes`. Use `witanctl undo`. |
+        | 413 | `needsRollback` | The deleted directories had more than 100,000 keys or 32 MiB. Use `witanctl rollback`. |
       parameters: *undoParameters
       responses: *undoResponses
 
@@ -1925,7 +2034,8 @@ paths:
       description: |
         Like `/v2/changes/{key}`, for the revisions since the last compaction. Each index is a revision, and changes have no user. Not in etcd.
 
-        A page covers up to 10,000 revisions, so it may be short or empty. Pass `next` as `after` until there is none.
+        A page covers up to 10,000 revisions, and skips up to 200,000 that have no change to list. It may therefore be short or empty.
+        Follow the `Link` header until a response has none.
         A key counts as busy if it has more than 50 changes in those revisions. The list is always linearizable.
       parameters: &v3ChangesParameters
         - &v3Root
@@ -1943,6 +2053,8 @@ paths:
       responses:
         '200':
           description: One page.
+          headers:
+            Link: { $ref: '#/components/headers/Link' }
           content:
             application/json:
               schema: { $ref: '#/components/schemas/ChangePage' }
@@ -1967,6 +2079,7 @@ paths:
         - *v3Root
         - *undoIndex
         - *undoDryRun
+        - *undoDeleteAdded
         - *undoSkipChanged
         - *undoLimit
         - *undoKeysOnly
@@ -1983,14 +2096,19 @@ paths:
 
   /v2/forget/{key}:
     parameters:
-      - $ref: '#/components/parameters/key'
+      - name: key
+        in: path
+        required: true
+        description: The key, without its leading slash.
+        schema: { type: string, maxLength: 32768 }
+        example: example/leaked-secret # no other example writes it, because a success discards the event history
     post:
       tags: [keys]
       operationId: forget
       summary: Erase a key's history on all members
       x-curl: |
-        $ curl -X POST http://127.0.0.1:2379/v2/forget/app/color
-        {"index":…,"known":true}
+        $ curl -X POST http://127.0.0.1:2379/v2/forget/example/misspelt
+        {"errorCode":100,…this member knows no past of it, so nothing was changed…}
       description: |
         The key's current value is not affected, and you can also erase the history of a deleted key. The request requires the `root` role
         and cluster version 5. Not in etcd.
@@ -2441,7 +2559,7 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Caller' }
-              example: { enabled: true, user: alice, method: password, roles: [app], permissions: &appPermissions { kv: { read: [/app/*], write: [/app/*] } } }
+              example: { enabled: true, user: example-user, method: password, roles: [example-role], permissions: &appPermissions { kv: { read: [/example/*], write: [/example/*] } } }
         '401': *notRoot
         default: *message
     head:
@@ -2464,7 +2582,7 @@ paths:
                 type: object
                 properties:
                   users: { type: array, nullable: true, items: { $ref: '#/components/schemas/User' } }
-              example: { users: [&alice { user: alice, roles: [&appRole { role: app, permissions: *appPermissions }] }] }
+              example: { users: [&alice { user: example-user, roles: [&appRole { role: example-role, permissions: *appPermissions }] }] }
         '401': *notRoot
         default: *message
     head:
@@ -2474,14 +2592,14 @@ paths:
       responses: *plainHead
   /v2/auth/users/{name}:
     parameters:
-      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: alice }
+      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: example-user }
     get:
       tags: [auth]
       operationId: getUser
       summary: Show a user
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/auth/users/ada
-        {"user":"ada"}
+        $ curl http://127.0.0.1:2379/v2/auth/users/example-user
+        {"user":"example-user"}
       description: As in etcd, the request fails with 404 Not Found if the user or any of its roles does not exist.
       responses:
         '200':
@@ -2505,8 +2623,8 @@ paths:
       operationId: putUser
       summary: Create a user, or change its password or roles
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/auth/users/ada -XPUT -H 'Content-Type: application/json' -d '{"user":"ada","password":"secret"}'
-        {"user":"ada","roles":null}
+        $ curl http://127.0.0.1:2379/v2/auth/users/example-user -XPUT -H 'Content-Type: application/json' -d '{"user":"example-user","password":"secret"}'
+        {"user":"example-user","roles":null}
       requestBody:
         required: true
         content:
@@ -2514,9 +2632,9 @@ paths:
             schema: { $ref: '#/components/schemas/UserChange' }
             examples:
               create:
-                value: { user: alice, password: correct horse, roles: [app] }
+                value: { user: example-user, password: correct horse, roles: [example-role] }
               grant:
-                value: { user: alice, grant: [reports] }
+                value: { user: example-user, grant: [example-reports] }
       responses:
         '200':
           description: The user was changed, or created with roles.
@@ -2524,14 +2642,14 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/UserRoles' }
-              example: { user: alice, roles: [app] }
+              example: { user: example-user, roles: [example-role] }
         '201':
           description: The user was created without roles.
           headers: *authHeaders
           content:
             application/json:
               schema: { $ref: '#/components/schemas/UserRoles' }
-              example: { user: alice, roles: null }
+              example: { user: example-user, roles: null }
         '400': *message
         '401': *notRoot
         '403': *message
@@ -2573,14 +2691,14 @@ paths:
       responses: *plainHead
   /v2/auth/roles/{name}:
     parameters:
-      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: app }
+      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: example-role }
     get:
       tags: [auth]
       operationId: getRole
       summary: Show a role
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/auth/roles/app
-        {"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}
+        $ curl http://127.0.0.1:2379/v2/auth/roles/example-role
+        {"role":"example-role","permissions":{"kv":{"read":["/example/*"],"write":[]}}}
       responses:
         '200': &role
           description: The role.
@@ -2603,8 +2721,8 @@ paths:
       operationId: putRole
       summary: Create a role, or grant and revoke permissions
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/auth/roles/app -XPUT -H 'Content-Type: application/json' -d '{"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}'
-        {"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}
+        $ curl http://127.0.0.1:2379/v2/auth/roles/example-role -XPUT -H 'Content-Type: application/json' -d '{"role":"example-role","permissions":{"kv":{"read":["/example/*"],"write":[]}}}'
+        {"role":"example-role","permissions":{"kv":{"read":["/example/*"],"write":[]}}}
       requestBody:
         required: true
         content:
@@ -2614,7 +2732,7 @@ paths:
               create:
                 value: *appRole
               revoke:
-                value: { role: app, revoke: { kv: { write: [/app/*] } } }
+                value: { role: example-role, revoke: { kv: { write: [/example/*] } } }
       responses:
         '200': *role
         '201': *role
@@ -2841,16 +2959,16 @@ paths:
         required: true
         description: The exact key or prefix. A leading slash is part of the key, so the key `/a` is at `/v3/keys//a`.
         schema: { type: string }
-        example: message
+        example: example-message
     put:
       tags: [flat keys]
       operationId: putFlatKey
       summary: Write a key
       x-curl: |
-        $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d blue
-        {"key":"app/color","createRevision":2,"modRevision":2,"version":1}
-        $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d green -H 'If-Match: "2"'
-        {"key":"app/color","createRevision":2,"modRevision":3,"version":2}
+        $ curl -X PUT http://127.0.0.1:2379/v3/keys/example/color -d blue
+        {"key":"example/color","createRevision":2,"modRevision":2,"version":1}
+        $ curl -X PUT http://127.0.0.1:2379/v3/keys/example/color -d green -H 'If-Match: "2"'
+        {"key":"example/color","createRevision":2,"modRevision":3,"version":2}
       description: The request body is stored as the value, regardless of its media type. If you set neither `ttl` nor `lease`, the key does not expire, even if it had a lease before.
       parameters: &flatPutParameters
         - name: ttl
@@ -2879,12 +2997,12 @@ paths:
       operationId: getFlatKey
       summary: Read a value, list a prefix, or wait for changes
       x-curl: |
-        $ curl http://127.0.0.1:2379/v3/keys/app/color
+        $ curl http://127.0.0.1:2379/v3/keys/example/color
         green
-        $ curl 'http://127.0.0.1:2379/v3/keys/app/?prefix=true'
-        {"revision":3,"kvs":[{"key":"app/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
-        $ curl 'http://127.0.0.1:2379/v3/keys/app/?prefix=true&wait=true&revision=3'
-        {"revision":3,"events":[{"type":"put","key":"app/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
+        $ curl 'http://127.0.0.1:2379/v3/keys/example/?prefix=true'
+        {"revision":3,"kvs":[{"key":"example/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
+        $ curl 'http://127.0.0.1:2379/v3/keys/example/?prefix=true&wait=true&revision=3'
+        {"revision":3,"events":[{"type":"put","key":"example/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
       description: |
         By default, the response body is just the value. If you set `prefix`, it is a page of keys in byte order. Follow the `Link` header
         until a response has none. All pages show the same revision.
@@ -2989,7 +3107,7 @@ paths:
       operationId: deleteFlatKey
       summary: Delete a key, or all keys with a prefix
       x-curl: |
-        $ curl -X DELETE 'http://127.0.0.1:2379/v3/keys/app/?prefix=true'
+        $ curl -X DELETE 'http://127.0.0.1:2379/v3/keys/example/?prefix=true'
         {"revision":4,"deleted":1}
       parameters:
         - $ref: '#/components/parameters/flatPrefix'
@@ -3008,7 +3126,7 @@ paths:
         in: query
         description: The key or prefix. Use this parameter instead of `/v3/keys/{key}` if a proxy might rewrite the path.
         schema: { type: string }
-        example: message
+        example: example-message
     put:
       tags: [flat keys]
       operationId: putFlatKeyByQuery
@@ -3053,7 +3171,7 @@ paths:
       operationId: v3Range
       summary: Read a key or a range of keys
       x-grpc: /etcdserverpb.KV/Range
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3RangeRequest' }, example: { key: Zm9v } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3RangeRequest' }, example: { key: ZXhhbXBsZQ== } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3RangeResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3063,7 +3181,7 @@ paths:
       operationId: v3Put
       summary: Set a key
       x-grpc: /etcdserverpb.KV/Put
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3PutRequest' }, example: { key: Zm9v, value: YmFy } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3PutRequest' }, example: { key: ZXhhbXBsZQ==, value: YmFy } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3PutResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3073,7 +3191,7 @@ paths:
       operationId: v3DeleteRange
       summary: Delete a key or a range of keys
       x-grpc: /etcdserverpb.KV/DeleteRange
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3DeleteRangeRequest' }, example: { key: Zm9v } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3DeleteRangeRequest' }, example: { key: ZXhhbXBsZQ== } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3DeleteRangeResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3083,7 +3201,7 @@ paths:
       operationId: v3Txn
       summary: Run a transaction that compares, reads and writes in one revision
       x-grpc: /etcdserverpb.KV/Txn
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnRequest' }, example: { compare: [{ key: Zm9v, target: VALUE, value: YmFy }], success: [{ request_put: { key: Zm9v, value: YmF6 } }] } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnRequest' }, example: { compare: [{ key: ZXhhbXBsZQ==, target: VALUE, value: YmFy }], success: [{ request_put: { key: ZXhhbXBsZQ==, value: YmF6 } }] } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3103,7 +3221,7 @@ paths:
       operationId: v3Watch
       summary: Watch keys for changes
       x-grpc: /etcdserverpb.Watch/Watch
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3WatchRequest' }, example: { create_request: { key: Zm9v } } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3WatchRequest' }, example: { create_request: { key: ZXhhbXBsZQ== } } } } }
       responses:
         '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3WatchResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
@@ -3123,7 +3241,7 @@ paths:
       operationId: v3LeaseRevoke
       summary: Revoke a lease and delete its keys
       x-grpc: /etcdserverpb.Lease/LeaseRevoke
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '7587869753155676165' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3133,7 +3251,7 @@ paths:
       operationId: v3KVLeaseRevoke
       summary: Revoke a lease and delete its keys
       x-grpc: /etcdserverpb.Lease/LeaseRevoke
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '7587869753155676165' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3143,7 +3261,7 @@ paths:
       operationId: v3LeaseKeepAlive
       summary: Renew leases
       x-grpc: /etcdserverpb.Lease/LeaseKeepAlive
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseKeepAliveRequest' }, example: { ID: '1' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseKeepAliveRequest' }, example: { ID: '7587869753155676165' } } } }
       responses:
         '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaseKeepAliveResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
@@ -3153,7 +3271,7 @@ paths:
       operationId: v3LeaseTimeToLive
       summary: Show a lease's remaining TTL and its keys
       x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '7587869753155676165' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3163,7 +3281,7 @@ paths:
       operationId: v3KVLeaseTimeToLive
       summary: Show a lease's remaining TTL and its keys
       x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '7587869753155676165' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3193,7 +3311,7 @@ paths:
       operationId: v3Lock
       summary: Wait for a lock and acquire it
       x-grpc: /v3lockpb.Lock/Lock
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LockRequest' }, example: { name: am9i } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LockRequest' }, example: { name: ZXhhbXBsZS1qb2I= } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LockResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3203,7 +3321,7 @@ paths:
       operationId: v3Unlock
       summary: Release a lock
       x-grpc: /v3lockpb.Lock/Unlock
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' }, example: { key: am9iLzE= } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' }, example: { key: ZXhhbXBsZS1qb2IvMQ== } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3213,7 +3331,7 @@ paths:
       operationId: v3Campaign
       summary: Wait to become the leader of an election
       x-grpc: /v3electionpb.Election/Campaign
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' }, example: { name: bWFpbg==, value: aG9zdC1h } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' }, example: { name: ZXhhbXBsZS1tYWlu, value: aG9zdC1h } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3223,7 +3341,7 @@ paths:
       operationId: v3Proclaim
       summary: Change the value of the leader
       x-grpc: /v3electionpb.Election/Proclaim
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' }, example: { leader: { name: bWFpbg==, key: bWFpbi8x, rev: '2', lease: '1' }, value: aG9zdC1i } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' }, example: { leader: { name: ZXhhbXBsZS1tYWlu, key: ZXhhbXBsZS1tYWluLzE=, rev: '2', lease: '1' }, value: aG9zdC1i } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3233,7 +3351,7 @@ paths:
       operationId: v3Leader
       summary: Show the leader of an election
       x-grpc: /v3electionpb.Election/Leader
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: bWFpbg== } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: ZXhhbXBsZS1tYWlu } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3243,7 +3361,7 @@ paths:
       operationId: v3Observe
       summary: Watch the leader of an election
       x-grpc: /v3electionpb.Election/Observe
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: bWFpbg== } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: ZXhhbXBsZS1tYWlu } } } }
       responses:
         '200': { description: A stream with one response on each line., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
         default: { $ref: '#/components/responses/V3StreamRefused' }
@@ -3253,7 +3371,7 @@ paths:
       operationId: v3Resign
       summary: Resign the leadership
       x-grpc: /v3electionpb.Election/Resign
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' }, example: { leader: { name: bWFpbg==, key: bWFpbi8x, rev: '2', lease: '1' } } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' }, example: { leader: { name: ZXhhbXBsZS1tYWlu, key: ZXhhbXBsZS1tYWluLzE=, rev: '2', lease: '1' } } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3273,7 +3391,7 @@ paths:
       operationId: v3MemberAdd
       summary: Add a member or a learner
       x-grpc: /etcdserverpb.Cluster/MemberAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddRequest' }, example: { peerURLs: ['http://10.0.0.5:2380'], isLearner: true } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddRequest' }, example: { peerURLs: ['http://HOST:PORT'], isLearner: true } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3458,7 +3576,7 @@ paths:
       operationId: v3Authenticate
       summary: Log in, and get a token
       x-grpc: /etcdserverpb.Auth/Authenticate
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' }, example: { name: alice, password: correct horse } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' }, example: { name: example-user, password: correct horse } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3468,7 +3586,7 @@ paths:
       operationId: v3UserAdd
       summary: Add a user
       x-grpc: /etcdserverpb.Auth/UserAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddRequest' }, example: { name: alice, password: correct horse } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddRequest' }, example: { name: example-user, password: correct horse } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3478,7 +3596,7 @@ paths:
       operationId: v3UserGet
       summary: Get the roles of a user
       x-grpc: /etcdserverpb.Auth/UserGet
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetRequest' }, example: { name: alice } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetRequest' }, example: { name: example-user } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3498,7 +3616,7 @@ paths:
       operationId: v3UserDelete
       summary: Delete a user
       x-grpc: /etcdserverpb.Auth/UserDelete
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteRequest' }, example: { name: alice } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteRequest' }, example: { name: example-user } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3508,7 +3626,7 @@ paths:
       operationId: v3UserChangePassword
       summary: Change the password of a user
       x-grpc: /etcdserverpb.Auth/UserChangePassword
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordRequest' }, example: { name: alice, password: battery staple } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordRequest' }, example: { name: example-user, password: battery staple } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3518,7 +3636,7 @@ paths:
       operationId: v3UserGrantRole
       summary: Grant a role to a user
       x-grpc: /etcdserverpb.Auth/UserGrantRole
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' }, example: { user: alice, role: app } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' }, example: { user: example-user, role: example-role } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3528,7 +3646,7 @@ paths:
       operationId: v3UserRevokeRole
       summary: Revoke a role from a user
       x-grpc: /etcdserverpb.Auth/UserRevokeRole
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' }, example: { name: alice, role: app } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' }, example: { name: example-user, role: example-role } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3538,7 +3656,7 @@ paths:
       operationId: v3RoleAdd
       summary: Add a role
       x-grpc: /etcdserverpb.Auth/RoleAdd
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddRequest' }, example: { name: app } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddRequest' }, example: { name: example-role } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3548,7 +3666,7 @@ paths:
       operationId: v3RoleGet
       summary: Get the permissions of a role
       x-grpc: /etcdserverpb.Auth/RoleGet
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetRequest' }, example: { role: app } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetRequest' }, example: { role: example-role } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3568,7 +3686,7 @@ paths:
       operationId: v3RoleDelete
       summary: Delete a role
       x-grpc: /etcdserverpb.Auth/RoleDelete
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteRequest' }, example: { role: app } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteRequest' }, example: { role: example-role } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3578,7 +3696,7 @@ paths:
       operationId: v3RoleGrantPermission
       summary: Grant a role a permission on a key or range
       x-grpc: /etcdserverpb.Auth/RoleGrantPermission
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' }, example: { name: app, perm: { permType: READ, key: Zm9v } } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' }, example: { name: example-role, perm: { permType: READ, key: ZXhhbXBsZQ== } } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3588,7 +3706,7 @@ paths:
       operationId: v3RoleRevokePermission
       summary: Revoke a permission from a role
       x-grpc: /etcdserverpb.Auth/RoleRevokePermission
-      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' }, example: { role: app, key: Zm9v } } } }
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' }, example: { role: example-role, key: ZXhhbXBsZQ== } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3611,7 +3729,7 @@ paths:
       tags: [v3]
       operationId: postV3beta
       summary: An alias of /v3 for older clients
-      requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object }, example: { key: Zm9v } } } }
+      requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object }, example: { key: ZXhhbXBsZQ== } } } }
       responses: &v3AnyResponses
         '200': { description: The response., content: { application/json: { schema: { type: object } } } }
         '501': { $ref: '#/components/responses/V3Error' }
@@ -3720,7 +3838,7 @@ paths:
               required: [Level]
               properties:
                 Level: { type: string, description: 'CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE (case-insensitive).' }
-            example: { Level: DEBUG }
+            example: { Level: INFO }
       responses:
         '204': { description: The log level was changed. }
         '400': { $ref: '#/components/responses/Message' }
@@ -3922,7 +4040,7 @@ components:
       required: true
       description: The key, without its leading slash. You can write `/` as `%2F`.
       schema: { type: string, maxLength: 32768 }
-      example: message
+      example: example-message
     recursive:
       name: recursive
       in: query
@@ -4315,7 +4433,7 @@ components:
                 minItems: 1
                 maxItems: 16
                 items: { type: string }
-          example: { peerURLs: ['http://10.0.0.4:2380'] }
+          example: { peerURLs: ['http://HOST:PORT'] }
 
   responses:
     Changed: # not Event: ogen would give it the type name that it makes of the schema Event
@@ -4673,6 +4791,7 @@ components:
         next: { type: integer, format: int64, description: Pass this as `after` to read the next page. }
         since: { type: integer, format: int64, description: The list of changes is complete after this index. 0 means that no change is missing at all. }
         sinceTime: { type: string, format: date-time, description: The list of changes is complete after this time. }
+        stale: { type: boolean, description: "True if the member could not catch up with the leader, so the newest changes may be missing." }
         busy:
           type: array
           description: Up to 20 frequently written keys for which some changes were omitted. Set `all` to list those changes.
@@ -4689,6 +4808,7 @@ components:
           type: array
           items: { $ref: '#/components/schemas/ChangedKey' }
         incomplete: { type: boolean, description: True if the change may have affected more keys than `keys` lists. }
+        truncated: { type: boolean, description: True if the change is incomplete only because it is too large to list. A read at an earlier index still has all keys. }
         expiring:
           type: array
           description: The v2 keys that `keys` omits because they have a TTL. Present only if you request the change by its `index`, and it is still in the event history.
@@ -4707,7 +4827,7 @@ components:
       required: [dryRun, complete, batches, counts, changes, skipped, expiring, unknown, outside]
       properties:
         dryRun: { type: boolean }
-        complete: { type: boolean, description: "False if some keys are skipped, expiring, unknown or outside the given key, or change too often to have a history." }
+        complete: { type: boolean, description: "False if some keys are skipped, expiring, unknown, kept or outside the given key, or change too often to have a history. Queues that a range leaves alone count only if the range has nothing else, or if one batch wrote both to them and to other keys." }
         batches: { type: integer, description: "The number of atomic writes. If it is above 1, clients may have seen a partial undo." }
         undoIndex: { type: string, description: The `index` that reverts this undo. It is absent if nothing was written. }
         wholeIndex: { type: string, description: Present if the change also has keys outside the given key. Pass it as `index` without a key to revert all of them. }
@@ -4715,6 +4835,10 @@ components:
           type: array
           description: Explanations for a person. Their wording may change.
           items: { type: string }
+        notices:
+          type: array
+          description: The same warnings, each with a code and its keys.
+          items: { $ref: '#/components/schemas/UndoNotice' }
         counts:
           type: object
           description: The number of keys for each action and for each of the other lists, regardless of `limit`.
@@ -4739,6 +4863,35 @@ components:
           type: array
           description: Up to 20 keys of the same change that are outside the given key, and that you may read.
           items: { type: string }
+        kept:
+          type: array
+          description: Keys that the change added, and that stay because they may be the only copy of values that cannot be restored. See `deleteAdded`.
+          items: { type: string }
+    UndoNotice:
+      type: object
+      required: [code, text, keys]
+      properties:
+        code:
+          type: string
+          description: >-
+            `skipped`, `expiring`, `unknown`, `outside` or `kept`, as the lists of those names; `unreadable` if the change has keys that you may not read;
+            `directoryTTL` if `withoutTTL` would restore more; `busy` for keys that change too often to have a history;
+            `queues` for the directories that a range leaves alone; or `notAtomic`. Later releases may add codes.
+        text: { type: string }
+        keys:
+          type: array
+          description: Up to 1,000 of the keys concerned.
+          items: { type: string }
+    SettingsResult:
+      type: object
+      required: [dryRun, index, view, changes]
+      properties:
+        dryRun: { type: boolean }
+        index: { type: integer, format: int64, description: 'The index of this change, which you can pass to `/v2/undo`. It is 0 if nothing was written.' }
+        view: { type: string, description: 'The `view` of the directory after the request. A dry run returns the current one, with which you can then write exactly what you have reviewed.' }
+        changes:
+          type: array
+          items: { $ref: '#/components/schemas/ChangedKey' }
     KeyState:
       type: object
       description: The state of a key before or after a change. It is omitted if the key did not exist at that point.
@@ -5118,6 +5271,8 @@ components:
         cause: { type: string }
         index: { type: integer, format: int64, description: The index that the member had reached. }
         op: { type: integer, description: 'The position of the failed operation in a batch, counted from 0.' }
+        reason: &undoReason { type: string, description: Why an undo was refused. `POST /v2/undo` lists the reasons. }
+        keys: &undoReasonKeys { type: array, items: { type: string }, description: 'Up to 1,000 keys to which `reason` applies.' }
     BatchRequest:
       type: object
       required: [ops]
@@ -5604,6 +5759,8 @@ components:
         error: { type: string }
         message: { type: string, description: The same as `error`. }
         code: { type: integer, description: The gRPC status code. }
+        reason: *undoReason
+        keys: *undoReasonKeys
     V3StreamError:
       type: object
       description: The error that ended a stream. `grpc_code` has the same value as `code`.

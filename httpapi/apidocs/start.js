@@ -35,7 +35,7 @@ function adapt(spec) {
     if (operation.requestBody) operation.parameters = operation.parameters?.filter((p) => p.$ref !== "#/components/parameters/value");
   }
   // The key of a POST is a directory, and the example of a PUT is not.
-  spec.paths["/v2/keys/{key}"].post.parameters?.unshift({ ...spec.components.parameters.key, example: "jobs" });
+  spec.paths["/v2/keys/{key}"].post.parameters?.unshift({ ...spec.components.parameters.key, example: "example-jobs" });
   return spec;
 }
 

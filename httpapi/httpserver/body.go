@@ -207,6 +207,8 @@ func explainBody(r *http.Request, received int, err error) *apierror.Error {
 	switch {
 	case errors.Is(err, errTooLarge) && route.Of(r).V3:
 		return apierror.New(apierror.TooLarge, "the body of the request is longer than --max-body-bytes")
+	case errors.Is(err, errTooLarge) && route.Of(r).Label == route.Settings:
+		return apierror.New(apierror.TooLarge, "the document is longer than --max-body-bytes; use witanctl load, which takes several batches")
 	case errors.Is(err, errTooLarge):
 		return apierror.New(apierror.Malformed, err.Error())
 	case errors.Is(err, budget.ErrExhausted):

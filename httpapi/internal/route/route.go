@@ -57,8 +57,11 @@ type Route struct {
 	BothAPIs bool
 
 	// Declines makes a failure of the member, such as a lost quorum, a 503 with Retry-After in place of etcd's 500.
-	// Clients and gateways then ask another member, so the route must only read.
+	// Clients and gateways then ask another member, so it applies only to reads.
 	Declines bool
+
+	// DryRun says that the handler honours the parameter dryRun. On other routes, a write that has it is rejected.
+	DryRun bool
 
 	// Once says that the handlers of POST and DELETE read HeaderIdempotencyKey.
 	Once bool

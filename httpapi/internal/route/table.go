@@ -47,13 +47,14 @@ var Table = numbered(slices.Concat([]*Route{
 	// Additions to v2. Those of locks, queues and the like are in useRoutes.
 	{Pattern: "/v2/batch", Methods: "POST", Read: ByKey, Write: ByKey, Label: "/v2/batch"},
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
+	{Pattern: Changes, Methods: "GET", Read: ByKey, Write: ByKey, Label: Changes},
 	{Pattern: Changes + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Changes},
-	{Pattern: Undo, Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo},
-	{Pattern: Undo + "/*", Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo},
+	{Pattern: Undo, Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo, DryRun: true},
+	{Pattern: Undo + "/*", Methods: "POST", Read: ByKey, Write: ByKey, Label: Undo, DryRun: true},
 	{Pattern: Forget + "/*", Methods: "POST", Read: Root, Write: Root, Label: Forget},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
-	{Pattern: Settings + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Settings, Waits: InHandler, Declines: true},
+	{Pattern: Settings + "/*", Methods: "GET,PUT", Read: ByKey, Write: ByKey, Label: Settings, Waits: InHandler, Declines: true, DryRun: true},
 	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},
 	{Pattern: Services + "/*", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true},                           // a service, or a mistaken path of an instance
 	{Pattern: Instance, Methods: "GET,PUT,PATCH,DELETE", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler, BothAPIs: true}, // an unclean path of a list may match too

@@ -25,7 +25,7 @@ func v3Routes() []*Route {
 		{Pattern: V3Whoami, Methods: "GET", Read: Public, Write: Public, Label: V3Whoami, V3: true},
 		{Pattern: V3Usage, Methods: "GET", Read: Public, Write: Public, Label: V3Usage, V3: true},
 		{Pattern: V3Changes, Methods: "GET", Read: Public, Write: Public, Label: V3Changes, V3: true},
-		{Pattern: V3Undo, Methods: "POST", Read: Public, Write: Public, Label: V3Undo, V3: true},
+		{Pattern: V3Undo, Methods: "POST", Read: Public, Write: Public, Label: V3Undo, V3: true, DryRun: true},
 		{Pattern: V3Unknown, Methods: "GET,POST", Read: Public, Write: Public, V3: true},
 
 		call("kv/range", kv+"Range"),

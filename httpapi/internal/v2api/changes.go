@@ -1,8 +1,10 @@
 package v2api
 
 import (
+	"context"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
@@ -14,6 +16,9 @@ import (
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/store"
 )
+
+// catchUpPatience is about the length of an election.
+const catchUpPatience = 2 * time.Second
 
 // handleChanges responds with one page of the changes at and below a key, newest first.
 func (s *Server) handleChanges(w http.ResponseWriter, r *http.Request) {
@@ -37,6 +42,7 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 		return budget.ErrExhausted
 	}
 	defer clientconn.CancelOnDisconnect(r)()
+	stale := !r.URL.Query().Has("quorum") && !s.catchUp(r.Context(), read.Key)
 	result, err := s.backend.Get(r.Context(), read)
 	if err != nil {
 		return err
@@ -44,6 +50,7 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 	if result.Changes == nil {
 		return errNoChanges()
 	}
+	result.Changes.Stale = stale
 	body, err := format.Page(result.Changes)
 	if err != nil {
 		return err
@@ -56,6 +63,16 @@ func (s *Server) serveChanges(w http.ResponseWriter, r *http.Request) error {
 	}
 	writeResponse(w, r, http.StatusOK, result, body)
 	return nil
+}
+
+// catchUp waits until the member has every acknowledged change of a key, and reports whether it has. People undo
+// the newest change of a list, so it must not be an older one. But they also need the list during an outage.
+func (s *Server) catchUp(ctx context.Context, key store.Key) bool {
+	ctx, cancel := context.WithTimeout(ctx, catchUpPatience)
+	defer cancel()
+	a, err := s.backend.Backend.Get(ctx, cluster.Read{Key: key, Quorum: true}) // nothing of it is shown
+	closeTree(a)
+	return unlessMissing(err, false) == nil
 }
 
 func errNoChanges() error {

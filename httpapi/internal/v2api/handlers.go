@@ -37,6 +37,7 @@ func (s *Server) Handlers() route.Handlers {
 		"/v2/search":         s.handleSearch,
 
 		route.Settings + "/*": s.handleSettings,
+		route.Changes:         s.handleChanges,
 		route.Changes + "/*":  s.handleChanges,
 		route.Forget + "/*":   s.handleForget,
 		route.Undo:            s.handleUndo,

@@ -40,10 +40,16 @@ type settingsRequest struct {
 }
 
 // handleSettings responds with all values below a directory, and first waits for them to differ from a view if the
-// client asks for that (docs/guides/settings.md).
+// client asks for that (docs/guides/settings.md). A PUT writes them.
 func (s *Server) handleSettings(w http.ResponseWriter, r *http.Request) {
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	w.Header()["Cache-Control"] = noStore // the URL with a view comes back whenever the values do
+	if r.Method == http.MethodPut {
+		if err := s.putSettings(w, r); err != nil {
+			s.writeError(w, r, err)
+		}
+		return
+	}
 	q, err := s.parseSettings(r)
 	if err == nil {
 		err = s.serveSettings(w, r, &q)

@@ -11,6 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -19,6 +20,9 @@ const (
 	maxSettingsNodes = 10_000  // keys and directories
 	maxSettingsBytes = 2 << 20 // their names and values
 )
+
+// missingSettings is the body of a directory that does not exist.
+const missingSettings = `"exists":false,"values":{}}` + "\n"
 
 // settingsState is a directory at one index. Requests share it, and change only holders.
 type settingsState struct {
@@ -48,7 +52,7 @@ func (st *settingsState) read(from *settingsDirs, scope store.Scope) error {
 	st.index = a.Index
 	switch index, missing := missingAt(err); {
 	case missing:
-		st.index, st.body = index, []byte(`"exists":false,"values":{}}`+"\n")
+		st.index, st.body = index, []byte(missingSettings)
 	case err != nil:
 		return err
 	case a.Tree == nil:
@@ -56,61 +60,85 @@ func (st *settingsState) read(from *settingsDirs, scope store.Scope) error {
 	default:
 		from.slots <- struct{}{}
 		defer func() { <-from.slots }()
-		body, err := encodeSettings(a.Tree, scope)
-		if err != nil {
+		encoder := newSettingsEncoder(scope.Key)
+		if err := walkSettings(a.Tree, scope, encoder.add); err != nil {
 			return err
 		}
+		body := encoder.finish()
 		// Until here, the slots bound the memory.
 		if len(body) > reply.Chunk && !st.share.Take(cap(body)) {
 			return budget.ErrExhausted
 		}
 		st.body = body
 	}
-	sum := sha256.Sum256(st.body)
-	st.view = hex.EncodeToString(sum[:16])
+	st.view = viewOf(st.body)
 	return nil
 }
 
-// encodeSettings returns the body of a directory that exists. JSON cannot carry a name or a value that is not
-// UTF-8, so such a key goes to the object "base64". An error instead would keep all other settings from their readers.
-func encodeSettings(tree *store.Tree, scope store.Scope) ([]byte, error) {
+func viewOf(body []byte) string {
+	sum := sha256.Sum256(body)
+	return hex.EncodeToString(sum[:16])
+}
+
+// settingsPrefix returns what the keys in a directory begin with.
+func settingsPrefix(dir store.Key) string { return strings.TrimSuffix(dir.String(), "/") + "/" }
+
+// walkSettings visits the nodes below a directory, and fails if they exceed the limits.
+func walkSettings(tree *store.Tree, scope store.Scope, visit func(undo.Node)) error {
 	if _, err := tree.Select(store.Selection{Hidden: scope.Hidden}); err != nil {
-		return nil, err
+		return err
 	}
-	prefix := strings.TrimSuffix(scope.Key.String(), "/") + "/"
-	text, binary := []byte(`"exists":true,"values":{`), []byte(nil)
+	prefix := settingsPrefix(scope.Key)
 	for nodes, size := 1, 0; ; nodes++ {
 		e, err := tree.Next()
-		if err != nil {
-			return nil, err
+		if err != nil || e == nil {
+			return err
 		}
-		if e == nil {
-			break
-		}
-		name, value := strings.TrimPrefix(e.Node.Key.String(), prefix), e.Node.Value
-		if size += len(name) + len(value) + e.Large; nodes > maxSettingsNodes || size > maxSettingsBytes {
+		n := undoNode(&e.Node)
+		size += len(n.Key) - len(prefix) + len(n.Value) + e.Large
+		if nodes > maxSettingsNodes || size > maxSettingsBytes {
 			rejected := tooLarge("%s has more than %d keys and directories, or more than %d MiB of names and values; "+
-				"follow a smaller directory, or use /v2/events", scope.Key, maxSettingsNodes, maxSettingsBytes>>20)
+				"follow a smaller directory, or use /v2/events; to write, use witanctl load", scope.Key, maxSettingsNodes, maxSettingsBytes>>20)
 			rejected.Message = "Directory too large"
-			return nil, rejected
+			return rejected
 		}
 		if e.Large > 0 {
-			if value, err = tree.Value(); err != nil {
-				return nil, err
+			if n.Value, err = tree.Value(); err != nil {
+				return err
 			}
 		}
-		switch encode := base64.StdEncoding.EncodeToString; {
-		case e.Node.Dir:
-		case utf8.ValidString(name) && utf8.ValidString(value):
-			text = appendSetting(text, name, value)
-		default:
-			binary = appendSetting(binary, encode([]byte(name)), encode([]byte(value)))
-		}
+		visit(n)
 	}
-	if binary != nil {
-		text = append(append(text, `},"base64":{`...), binary...)
+}
+
+// settingsEncoder builds the body of a directory that exists. JSON cannot carry a name or a value that is not
+// UTF-8, so such a key goes to the object "base64". An error instead would keep all other settings from their readers.
+type settingsEncoder struct {
+	prefix       string
+	text, binary []byte
+}
+
+func newSettingsEncoder(dir store.Key) *settingsEncoder {
+	return &settingsEncoder{prefix: settingsPrefix(dir), text: []byte(`"exists":true,"values":{`)}
+}
+
+// add takes the next node in the store's order.
+func (e *settingsEncoder) add(n undo.Node) {
+	name := n.Key[len(e.prefix):]
+	switch encode := base64.StdEncoding.EncodeToString; {
+	case n.Dir:
+	case utf8.ValidString(name) && utf8.ValidString(n.Value):
+		e.text = appendSetting(e.text, name, n.Value)
+	default:
+		e.binary = appendSetting(e.binary, encode([]byte(name)), encode([]byte(n.Value)))
 	}
-	return append(text, "}}\n"...), nil
+}
+
+func (e *settingsEncoder) finish() []byte {
+	if e.binary != nil {
+		e.text = append(append(e.text, `},"base64":{`...), e.binary...)
+	}
+	return append(e.text, "}}\n"...)
 }
 
 // appendSetting appends a field to those of a JSON object.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/internal/undo"
@@ -42,7 +43,6 @@ func appendOps(ops []store.Command, s undo.Step) []store.Command {
 
 // Check implements undoapi.Keyspace.
 func (k *undoKeys) Check(ctx context.Context, steps []undo.Step) error {
-	limits, limited := limitKeys(nil, &k.config).(*keyLimitBackend)
 	var ops []store.Command
 	for _, s := range steps {
 		ops = appendOps(ops[:0], s)
@@ -50,14 +50,25 @@ func (k *undoKeys) Check(ctx context.Context, steps []undo.Step) error {
 			if err := k.backend.checkWrite(ctx, k.grant, &ops[i], nil); err != nil {
 				return err
 			}
-			rejected := k.checkSizes(ops[i].Value, "")
-			if rejected == nil && limited {
-				rejected = limits.check(&ops[i])
-			}
-			if rejected != nil {
-				rejected.Cause = s.Key() + ": " + rejected.Cause
-				return rejected
-			}
+		}
+		if err := k.checkLimits(ops); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkLimits names the first key that exceeds the member's limits, or whose value does.
+func (s *Server) checkLimits(ops []store.Command) error {
+	limits, limited := limitKeys(nil, &s.config).(*keyLimitBackend)
+	for i := range ops {
+		rejected := s.checkSizes(ops[i].Value, "")
+		if rejected == nil && limited {
+			rejected = limits.check(&ops[i])
+		}
+		if rejected != nil {
+			rejected.Cause = ops[i].Key.String() + ": " + rejected.Cause
+			return rejected
 		}
 	}
 	return nil
@@ -113,14 +124,10 @@ func (k *undoKeys) Write(ctx context.Context, steps []undo.Step) (undo.Span, err
 
 // explainRejection tells failed conditions and oversized batches from other errors.
 func (k *undoKeys) explainRejection(err error, steps []undo.Step) error {
-	rejected, ok := errors.AsType[*store.Error](err)
-	if !ok {
-		return err
-	}
-	switch rejected.Code {
-	case store.CodeKeyNotFound, store.CodeCompareFailed, store.CodeNodeExist, store.CodeNotFile, store.CodeNotDir, store.CodeDirNotEmpty:
+	if hasRaced(err) {
 		return undoapi.ErrRaced
-	case store.CodeInvalidField: // the batch spans groups, or touches too much
+	}
+	if rejected, ok := errors.AsType[*store.Error](err); ok && rejected.Code == store.CodeInvalidField { // the batch spans groups, or touches too much
 		if k.config.Groups > 1 && !k.grouped {
 			k.grouped = true
 			return undoapi.ErrSplit
@@ -131,4 +138,12 @@ func (k *undoKeys) explainRejection(err error, steps []undo.Step) error {
 		}
 	}
 	return err
+}
+
+// hasRaced reports whether the operations of appendOps have failed because a key was changed after it was read.
+func hasRaced(err error) bool {
+	rejected, ok := errors.AsType[*store.Error](err)
+	return ok && slices.Contains([]store.Code{
+		store.CodeKeyNotFound, store.CodeCompareFailed, store.CodeNodeExist, store.CodeNotFile, store.CodeNotDir, store.CodeDirNotEmpty,
+	}, rejected.Code)
 }

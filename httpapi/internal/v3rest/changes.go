@@ -3,6 +3,7 @@ package v3rest
 import (
 	"context"
 	"net/http"
+	"strconv"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -14,11 +15,15 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/undoapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/internal/changelist"
+	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/internal/undo"
 )
 
-// revisionsPerPage bounds the work for a page of changes.
-const revisionsPerPage = 10_000
+// These bound the work for a page of changes. It covers the newest window of revisions that has any.
+const (
+	revisionsPerWindow = 10_000
+	windowsPerPage     = 20
+)
 
 // changes serves GET /v3/changes, unless it returns an error.
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
@@ -32,12 +37,14 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
 	share := s.config.Memory.Share()
 	defer share.Close()
 	var body []byte
+	var next uint64
 	err := s.withHistory(r, func(ctx context.Context, h *history) error {
 		if !share.Take(pageBytes) {
 			return budget.ErrExhausted
 		}
 		page, err := h.readChanges(ctx, &changelist.Revisions{Root: root, Query: query, Values: format.Values, MaxBytes: pageBytes})
 		if err == nil {
+			next = page.Next
 			body, err = format.Page(page)
 		}
 		return err
@@ -50,6 +57,11 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) error {
 	}
 	share.Close()
 	share.Force(len(body))
+	if next != 0 {
+		link := r.URL.Query()
+		link.Set("after", strconv.FormatUint(next, 10))
+		w.Header().Set("Link", "<?"+link.Encode()+`>; rel="next"`)
+	}
 	reply.Document(w, http.StatusOK, body)
 	return nil
 }
@@ -71,15 +83,7 @@ func (h *history) readChanges(ctx context.Context, list *changelist.Revisions) (
 	if list.Query.Index != 0 {
 		span.Last = min(span.Last, list.Query.Index)
 	}
-	var next uint64
-	if span.Last >= span.First+revisionsPerPage {
-		span.First = span.Last - revisionsPerPage + 1
-		next = span.First
-	}
-	err = h.replay(ctx, list.Root, keys, span, func(revision uint64, e changelist.Edit) error {
-		list.Add(revision, e)
-		return nil
-	})
+	next, err := h.replayNewest(ctx, list, keys, span)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +97,25 @@ func (h *history) readChanges(ctx context.Context, list *changelist.Revisions) (
 		page.Rows[i].Time = h.timeOf(page.Rows[i].Index)
 	}
 	return page, nil
+}
+
+// replayNewest adds the end of a span to a list. It returns the first revision that it has read, or 0 if none is left.
+func (h *history) replayNewest(ctx context.Context, list *changelist.Revisions, keys keyrange.Range, span undo.Span) (next uint64, err error) {
+	found := false
+	add := func(revision uint64, e changelist.Edit) error {
+		found = found || e.Matters()
+		list.Add(revision, e)
+		return nil
+	}
+	for i := 0; i < windowsPerPage && !found && err == nil; i++ {
+		if span.Last < span.First+revisionsPerWindow {
+			return 0, h.replay(ctx, list.Root, keys, span, add)
+		}
+		next = span.Last - revisionsPerWindow + 1
+		err = h.replay(ctx, list.Root, keys, undo.Span{First: next, Last: span.Last}, add)
+		span.Last = next - 1
+	}
+	return next, err
 }
 
 // timeOf returns when a revision was made, in Unix milliseconds, or 0 if that is unknown.

@@ -13,7 +13,8 @@ output-options:
   # The answer of getDocument would make every user of the client import a YAML parser. The others would be new methods.
   exclude-operation-ids: [getDocument, getCluster, headCluster, getUnified, headUnified, unify, separate,
     getLiveCheck, headLiveCheck, getReadyCheck, headReadyCheck, getUsage, headUsage, getV3Usage, headV3Usage, getTraffic, headTraffic,
-    getSettings, headSettings, getChanges, headChanges, forget, undo, undoWhole, getV3Changes, headV3Changes, undoV3]
+    getSettings, headSettings, getChanges, headChanges, forget, undo, undoWhole, getV3Changes, headV3Changes, undoV3,
+    putSettings, getAllChanges, headAllChanges]
   overlay:
     path: overlay.yaml
   # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.

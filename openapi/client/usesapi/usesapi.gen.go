@@ -376,11 +376,17 @@ type Error struct {
 	ErrorCode int     `json:"errorCode"`
 
 	// Index The index that the member had reached.
-	Index   int64  `json:"index"`
-	Message string `json:"message"`
+	Index int64 `json:"index"`
+
+	// Keys Up to 1,000 keys to which `reason` applies.
+	Keys    *[]string `json:"keys,omitempty"`
+	Message string    `json:"message"`
 
 	// Op The position of the failed operation in a batch, counted from 0.
 	Op *int `json:"op,omitempty"`
+
+	// Reason Why an undo was refused. `POST /v2/undo` lists the reasons.
+	Reason *string `json:"reason,omitempty"`
 }
 
 // Instance defines model for Instance.

@@ -272,8 +272,14 @@ type V3Error struct {
 	Code  *int    `json:"code,omitempty"`
 	Error *string `json:"error,omitempty"`
 
+	// Keys Up to 1,000 keys to which `reason` applies.
+	Keys *[]string `json:"keys,omitempty"`
+
 	// Message The same as `error`.
 	Message *string `json:"message,omitempty"`
+
+	// Reason Why an undo was refused. `POST /v2/undo` lists the reasons.
+	Reason *string `json:"reason,omitempty"`
 }
 
 // AtTime defines model for atTime.

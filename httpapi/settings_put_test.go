@@ -1,0 +1,181 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+// settingsReply has the fields of the responses to GET and PUT.
+type settingsReply struct {
+	Index  json.Number
+	View   string
+	Values json.RawMessage
+}
+
+func (s *undoSite) settings(method, target, body string, status int, text string, headers ...string) (r settingsReply) {
+	s.t.Helper()
+	_, got := apitest.Expect(s.t, s.address, method+" /v2/settings"+target, body, status, text, headers...)
+	if err := json.Unmarshal([]byte(got), &r); err != nil {
+		s.t.Fatal(err)
+	}
+	return r
+}
+
+// interfere makes a batch just before the next write over HTTP.
+func (s *undoSite) interfere(ops ...string) {
+	s.beforeWrite = func() error {
+		s.beforeWrite = nil
+		s.write(ops...)
+		return nil
+	}
+}
+
+func TestPutSettings(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{Groups: 2}, httpapi.Config{})
+		s.address = apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+s.address)
+		const document = `{"db":{"host":"a","v":1.10},"db/on":true,"l":[null],"empty":{},"_h":"x"}`
+		plan := s.settings("PUT", "/shop?dryRun=true", document, 200, `{"key":"/shop/db/host","action":"add","new":{"value":"a"}}`)
+		s.settings("PUT", "/shop?view="+plan.View, document, 200, `"dryRun":false`)
+		s.settings("PUT", "/shop?view="+plan.View, document, 412, `"errorCode":101`)
+		s.settings("PUT", "/shop", "\ufeff"+document, 200, `"index":0,`)
+		s.settings("GET", "/shop?hidden=true", "", 200, `{"_h":"x","db/host":"a","db/on":"true","db/v":"1.10","l/0":""}`)
+
+		s.write("/shop/db/binary=\xff")
+		s.expect("PUT /v2/keys/shop/brief?ttl=60", 201, "")
+		read := s.settings("GET", "/shop", "", 200, "")
+		s.settings("PUT", "/shop?prune=true&view="+read.View, string(read.Values), 200, `"changes":[]`)
+		s.settings("PUT", "/shop", `{"l":1}`, 409, "prune=true")
+		s.settings("PUT", "/shop", `{"db/host/x":1}`, 409, "prune=true")
+		s.settings("PUT", "/shop?prune=true", `{"db":1}`, 409, "binary keys")
+		s.settings("PUT", "/shop/db/host", `{"x":1}`, 400, `"errorCode":104`)
+		s.settings("PUT", "/shop?prune=true&hidden=true", `{"l":1}`, 200, `"/shop/_h","action":"remove"`)
+		s.settings("GET", "/shop", "", 200, `{"l":"1"},"base64"`)
+
+		before := s.tree()
+		for body, cause := range map[string]string{
+			``: "empty", `[1]`: "not an object", `{"a":`: "end of input", `a: 1`: "not JSON", `{}{}`: "more than one",
+			`{"a":1,"a":1}`: "twice", `{"a":{},"a":{}}`: "twice", `{"a/b":1,"a":{"b":2}}`: "twice", `{"a/b":{},"a/b":{}}`: "twice",
+			`{"a":1,"a/b":2}`: "also have a value", `{"../x":1}`: "not a valid name", `{"":1}`: "not a valid name", `{"a":"\ud800"}`: "not Unicode",
+			strings.Repeat(`{"a":`, 20_000): "nested too deeply",
+		} {
+			s.settings("PUT", "/shop?prune=true", body, 400, cause)
+		}
+		for _, target := range []string{"/?prune=true", "/shop?view=", "/shop?dryrun=true", "/shop?wait=true"} {
+			s.settings("PUT", target, "{}", 400, `"errorCode":209`)
+		}
+		for _, list := range []string{strings.Repeat("1,", 1000), strings.Repeat("1,", 10_000), strings.Repeat(`"`+strings.Repeat("x", 600_000)+`",`, 2)} {
+			s.settings("PUT", "/big?dryRun=true", `{"a":[`+list+`1]}`, 413, "witanctl load")
+		}
+		s.expectTree(before)
+	})
+}
+
+func TestPutSettingsMeetsOtherWriters(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		for other, status := range map[string]int{"/d/a=other": 412, "/d/b=other": 412, "-/d/b": 412, "/d/new=other": 412, "/d/b=0": 200, "/d/_h=other": 200} {
+			view := s.settings("PUT", "/d?prune=true", `{"a":0,"b":0,"_h":0}`, 200, "").View
+			s.interfere(other)
+			s.settings("PUT", "/d?view="+view, `{"a":1,"new":1}`, status, "")
+			if written := s.tree()["/d/a"] == "1"; written != (status == 200) {
+				t.Errorf("after %s, the keys are %v", other, s.tree())
+			}
+		}
+
+		// Without a view, the whole document wins.
+		s.write("/d/b=0")
+		s.interfere("/d/b=other")
+		s.settings("PUT", "/d", `{"a":2,"b":0}`, 200, "")
+		s.settings("GET", "/d", "", 200, `"a":"2","b":"0"`)
+
+		s.beforeWrite = func() error {
+			s.write("/d/a=again")
+			return nil
+		}
+		s.settings("PUT", "/d", `{"a":3}`, 409, "repeat the request")
+		s.beforeWrite = func() error { return cluster.ErrTimeout }
+		s.settings("PUT", "/d", `{"a":3}`, 500, "") // a 503 would claim that nothing was written
+	})
+}
+
+func TestRandomSettingsHaveTheirViewAndCanBeUndone(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		random := rand.New(rand.NewPCG(1, 2))
+		var object func(depth int) map[string]any
+		object = func(depth int) map[string]any {
+			fields := map[string]any{}
+			for range random.IntN(5) {
+				name := []string{"a", "a-b", "a b", "10", "9", "é", "_h"}[random.IntN(7)]
+				fields[name] = random.IntN(2)
+				if random.IntN(3) < depth {
+					fields[name] = object(depth - 1)
+				}
+			}
+			return fields
+		}
+		s.write("/d/round=")
+		for round := range 60 {
+			document := object(2)
+			document["round"] = round
+			body, _ := json.Marshal(document)
+			before := s.tree()
+			put := s.settings("PUT", "/d?prune=true&hidden=true", string(body), 200, "")
+			s.settings("GET", "/d?hidden=true", "", 200, put.View)
+			s.settings("PUT", "/d", string(body), 200, s.settings("GET", "/d", "", 200, "").View+`","changes":[]`)
+			if round%2 == 0 {
+				s.expect("POST /v2/undo/d?index="+put.Index.String(), 200, `"complete":true`)
+				s.expectTree(before)
+			}
+			s.settings("PUT", fmt.Sprintf("/new%d?hidden=true", round), string(body), 200, put.View)
+		}
+	})
+}
+
+func TestPutSettingsPermissions(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		file := filepath.Join(t.TempDir(), "audit.log")
+		trail, err := audit.Open(file, zerolog.Nop())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer trail.Close()
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{Audit: trail})
+		s.write("/drop/secret=1", "/doc/k=1")
+		apitest.AddUser(t, s, "ann", "/app/* /doc/*", "/app/* /drop/* /doc/own")
+		apitest.EnableAuth(t, s)
+		ann := apitest.Basic("ann:pw")
+		before := s.tree()
+		s.settings("PUT", "/drop?dryRun=true&prune=true", `{}`, 401, "read /drop/*", ann)
+		s.settings("PUT", "/doc?prune=true", `{"own":1}`, 401, "write /doc/k", ann)
+		s.expectTree(before)
+		s.settings("PUT", "/doc", `{"k":1,"own":1}`, 200, "", ann)
+		s.settings("PUT", "/app", `{"db":{"host":1}}`, 200, "", ann)
+		s.expect("GET /v2/changes/app", 200, `"user":"ann"`, ann)
+		poll.Until(t, "the audit log has the write", func() bool {
+			text, _ := os.ReadFile(file)
+			return strings.Contains(string(text), `"keys":["/doc/own"]`) && strings.Contains(string(text), `"op":"settings"`)
+		})
+	})
+}

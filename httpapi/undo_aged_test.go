@@ -1,0 +1,153 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/agedtest"
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/undo"
+)
+
+// indexOf sends a request that must succeed, and returns the index of its response.
+func (s *undoSite) indexOf(line, body string) string {
+	s.t.Helper()
+	method, target, _ := strings.Cut(line, " ")
+	resp, text := apitest.Request(s.t, s.address, method, target, body)
+	if resp.StatusCode/100 != 2 {
+		s.t.Fatalf("%s: %s", line, text)
+	}
+	return resp.Header.Get("X-Etcd-Index")
+}
+
+func TestUndoOnAnAgedAndBusyCluster(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{EventHistory: agedtest.EventHistory}, httpapi.Config{})
+		aged := agedtest.Start(t, agedtest.Options{URLs: []string{"http://" + s.address}})
+		own := func() map[string]string {
+			tree := s.tree()
+			maps.DeleteFunc(tree, func(key, _ string) bool { return !undo.Within(key, "/m") && !undo.Within(key, "/n") })
+			return tree
+		}
+		s.write("/services/billing/url=db1", "/services/mail/url=db2", "/config/k=", "/shop/a=0", "/shop/b=0", "/m/k=", "/n/k=")
+		move := s.write("/config/billing/url=db1", "-/services/billing")
+		splitMove := s.write("/config/mail=db2") + "," + s.write("-/services/mail")
+		aged.Pause()
+		adjacent := s.write("/shop/a=1") + ".." + s.write("/shop/b=1")
+		aged.Resume()
+
+		// The model is the tree before each change.
+		var indexes []string
+		var trees []map[string]string
+		random := rand.New(rand.NewPCG(1, 2))
+		for round := 0; len(indexes) < 40; round++ {
+			key := func() string {
+				return []string{"/m", "/n"}[random.IntN(2)] + []string{"/a", "/b", "/a/a", "/a/b", "/b/c/d"}[random.IntN(5)]
+			}
+			set := fmt.Sprint("=", round)
+			batches := [][]string{{key() + set}, {"-" + key()}, {key() + set, "-" + key()}, {key() + set, key() + set, "/m/k="}}
+			before := own()
+			if index, err := s.try(batches[random.IntN(len(batches))]...); err == nil && !maps.Equal(before, own()) {
+				indexes = append(indexes, index)
+				trees = append(trees, before)
+			}
+		}
+		aged.Evict()
+		aged.Step()
+		for i, index := range slices.Backward(indexes) {
+			s.expect("POST /v2/undo?index="+index, 200, `"complete":true`)
+			if got := own(); !maps.Equal(got, trees[i]) {
+				t.Fatalf("the undo of %s gives %v, want %v", index, got, trees[i])
+			}
+		}
+		s.expect("POST /v2/undo?index="+adjacent, 200, `"complete":true`)
+
+		for _, root := range []string{"", "/config", "/config/billing"} {
+			s.expect("POST /v2/undo"+root+"?index="+move, 200, `"complete":false,"batches":0`)
+		}
+		s.expect("POST /v2/undo?index="+move, 200, `deleteAdded=true.","keys":["/config/billing/url"]`)
+		s.expect("POST /v2/undo?deleteAdded=true&index="+move, 200, `"remove":2`)
+		s.expect("POST /v2/undo?index="+strings.Replace(splitMove, ",", "..", 1), 200, `"kept":["/config/mail"]`)
+	})
+}
+
+func TestUndoKeepsTheOnlyCopy(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		s.write("/old/k=v", "/services/k=v")
+		move := s.write("/new/k=v", "-/old/k")
+		splitMove := s.write("/new/split=v") + ".." + s.write("-/services/k")
+		poll.Until(t, "the version has risen", func() bool { return s.Status().Upgrade.Cluster == formats.Cluster })
+		s.expect("POST /v2/forget/old/k", 200, "")
+		s.expect("POST /v2/undo?index="+move, 200, `"kept":["/new/k"]`)
+		s.expect("POST /v2/undo/new?index="+move, 200, `"kept":["/new/k"]`)
+		s.expect("POST /v2/undo?index="+splitMove, 200, `"kept":["/new/split"]`)
+	})
+}
+
+func TestUndoAndQueues(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		s.write("/shop/host=good", "/queues/q/jobs/done=1", "/topics/t/_subscribers/s/position=1")
+		first := s.write("/shop/host=bad")
+		added := s.indexOf("POST /v2/queues/q/jobs", "waiting")
+		moved := s.write("-/queues/q/jobs/done", "/topics/t/_subscribers/s/position=2")
+		want := s.tree()
+		want["/shop/host"] = "good"
+		span := first + ".." + s.write("/shop/port=bad")
+		s.expect("POST /v2/undo?dryRun=true&index="+span, 200, `"keys":["/queues","/topics"]`)
+		s.expect("POST /v2/undo?index="+span, 200, `"complete":true`)
+		s.expect("POST /v2/undo?index="+added+".."+moved, 200, `"complete":false,"batches":0`)
+		s.expectTree(want)
+		s.expect("POST /v2/undo/queues/q?dryRun=true&index="+span, 200, `"wholeIndex":"`+added+","+moved)
+		s.expect("POST /v2/undo?index="+added+","+moved, 200, `"add":1,"change":1`)
+		span = s.write("/shop/host=bad") + ".." + s.write("-/queues/q/jobs/done", "/shop/job=1")
+		s.expect("POST /v2/undo?index="+span, 200, `"kept":["/shop/job"]`)
+		s.expect("POST /v2/undo?deleteAdded=true&index="+span, 200, `"complete":false`)
+
+		// These requests also write some bookkeeping, which must not pass for the user's change.
+		id := func(line string) string {
+			var created struct{ ID string }
+			if err := json.Unmarshal([]byte(s.expect(line, 201, "")), &created); err != nil {
+				t.Fatal(err)
+			}
+			return created.ID
+		}
+		id("POST /v2/queues/purged/jobs")
+		id("POST /v2/queues/failed/jobs")
+		for queue, rest := range map[string]string{
+			"/queues/purged":    "?all=true",
+			"/queues/cancelled": "/jobs/" + id("POST /v2/queues/cancelled/jobs"),
+			"/queues/failed":    "/claims/" + id("POST /v2/queues/failed/claims?maxTries=1") + "?fail=broken",
+		} {
+			s.expect("POST /v2/undo"+queue+"?index="+s.indexOf("DELETE /v2"+queue+rest, ""), 200, `{"key":"`+queue+"/jobs/0")
+		}
+	})
+}
+
+func TestUndoOfAHugeDirectoryAdvisesARollback(t *testing.T) {
+	t.Parallel()
+	simtest.Long(t)
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		var last string
+		for _, op := range numberedOps("/files/sub/%d=", 34) {
+			last = s.write(op + strings.Repeat("x", 1_000_000))
+		}
+		s.expect("POST /v2/undo?index="+s.write("-/files"), 413, "witanctl rollback /files "+last+`"`)
+		s.expect("GET /v2/keys/files/sub?count=true&atIndex="+last, 200, `"count":34`)
+	})
+}
