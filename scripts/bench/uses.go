@@ -14,7 +14,7 @@ func usesWorkloads() []workload {
 	return slices.Concat(cycleWorkloads(), natsWorkloads(),
 		crowdWorkloads("lock", "release", "{waiters} on a lock", joinLock),
 		crowdWorkloads("queue", "new job", "{waiters} on a queue", joinQueue),
-		claimWorkloads(), contendedWorkloads(), settingsWorkloads())
+		claimWorkloads(), contendedWorkloads(), settingsPutWorkloads(), settingsWorkloads())
 }
 
 // cycleWorkloads returns the rows that compare a use with plain PUTs.
