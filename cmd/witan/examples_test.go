@@ -4,17 +4,19 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/agedtest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // example is a command in a document, with its expected output.
 type example struct{ command, want string }
 
-// TestReadme types the examples of README.md into one shell, beside a new member.
-// In what they should print, "…" stands for anything on the line.
+// TestReadme types the examples of README.md into one shell, beside an aged and busy member, and then the
+// session of the settings guide. In what they should print, "…" stands for anything on the line.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	witantest.Program(t, "curl")
@@ -23,7 +25,10 @@ func TestReadme(t *testing.T) {
 	if len(all) < 8 {
 		t.Fatalf("found only %d examples", len(all))
 	}
-	p := startProcess(t, t.TempDir())
+	all = append(all, example{command: "url=$W; witanctl set /shop/db/host db1", want: "db1"})
+	all = append(all, examples(t, "../../docs/guides/settings.md")...)
+	p := startProcess(t, t.TempDir(), "--event-history", strconv.Itoa(agedtest.EventHistory))
+	agedtest.Start(t, agedtest.Options{URLs: []string{p.url}})
 	real := strings.NewReplacer("http://127.0.0.1:2379", p.url, "date +%T", "date +%FT%T%:z") // the test may run at midnight
 	typeIntoShell(t, all, real.Replace, []string{pathWithWitanctl(t), "WITANCTL_ENDPOINTS=" + p.url})
 }
