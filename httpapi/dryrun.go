@@ -51,6 +51,9 @@ func bodyHasDryRun(rt *route.Route, r *http.Request) bool {
 	if !isForm && rt.Call == "" && rt.Write != route.Root && r.Method != http.MethodDelete {
 		return false
 	}
+	if strings.HasPrefix(r.Header.Get(reply.HeaderContentType), "multipart/") { // as from curl -F
+		return bytes.Contains(body, []byte(`name="dryRun"`))
+	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(body, &fields) != nil {
 		return formHasDryRun(string(body))

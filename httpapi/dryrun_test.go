@@ -56,6 +56,7 @@ func TestEveryWriteHonoursOrRejectsDryRun(t *testing.T) {
 			apitest.Expect(t, s.address, "PUT /v2/keys/x/k", "value=1&"+spelling, 400, rejection, form)
 		}
 		apitest.Expect(t, s.address, "POST /v3/kv/deleterange", `{"key":"eA==","dryRun":true}`, 400, rejection)
+		apitest.Expect(t, s.address, "DELETE /v2/keys/x/k", `form-data; name="dryRun"`, 400, rejection, "Content-Type: multipart/form-data; boundary=b")
 		s.expectTree(before)
 		s.expect("GET /v3/keys/x?", 200, "")
 

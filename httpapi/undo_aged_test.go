@@ -42,7 +42,8 @@ func TestUndoOnAnAgedAndBusyCluster(t *testing.T) {
 		}
 		s.write("/services/billing/url=db1", "/services/mail/url=db2", "/config/k=", "/shop/a=0", "/shop/b=0", "/m/k=", "/n/k=")
 		move := s.write("/config/billing/url=db1", "-/services/billing")
-		splitMove := s.write("/config/mail=db2") + "," + s.write("-/services/mail")
+		splitMove := s.write("/config/mail=db2") + ".." + s.write("-/services/mail")
+		deployed := s.settings("PUT", "/fleet", `{"added":{"a":1,"b":2}}`, 200, "").Index.String()
 		aged.Pause()
 		adjacent := s.write("/shop/a=1") + ".." + s.write("/shop/b=1")
 		aged.Resume()
@@ -71,6 +72,10 @@ func TestUndoOnAnAgedAndBusyCluster(t *testing.T) {
 				t.Fatalf("the undo of %s gives %v, want %v", index, got, trees[i])
 			}
 		}
+		for _, root := range []string{"", "/fleet"} {
+			s.expect("POST /v2/undo"+root+"?dryRun=true&index="+deployed, 200, `"complete":true`)
+			s.expect("POST /v2/undo"+root+"?dryRun=true&index="+deployed, 200, `"remove":3`)
+		}
 		s.expect("POST /v2/undo?index="+adjacent, 200, `"complete":true`)
 
 		for _, root := range []string{"", "/config", "/config/billing"} {
@@ -78,7 +83,7 @@ func TestUndoOnAnAgedAndBusyCluster(t *testing.T) {
 		}
 		s.expect("POST /v2/undo?index="+move, 200, `deleteAdded=true.","keys":["/config/billing/url"]`)
 		s.expect("POST /v2/undo?deleteAdded=true&index="+move, 200, `"remove":2`)
-		s.expect("POST /v2/undo?index="+strings.Replace(splitMove, ",", "..", 1), 200, `"kept":["/config/mail"]`)
+		s.expect("POST /v2/undo?index="+splitMove, 200, `"kept":["/config/mail"]`)
 	})
 }
 
@@ -86,13 +91,18 @@ func TestUndoKeepsTheOnlyCopy(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
-		s.write("/old/k=v", "/services/k=v")
+		s.write("/old/k=v", "/services/k=v", "/services/j=v")
+		first := s.write("/new/j=v")
+		s.write("-/services/j")
+		around := first + ".." + s.write("/new/note=1")
 		move := s.write("/new/k=v", "-/old/k")
 		splitMove := s.write("/new/split=v") + ".." + s.write("-/services/k")
 		poll.Until(t, "the version has risen", func() bool { return s.Status().Upgrade.Cluster == formats.Cluster })
 		s.expect("POST /v2/forget/old/k", 200, "")
 		s.expect("POST /v2/undo?index="+move, 200, `"kept":["/new/k"]`)
 		s.expect("POST /v2/undo/new?index="+move, 200, `"kept":["/new/k"]`)
+		s.expect("POST /v2/undo?index="+around, 200, `"kept":["/new/j","/new/note"]`)
+		s.expect("POST /v2/undo/new?index="+around, 200, `"remove":2`)
 		s.expect("POST /v2/undo?index="+splitMove, 200, `"kept":["/new/split"]`)
 	})
 }

@@ -518,7 +518,7 @@ paths:
       parameters:
         - name: dryRun
           in: query
-          description: Return the differences, and change nothing. This checks only the permission to read.
+          description: Return the differences, and change nothing. It checks the same permissions and limits as the write.
           schema: { type: boolean }
           example: true
         - name: view
@@ -533,7 +533,7 @@ paths:
           schema: { type: boolean }
         - name: hidden
           in: query
-          description: Make `view` and `prune` include the names that begin with `_`.
+          description: Make `view` and `prune` include the names that begin with `_`. With `view`, you need this to overwrite such a key.
           schema: { type: boolean }
       requestBody:
         required: true

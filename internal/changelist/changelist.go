@@ -116,6 +116,11 @@ func (p *Page) NoteBusy(key string) {
 	}
 }
 
+// MayBeBusy reports whether Busy has a key, or had no room for it.
+func (p *Page) MayBeBusy(key string) bool {
+	return len(p.Busy) == maxBusyNames || slices.Contains(p.Busy, key)
+}
+
 // Merge adds another group's page for the same query. The result ends where either page ends.
 func (p *Page) Merge(other *Page, limit int) {
 	p.Next, p.Since, p.SinceTime = max(p.Next, other.Next), max(p.Since, other.Since), max(p.SinceTime, other.SinceTime)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/changelist"
+	"github.com/witan-kv/witan/internal/service"
 )
 
 // rowsPerPage is also more than the number of groups, each of which may have a batch that spans the same index.
@@ -23,9 +24,17 @@ func (e *InsideBatchError) Error() string {
 
 // ReadPages implements Source.History with v2's list of changes, of which get returns one page.
 func ReadPages(s Selection, get func(changelist.Query) (*changelist.Page, error), visit func(changelist.Row) error) (Coverage, error) {
-	p := pager{get: get, visit: visit}
+	p := pager{get: get}
+	p.visit = func(row changelist.Row) error {
+		p.visited = append(p.visited, Span{row.First, row.Index})
+		return visit(row)
+	}
 	for _, span := range slices.Backward(s) {
+		p.visited = nil
 		if err := p.readSpan(span); err != nil {
+			return Coverage{}, err
+		}
+		if err := p.checkHoles(span); err != nil {
 			return Coverage{}, err
 		}
 	}
@@ -36,6 +45,7 @@ type pager struct {
 	get      func(changelist.Query) (*changelist.Page, error)
 	visit    func(changelist.Row) error
 	coverage Coverage
+	visited  []Span // the changes of the current span, newest first
 }
 
 // readSpan visits the changes of a span, newest first.
@@ -67,6 +77,25 @@ func (p *pager) readSpan(span Span) error {
 		before = page.Next
 	}
 	_, err = p.readOne(span.First, false) // a batch in which the span begins has been visited whole
+	return err
+}
+
+// checkHoles sets Coverage.Unseen if an index of a span that has no known change may have deleted a key in
+// /services, which keeps no versions. The oldest such index is the first to leave the event history.
+func (p *pager) checkHoles(span Span) error {
+	hole := span.First
+	for _, events := range slices.Backward(p.visited) {
+		if events.First <= hole {
+			hole = max(hole, events.Last+1)
+		}
+	}
+	if hole >= span.Last { // readSpan has asked about the last index
+		return nil
+	}
+	page, err := p.get(changelist.Query{Index: hole, Limit: 1})
+	if err == nil && page.MayBeBusy(service.Dir) {
+		p.coverage.Unseen = true
+	}
 	return err
 }
 

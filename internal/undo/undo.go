@@ -70,7 +70,7 @@ type Coverage struct {
 	Since     uint64    // changes up to this index may be missing
 	SinceTime time.Time // zero if unknown
 	Busy      []string  // keys that change too often to have a past, and may have been part of a change
-	Unseen    bool      // a span ends at no known change, which may be one of keys that have no past
+	Unseen    bool      // an index without a known change may have changed keys that have no past
 	Filtered  bool      // only the keys that the caller may read were searched
 
 	Inside *InsideBatchError // set if the selection ends in the middle of a batch

@@ -63,6 +63,8 @@ func Parse(r *http.Request, q *queryvalue.Strict, layout undo.Layout, root strin
 		return p, errors.New("this route takes no body; put the parameters into the query string")
 	case q.Err() != nil:
 		return p, q.Err()
+	case index == "0":
+		return p, errors.New(`"index" is 0, which a request returns if it has written nothing, so there is nothing to undo`)
 	case !valid:
 		return p, fmt.Errorf(`"index" must name a change from %s: use %s`, p.changesRoute(), undo.SelectionForms)
 	case len(selection) > maxSpans:

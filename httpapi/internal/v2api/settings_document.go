@@ -3,6 +3,7 @@ package v2api
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -39,11 +40,18 @@ func parseSettingsDocument(body []byte, dir store.Key) (*settingsDocument, error
 		}
 		return nested.Naming{}.Walk(root, d.add)
 	})
+	if err == nil && d.has("view", "index", "exists", "values") { // with prune, it would replace every setting
+		return nil, reply.NewV2Error(apierror.V2InvalidField, `the body is a whole response of GET /v2/settings; send only its "values"`)
+	}
 	if _, worded := errors.AsType[*reply.V2Error](err); err == nil || worded {
 		return d, err
 	}
 	return nil, reply.V2Errorf(apierror.V2InvalidField,
 		`cannot read the body: %.500s; send a JSON object such as {"db":{"host":"db1"}}, or use witanctl load for other formats`, err.Error())
+}
+
+func (d *settingsDocument) has(names ...string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return d.nodes[d.prefix+name] == nil })
 }
 
 func (d *settingsDocument) add(e nested.Entry) error {

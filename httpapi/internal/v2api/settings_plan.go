@@ -48,6 +48,9 @@ func (p *settingsPut) plan(present []undo.Node) (*settingsPlan, error) {
 		old, wanted := staying[n.Key], p.document.nodes[n.Key]
 		switch {
 		case old == nil && wanted.filled: // its contents create it
+		case old != nil && old.Value != n.Value && p.view != "" && !p.shows(n.Key):
+			return nil, reply.V2Errorf(apierror.V2InvalidField,
+				`the document overwrites %s, which "view" does not cover; add hidden=true, also to the request that returns the view`, n.Key)
 		case old == nil, old.Value != n.Value:
 			plan.steps = append(plan.steps, undo.Step{Old: old, New: n})
 		case n.Dir:

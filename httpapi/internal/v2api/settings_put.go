@@ -148,10 +148,14 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 	}
 	result.steps = plan.steps
 	ops, err := p.batchOf(plan)
-	if err != nil || p.dryRun {
-		return result, err
+	if err != nil {
+		return nil, err
 	}
-	a, err := p.backend.Do(ctx, store.Command{Op: store.OpBatch, Batch: ops, Time: p.config.Now().UnixMilli()}, 0)
+	batch := store.Command{Op: store.OpBatch, Batch: ops, Time: p.config.Now().UnixMilli()}
+	if p.dryRun {
+		return result, p.mayWrite(ctx, &batch)
+	}
+	a, err := p.backend.Do(ctx, batch, 0)
 	if hasRaced(err) {
 		return nil, undoapi.ErrRaced
 	}
@@ -159,6 +163,15 @@ func (p *settingsPut) attempt(ctx context.Context) (*settingsResult, error) {
 		return nil, err
 	}
 	return &settingsResult{position: a, index: a.Index, view: p.viewOf(plan.after), steps: plan.steps}, nil
+}
+
+// mayWrite fails as a command would for lack of a permission.
+func (s *Server) mayWrite(ctx context.Context, cmd *store.Command) error {
+	grant, err := s.config.Guard.CallerOf(ctx).Grant(ctx)
+	if err != nil {
+		return err
+	}
+	return s.backend.checkCommand(ctx, grant, cmd)
 }
 
 // read returns all nodes below the directory, and the result of a request that changes none of them.
