@@ -2,6 +2,7 @@ package treefile
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -34,8 +35,6 @@ var (
 	quotedValue = regexp.MustCompile(`(?ms)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')[ \t\pZ]*([^\s#])?|["'])`)
 	// quotedInput matches the end of the parser's errors, which may show a secret.
 	quotedInput = regexp.MustCompile(`(?s)(quoted value|variable name) .*`)
-	// usualName matches a word that is more likely the name of a variable than a stray part of a secret.
-	usualName = regexp.MustCompile(`^[A-Z]+$|^[A-Z0-9]*_[A-Z0-9_]*$`)
 
 	unmark = strings.NewReplacer(dollarMark, "$", commentMark, "")
 )
@@ -48,11 +47,7 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 		return nil, err
 	}
 	variables, err := parseEnv(text, func(word string) {
-		if usualName.MatchString(word) {
-			l.warnf(`%.60q has no "=", and is left out`, word)
-		} else {
-			l.warnf(`a line that begins with %.1q has no "=", and is left out; put a value of several lines in quotes`, word)
-		}
+		l.warnOfLine(text, word+"\n", `has no "=", and is left out`)
 	})
 	if err != nil {
 		return nil, err
@@ -67,7 +62,11 @@ func (l *loader) decodeEnv(text string) (map[string]value, error) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		content := strings.ReplaceAll(variables[name], escapedDollar, "$")
 		entries[name] = value{Kind: scalar, Text: content}
-		l.warnOfName(name, variables)
+		if strings.Trim(content, "=") == "" && VariableName(name) != name {
+			l.warnOfLine(text, name+"=", "has no value, and env will pass it under another name") // or it is the end of some base64
+		} else {
+			l.warnOfName(name, variables)
+		}
 		if strings.HasPrefix(content, "`") {
 			l.warnf("the value of %q keeps its backticks, which Node would take for quotes", name)
 		}
@@ -107,6 +106,18 @@ func parseEnv(text string, bare func(word string)) (map[string]string, error) {
 		variables[name] = unmark.Replace(content)
 	}
 	return variables, nil
+}
+
+// warnOfLine warns of the first line that begins with word. It quotes nothing, because the line may
+// be a part of a secret that lacks its quotes.
+func (l *loader) warnOfLine(text, word, problem string) {
+	place := "a line"
+	if len(l.warnings) < maxWarnings { // each search reads the whole file
+		if at := strings.Index("\n"+text+"\n", "\n"+word); at >= 0 {
+			place = fmt.Sprint("line ", lineAt(text, at))
+		}
+	}
+	l.warnf("%s %s; put a value of several lines in quotes", place, problem)
 }
 
 // warnOfName warns if witanctl env will not pass one of the variables under its own name.

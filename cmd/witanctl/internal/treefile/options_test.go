@@ -125,6 +125,9 @@ func TestMessagesShowNoValue(t *testing.T) {
 	cases := []fileCase{
 		{input: "a.yml|a: *secret", err: "begins with *"},
 		{input: "a.yml|a: !secret", err: "begins with !"},
+		{input: "a.yml|a: !secret phrase", err: "begins with !"},
+		{input: ".env|A=1\nX_4711", want: "/A=1", warning: `line 2 has no "="`},
+		{input: ".env|A=1\nsecret==", want: "/A=1 /secret==", warning: "line 2 has no value"},
 		{input: "a.json|[secret]", err: "not JSON"},
 		{input: "a.jsonc|[\nsecret]", err: "line 2: not JSON"},
 		{input: `a.jsonc|["secret\q"]`, err: "column 2"},

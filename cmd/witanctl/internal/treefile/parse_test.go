@@ -123,7 +123,7 @@ func TestParseRejects(t *testing.T) {
 		"a: 1\n---\nb: 2":             "line 3: there is more than one document",
 		"a: 1\n---\n# off\n---\nb: 2": "line 5: there is more than one document",
 		"a: 1\n...\nb: 2":             "line 3",
-		"a: 1\nb: !vault x":           "line 2: the tag !vault",
+		"a: 1\nb: !vault x":           "line 2: a value that begins with !",
 		"a: {{ b }}":                  "a name must be text",
 		"a: 1\nb: 'x\nc: 2":           "begins in line 2",
 		"{a: 1, // off\n b: 2}":       "line 1",

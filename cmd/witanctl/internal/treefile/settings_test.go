@@ -72,7 +72,7 @@ func TestWarningsOfChangedNames(t *testing.T) {
 		".env|a=1\nA=1":       `both "A" and "a"`,
 		".env|A=`a`":          "backticks",
 		".env|_A=a":           `not pass "_A"`,
-		".env|A=1\nB":         `"B" has no "="`,
+		".env|A=1\nB":         `line 2 has no "="`,
 		".env|A=a#b":          `keeps its "#"`,
 		".env|A='a#b'\nB= #c": "[]",
 	} {

@@ -72,10 +72,8 @@ func (r *yamlReader) visit(name string, n *yaml.Node, visit visitor) error {
 func (r *yamlReader) value(n *yaml.Node) (value, error) {
 	v := value{Kind: scalar, Text: n.Value, Line: n.Line}
 	switch tag := n.ShortTag(); {
-	case !strings.HasPrefix(tag, "!!") && n.Kind == yaml.ScalarNode && n.Value == "": // the tag may be a password
-		return v, errorAt(n.Line, "a value that begins with ! is a tag in YAML; quote the value")
-	case !strings.HasPrefix(tag, "!!"):
-		return v, errorAt(n.Line, "the tag %s has no meaning here and would be lost; remove it, or quote the value", tag)
+	case !strings.HasPrefix(tag, "!!"): // the error omits the tag, which may be a password
+		return v, errorAt(n.Line, "a value that begins with ! is a tag in YAML, which would be lost; remove the tag, or quote the value")
 	case n.Kind == yaml.MappingNode:
 		v.Kind, v.Each = mapping, func(visit visitor) error { return r.eachEntry(n, visit) }
 	case n.Kind == yaml.SequenceNode:
