@@ -52,7 +52,8 @@ type Config struct {
 	// probes may take for a write of keys. It outlasts an election where Timeout does not.
 	WriteTimeout time.Duration
 	// OnFailure, if set, hears of each request that the fail-over could not save,
-	// also of those that watches and recipes repeat. Calls may be concurrent.
+	// also of those that watches and recipes repeat, and of a watch whose member
+	// is unhealthy. Calls may be concurrent.
 	OnFailure func(error)
 }
 

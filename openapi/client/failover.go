@@ -30,13 +30,19 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 func (c *Client) failOver(req *http.Request) (*http.Response, *url.URL, error) {
 	resp, endpoint, err := c.tryEndpoints(req)
 	switch {
-	case c.config.OnFailure == nil || req.Context().Err() != nil:
+	case req.Context().Err() != nil:
 	case err != nil:
-		c.config.OnFailure(err)
+		c.reportFailure(err)
 	case isServerFailure(resp.StatusCode):
-		c.config.OnFailure(fmt.Errorf("%s answered %s", endpoint, resp.Status))
+		c.reportFailure(fmt.Errorf("%s answered %s", endpoint, resp.Status))
 	}
 	return resp, endpoint, err
+}
+
+func (c *Client) reportFailure(err error) {
+	if c.config.OnFailure != nil {
+		c.config.OnFailure(err)
+	}
 }
 
 func (c *Client) tryEndpoints(req *http.Request) (*http.Response, *url.URL, error) {

@@ -3,12 +3,12 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"math/rand/v2"
+	"net/http"
 	"net/url"
 	"time"
 )
@@ -29,7 +29,8 @@ type WatchOptions struct {
 	// [ActionGet]: first if Since is 0, and again whenever changes may have been missed
 	// because the history was cleared. Its Node is nil if the key does not exist.
 	Snapshot bool
-	// Stream receives all changes over one request instead of one request each.
+	// Stream receives all changes over one request from the start. Otherwise each
+	// change takes one request, until the key has been quiet for a second.
 	// Witan only: the streams of etcd lose changes.
 	Stream bool
 	// Hidden and Base64 are as in [GetOptions].
@@ -45,10 +46,12 @@ type WatchOptions struct {
 }
 
 // Watch yields the changes of a key, each once and in index order. When a
-// connection or a member fails, or is silent for 20 s, it resumes at the next index.
+// connection or a member fails, it resumes at another member within 20 s. The position
+// follows the cluster even if the key is quiet, so the watch can resume at any age.
 //
 // The sequence ends with one error: that of ctx, or a permanent one,
 // such as [ErrUnauthorized] or, without opts.Snapshot, [ErrHistoryCleared].
+// The latter also reports that the cluster was replaced by another.
 func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter.Seq2[*Response, error] {
 	return func(yield func(*Response, error) bool) {
 		w := watcher{client: c, key: key, WatchOptions: orZero(opts), yield: yield}
@@ -63,7 +66,7 @@ func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter
 // index, or may have because the history was cleared. Pass the Index of a read,
 // and read again afterwards.
 func (c *Client) AwaitChange(ctx context.Context, key string, index uint64) error {
-	w := watcher{client: c, key: key, WatchOptions: WatchOptions{Recursive: true, Since: index + 1}, rereads: true}
+	w := watcher{client: c, key: key, WatchOptions: WatchOptions{Recursive: true, Since: index + 1}, rereads: true, prefersPoll: true}
 	w.yield = func(*Response, error) bool { return false }
 	err := w.run(ctx)
 	if errors.Is(err, errLoopLeft) || errors.Is(err, ErrHistoryCleared) {
@@ -85,9 +88,20 @@ type watcher struct {
 	backoff time.Duration
 	rereads bool       // a cleared history costs the caller only a read
 	next    *watchConn // accepted at Since, and not read yet
+
+	// prefersPoll says that the member's progress is not needed, or that the server does not report it.
+	prefersPoll bool
+	upgraded    bool // the last request was a checked stream, so the next starts as one
+
+	// These recognize a replaced cluster. Unlike Since, reached is never an index in the future.
+	reached   uint64
+	clusterID string
 }
 
 func (w *watcher) run(ctx context.Context) error {
+	if w.Since > 0 {
+		w.reached = min(w.Since-1, w.client.Index())
+	}
 	for {
 		step := w.receive
 		if w.Snapshot && w.Since == 0 {
@@ -102,7 +116,7 @@ func (w *watcher) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, ErrHistoryCleared) && w.Snapshot:
-			w.Since = 0
+			w.Since, w.reached, w.clusterID = 0, 0, ""
 		case err == io.EOF: //nolint:errorlint // unwrapped: the server has ended the watch in good order
 		case !IsTemporary(err), w.Retry != nil && !w.Retry(err):
 			return err
@@ -112,9 +126,16 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
+// advance records that all changes up to index are accounted for.
+func (w *watcher) advance(index uint64) {
+	w.Since = index + 1
+	w.reached = max(w.reached, index)
+	w.backoff = 0
+}
+
 // deliver yields r, which covers all changes up to index.
 func (w *watcher) deliver(r *Response, index uint64) error {
-	w.Since, w.backoff = index+1, 0
+	w.advance(index)
 	if !w.yield(r, nil) {
 		return errLoopLeft
 	}
@@ -134,44 +155,77 @@ func (w *watcher) snapshot(ctx context.Context) error {
 	return w.deliver(r, r.Index)
 }
 
-// receive yields the events of one watch request.
-func (w *watcher) receive(ctx context.Context) (err error) {
-	conn := w.next
-	if w.next = nil; conn == nil {
-		if conn, err = w.open(ctx, ctx, w.Stream); err != nil {
-			return err
+// connect returns the next watch request.
+func (w *watcher) connect(ctx context.Context) (*watchConn, error) {
+	if conn := w.next; conn != nil {
+		w.next = nil
+		return conn, nil
+	}
+	if w.Stream || w.upgraded {
+		conn, err := w.open(ctx, ctx, true)
+		if e, rejected := errors.AsType[*Error](err); !rejected || !IsTemporary(e) {
+			return conn, err
 		}
+		// The whole cluster may have lost its quorum. Its members still serve the changes that they have.
+	}
+	return w.open(ctx, ctx, false)
+}
+
+// receive yields the events of one watch request.
+func (w *watcher) receive(ctx context.Context) error {
+	conn, err := w.connect(ctx)
+	if err != nil {
+		return err
 	}
 	defer conn.close()
 	defer w.client.onStall(conn.endpoint, conn.cancel)()
-	go func() { conn.cancel(w.awaitUnhealthy(conn.resp.Request.Context(), conn.endpoint)) }()
-	w.Since = cmp.Or(w.Since, indexOf(conn.resp.Header)+1)
-	return w.readEvents(conn)
+	index, clusterID := indexOf(conn.resp.Header), conn.resp.Header.Get("X-Etcd-Cluster-Id")
+	w.clusterID = cmp.Or(w.clusterID, clusterID)
+	if clusterID != "" && clusterID != w.clusterID {
+		return w.client.clusterReplaced(index, fmt.Sprintf("its ID has changed from %s to %s", w.clusterID, clusterID))
+	}
+	request := conn.resp.Request.Context()
+	go func() { conn.cancel(w.awaitUnhealthy(request, conn.endpoint)) }()
+	if index < w.reached {
+		go w.checkReached(request, w.reached, conn.cancel)
+	}
+	w.Since = cmp.Or(w.Since, index+1)
+	w.reached = max(w.reached, index)
+	w.upgraded = conn.serverSent
+	if conn.serverSent {
+		err = w.readServerSent(conn)
+	} else {
+		err = w.readJSON(conn)
+	}
+	if cause := context.Cause(request); errors.Is(cause, ErrHistoryCleared) && errors.Is(err, errIncomplete) && w.next == nil {
+		return cause
+	}
+	return err
 }
 
-// readEvents yields the events of one response. It returns io.EOF if there was none.
-func (w *watcher) readEvents(conn *watchConn) error {
-	resp, atEnd := conn.resp, io.EOF
-	for decoder := json.NewDecoder(conn); ; atEnd = nil {
-		r := &Response{Index: indexOf(resp.Header), Header: resp.Header}
-		if err := decoder.Decode(&r.Event); errors.Is(err, io.EOF) {
-			return atEnd
-		} else if err != nil {
-			return fmt.Errorf("%w from %s: %w", errIncomplete, resp.Request.URL.Host, err)
+// checkReached is for a member that is behind an index that the watch has seen. Usually the member just lags. But if
+// a quorum does not know the index either, the cluster was wiped, and the watch would skip all changes up to it.
+func (w *watcher) checkReached(ctx context.Context, index uint64, abort context.CancelCauseFunc) {
+	for {
+		// With several groups, the index of a plain read would be only that of the key's group.
+		_, err := w.client.Get(ctx, w.key, &GetOptions{Quorum: true, AtIndex: index, KeysOnly: true, Limit: 1})
+		if e, ok := errors.AsType[*Error](err); ok && e.Code == ErrInvalidIndex {
+			abort(w.client.clusterReplaced(e.Index, fmt.Sprintf("its index has gone back from %d to %d", index, e.Index)))
 		}
-		if r.Node == nil {
-			return errNoNode
+		if !IsTemporary(err) || !sleep(ctx, maxBackoff) {
+			return
 		}
-		if err := decodeValues(r.Node, r.PrevNode); err != nil {
-			return err
-		}
-		w.client.raiseIndex(r.Node.ModifiedIndex)
-		if err := w.deliver(r, r.Node.ModifiedIndex); err != nil {
-			return err
-		}
-		if conn.stream && !w.Stream {
-			return nil // etcd's streams are good only for their first event
-		}
+	}
+}
+
+// clusterReplaced forgets the old cluster's index, and returns the error for a watch. Its code is that of a cleared
+// history, because the cure is the same.
+func (c *Client) clusterReplaced(index uint64, evidence string) error {
+	c.resetIndex()
+	c.raiseIndex(index)
+	return &Error{
+		Status: http.StatusBadRequest, Code: ErrHistoryCleared, Index: index,
+		Message: "The cluster was replaced; read the keys again", Cause: evidence,
 	}
 }
 
@@ -180,7 +234,9 @@ func (w *watcher) awaitUnhealthy(ctx context.Context, endpoint *url.URL) error {
 	for sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
 		if !w.client.responds(ctx, endpoint, healthPath) && ctx.Err() == nil {
 			w.client.demote(endpoint)
-			return fmt.Errorf("%s is not healthy", endpoint)
+			err := fmt.Errorf("%s is not healthy", endpoint)
+			w.client.reportFailure(err)
+			return err
 		}
 	}
 	return ctx.Err()

@@ -14,20 +14,24 @@ import (
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
-// Behind a load balancer, the probes of stall.go reach other members than the one that holds a watch. So only the
-// watch's own connection can show that its member lives.
+// A watch is silent if nothing changes, but also if its member is cut off, frozen or lagging. Behind a load balancer,
+// the probes of stall.go reach other members, so only the watch's own connection can tell the difference.
 //
-// A watch begins as a plain long poll, which costs a member least and leaves the connection reusable. At a member's
-// own URL that is all. Elsewhere, a poll that stays silent gets a second request beside it: a stream with heartbeats,
-// from the same index. Once heartbeats have come, silence is a failure.
+// A watch begins as a plain long poll, which leaves the connection reusable and works with etcd, without a quorum, and
+// through a proxy that buffers. A poll that stays silent gets a second request beside it, a checked stream:
+//   - It has maxStale, so a member that is cut off or lagging ends it.
+//   - It has heartbeats, so silence means that the member is frozen.
+//   - It consists of server-sent events, whose heartbeats carry the member's progress. Without that, the position of a
+//     quiet watch would leave the event history, and the watch could not resume.
 //
-// The poll is given up only when the stream has delivered a byte. etcd sends no heartbeats, and a proxy that buffers
-// passes no stream. And on a quiet key in a busy cluster, the index may have left the history, so that the poll is
-// the only way to miss nothing. For the same reason a watch does not simply end after a time. Polls with "timeout"
-// would move the index along, but they send no header in advance, so each attempt that meets the frozen member again
-// would cost a whole poll.
+// The poll is given up only when the stream has delivered a byte, and the watch returns to a poll while no member
+// accepts the stream. Polls with "timeout" would also move the position along, but they send no header in advance, so
+// each attempt that meets a frozen member would cost a whole poll.
 const (
+	upgradeAfter      = time.Second // short, because the event history must not wrap meanwhile
+	watchMaxStale     = 10 * time.Second
 	heartbeatInterval = 10 * time.Second
+	heartbeatLimit    = heartbeatInterval + 5*time.Second
 	silenceLimit      = 2 * heartbeatInterval
 )
 
@@ -42,24 +46,48 @@ type watchConn struct {
 	endpoint *url.URL
 	loop     context.Context // of the whole watch
 	cancel   context.CancelCauseFunc
-	stream   bool
-	beating  bool // a heartbeat has come, so silence is a failure
+
+	checked    bool // the request asked for a checked stream
+	serverSent bool // and the server has understood that, unlike etcd
+	beating    bool // a heartbeat has come, so silence is a failure
 }
 
 // open sends a request for the changes from Since on. Until the response begins, the end of attempt aborts it too.
-func (w *watcher) open(loop, attempt context.Context, stream bool) (*watchConn, error) {
+func (w *watcher) open(loop, attempt context.Context, checked bool) (*watchConn, error) {
 	return hedge.Do(attempt, func(attempt context.Context, _ func()) (*watchConn, error) {
-		return w.send(loop, attempt, stream)
+		// failOver cannot see the rejection of a checked stream, which is in the body.
+		for left := len(w.client.endpointURLs()) - 1; ; left-- {
+			conn, err := w.send(loop, attempt, checked)
+			if err != nil || !conn.serverSent {
+				return conn, err
+			}
+			if err = conn.await(attempt, conn.readGreeting); err == nil {
+				return conn, nil
+			}
+			conn.close()
+			if !IsTemporary(err) || attempt.Err() != nil {
+				return nil, err
+			}
+			w.client.demote(conn.endpoint)
+			if left == 0 {
+				w.client.reportFailure(err)
+				return nil, err
+			}
+		}
 	}, (*watchConn).close)
 }
 
-func (w *watcher) send(loop, attempt context.Context, stream bool) (*watchConn, error) {
+func (w *watcher) send(loop, attempt context.Context, checked bool) (*watchConn, error) {
 	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden, Base64: w.Base64}.params()
 	p.Wait, p.WaitIndex = new(true), optionalIndex(w.Since)
-	p.Stream, p.Heartbeat = optional(stream), when(stream, heartbeatInterval.String())
+	p.Stream, p.Heartbeat = optional(checked || w.Stream), when(checked, heartbeatInterval.String())
 	req, err := api.NewGetKeyRequest(anyEndpoint, keyParam(w.key), p)
 	if err != nil {
 		return nil, err
+	}
+	if checked {
+		req.URL.RawQuery += "&maxStale=" + watchMaxStale.String()
+		req.Header.Set("Accept", eventStreamType)
 	}
 	ctx, cancel := context.WithCancelCause(loop)
 	defer context.AfterFunc(attempt, func() { cancel(nil) })()
@@ -71,7 +99,14 @@ func (w *watcher) send(loop, attempt context.Context, stream bool) (*watchConn, 
 		cancel(nil)
 		return nil, err
 	}
-	return &watchConn{watcher: w, resp: resp, body: resp.Body, endpoint: endpoint, loop: loop, cancel: cancel, stream: stream}, nil
+	return &watchConn{
+		watcher: w, resp: resp, body: resp.Body, endpoint: endpoint, loop: loop, cancel: cancel,
+		checked: checked, serverSent: isServerSent(resp), beating: isServerSent(resp),
+	}, nil
+}
+
+func (c *watchConn) incomplete(err error) error {
+	return fmt.Errorf("%w from %s: %w", errIncomplete, c.resp.Request.URL.Host, err)
 }
 
 func (c *watchConn) close() {
@@ -81,9 +116,11 @@ func (c *watchConn) close() {
 
 // Read implements io.Reader. Only the time in here counts as silence, and not that which the caller's loop takes.
 func (c *watchConn) Read(p []byte) (int, error) {
-	limit := heartbeatInterval
-	if c.stream {
-		limit = silenceLimit
+	limit := upgradeAfter
+	if c.checked {
+		limit = heartbeatLimit
+	} else if c.watcher.prefersPoll {
+		limit = heartbeatInterval
 	}
 	silence, endSilence := context.WithCancel(c.loop)
 	var next *watchConn
@@ -105,7 +142,7 @@ func (c *watchConn) Read(p []byte) (int, error) {
 			return 0, errReplaced // next repeats what may just have come
 		}
 	}
-	c.beating = c.beating || c.stream && n > 0 && len(bytes.TrimSpace(p[:n])) == 0
+	c.beating = c.beating || c.checked && n > 0 && len(bytes.TrimSpace(p[:n])) == 0
 	return n, err
 }
 
@@ -116,36 +153,48 @@ func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 			return nil, nil // this process was paused, and the heartbeats were waiting
 		}
 		c.watcher.client.demote(c.endpoint)
-		return nil, fmt.Errorf("nothing has arrived for %s", silenceLimit)
+		return nil, fmt.Errorf("nothing has arrived for %s", heartbeatLimit)
 	}
-	if c.watcher.client.isDirect(c.endpoint) {
-		return nil, nil
-	}
-	for silence.Err() == nil {
-		switch next, err := c.watcher.open(c.loop, silence, true); {
-		case err == nil && next.delivers(silence):
+	w := c.watcher
+	pollSuffices := func() bool { return w.prefersPoll && w.client.isDirect(c.endpoint) }
+	for pause := time.Second; silence.Err() == nil && !pollSuffices(); pause = min(2*pause, heartbeatInterval) {
+		switch next, err := w.open(c.loop, silence, true); {
+		case err == nil && next.serverSent:
 			return next, nil
 		case err == nil:
+			w.prefersPoll = true
+			if !pollSuffices() && next.await(silence, next.peek) == nil {
+				return next, nil
+			}
 			next.close()
-		case errors.Is(err, ErrHistoryCleared) && c.watcher.rereads:
+		case errors.Is(err, ErrHistoryCleared) && w.rereads:
 			return nil, err
 		case errors.Is(err, ErrHistoryCleared):
-			return nil, nil
+			return nil, nil // the poll is the only way to miss nothing
 		case !IsTemporary(err):
 			sleep(silence, silenceLimit)
 		}
-		sleep(silence, maxBackoff)
+		sleep(silence, pause)
 	}
 	return nil, nil
 }
 
-// delivers reports whether a byte of the body arrives in time. If not, c is of no more use.
-func (c *watchConn) delivers(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, silenceLimit)
+// await calls read, which reads the start of the body, with a time limit. After an error, c is of no more use.
+func (c *watchConn) await(ctx context.Context, read func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, heartbeatLimit)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { c.cancel(nil) })
+	err := read()
+	if !stop() {
+		return c.incomplete(ctx.Err())
+	}
+	return err
+}
+
+// peek waits for the first byte of the body.
+func (c *watchConn) peek() error {
 	first := make([]byte, 1)
 	_, err := io.ReadFull(c.body, first)
 	c.body = io.MultiReader(bytes.NewReader(first), c.body)
-	return stop() && err == nil
+	return err
 }

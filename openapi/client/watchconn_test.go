@@ -59,14 +59,14 @@ func TestWatchDistrustsSilence(t *testing.T) {
 		scripts []string
 		seconds int // until the event
 	}{
-		"a frozen poll":                      {[]string{"", "!"}, 10},
-		"a frozen stream":                    {[]string{"", "_.", "!"}, 39},
-		"the frozen member again":            {[]string{"", "hang", "!"}, 13},
-		"heartbeats keep a stream":           {[]string{"", "_._._._._!"}, 55},
-		"etcd has no heartbeats":             {[]string{"", "", "", "!"}, 54},
-		"a proxy buffers streams":            {[]string{"_____!", "", ""}, 45},
+		"a frozen poll":                      {[]string{"", "!"}, 1},
+		"a frozen stream":                    {[]string{"", "_.", "!"}, 25},
+		"the frozen member again":            {[]string{"", "hang", "!"}, 4},
+		"heartbeats keep a stream":           {[]string{"", "_._._._._!"}, 46},
+		"etcd has no heartbeats":             {[]string{"", "", "", "!"}, 34},
+		"a proxy buffers streams":            {[]string{"_____!", "", "", ""}, 45},
 		"a cleared index keeps the request":  {[]string{"_____!", "cleared"}, 45},
-		"an event overtakes the replacement": {[]string{"__!", "hang", "hang", "hang"}, 18},
+		"an event overtakes the replacement": {[]string{"_!", "hang", "hang", "hang"}, 9},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestAwaitChangeEndsIfSilenceCannotBeChecked(t *testing.T) {
 func TestWatchAtAMembersOwnURLStaysOneRequest(t *testing.T) {
 	for endpoint, requests := range map[string]int32{"own": 1, "shared": 2} {
 		synctest.Test(t, func(t *testing.T) {
-			b := &balancer{scripts: []string{"___!", ""}}
+			b := &balancer{scripts: []string{"__!", ""}}
 			c := must(client.New(client.Config{Endpoints: []string{endpoint}, Transport: b}))
 			wantError(t, c.AwaitChange(testContext(t), "k", 6), nil)
 			wantEqual(t, b.watches.Load(), requests)

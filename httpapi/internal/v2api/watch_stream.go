@@ -92,6 +92,7 @@ func (st *stream) serve() {
 		e, err := st.next()
 		switch {
 		case errors.Is(err, watch.ErrEnded), err != nil && errors.As(err, new(*reply.V2Error)): // the next request is told why
+			st.sendLastPosition()
 			return
 		case err != nil:
 			st.server.config.Logger.Warn().Err(err).Msg("a watch failed")
@@ -144,6 +145,13 @@ func (st *stream) next() (*store.Event, error) {
 // that id, even if it has had no event yet or its last one has left the history.
 func (st *stream) sendPosition(line string) {
 	st.write(fmt.Appendf(nil, "%sid: %d\n\n", line, st.sub.position()))
+}
+
+// sendLastPosition lets the clients of a member that shuts down resume from the present, and not from their last heartbeat.
+func (st *stream) sendLastPosition() {
+	if st.options.eventStream && st.server.config.Closing.Err() != nil {
+		st.sendPosition("")
+	}
 }
 
 func (st *stream) sendEvent(e *store.Event) {

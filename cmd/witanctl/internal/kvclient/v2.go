@@ -152,14 +152,24 @@ func convert[From, To any](items iter.Seq2[From, error], to func(From) To) iter.
 func (s v2) AwaitChange(ctx context.Context, root string, index uint64) (err error) {
 	const maxRejections = 8 // some seconds of them: a proxy responds even when no member does
 	rejections := 0
+	began, broken := time.Now(), false
 	reachable := func(err error) bool {
-		if errors.As(err, new(*client.Error)) {
+		switch {
+		case errors.As(err, new(*client.UnavailableError)):
+			return false
+		case errors.As(err, new(*client.Error)):
 			rejections++
+			return rejections < maxRejections
 		}
-		return rejections < maxRejections && !errors.As(err, new(*client.UnavailableError))
+		// The member has failed or lost its quorum. The caller's next read either finds another, or tells the user.
+		broken = time.Since(began) > time.Second // limits the rate of those reads
+		return !broken
 	}
 	for _, err = range s.client.Watch(ctx, root, &client.WatchOptions{Recursive: true, Since: index + 1, Snapshot: true, Retry: reachable}) {
 		break
+	}
+	if broken {
+		return nil
 	}
 	return err
 }

@@ -5,12 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
+)
+
+const (
+	// warnInterval is the least time between two warnings about an outage, unless a change comes in between.
+	warnInterval = 30 * time.Second
+	// startTime is how long a watch may take to learn its member's index.
+	startTime = 3 * time.Second
 )
 
 // watcher is what watch and exec-watch have in common.
@@ -36,9 +44,9 @@ func watchCommand(app *cli.App) *cobra.Command {
 		Long: `Wait for a change and print it. If a member fails, the watch reconnects and
 resumes at the next index, so no change is lost or printed twice.
 
-If that index is no longer in the event history, the watch fails with etcd error
-code 401. With --resync, it instead prints a warning and the current values, and
-continues.`,
+If that index is no longer in the event history, or the cluster was replaced, the
+watch fails with etcd error code 401. With --resync, it instead prints a warning
+and the current values, and continues.`,
 		Example: `  witanctl watch /app/db/host
   witanctl watch --recursive --forever /app
   witanctl watch -f -o json --after-index 41 /app/db/host`,
@@ -87,26 +95,31 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 	if w.after.Number == 0 { // whoever has an index knows the API
 		defer otherapi.Meanwhile(ctx, w.app, otherapi.Watched(key, cli.V3Range{}))()
 	}
-	warned := false // since the last change
+	var warned time.Time
 	opts := client.WatchOptions{Recursive: w.recursive, Hidden: w.hidden, Snapshot: w.resync, Retry: func(err error) bool {
 		_, unreachable := errors.AsType[*client.UnavailableError](err)
 		if unreachable && c.Index() == 0 {
 			return false // it has never worked, so the endpoints are probably wrong
 		}
-		if !warned {
+		if time.Since(warned) >= warnInterval {
 			w.app.Warnf("Reconnecting: %v", err)
+			warned = time.Now()
 		}
-		warned = true
 		return true
 	}}
-	if w.after.Number > 0 {
-		opts.Since = w.after.Number + 1
+	if after := w.after.Number; after > 0 {
+		opts.Since = after + 1
+		defer time.AfterFunc(startTime, func() {
+			if now := c.Index(); 0 < now && now < after {
+				w.app.Warnf("Waiting for index %d, but the member is only at %d. If the cluster was replaced, omit --after-index.", after+1, now)
+			}
+		}).Stop()
 	}
 	for r, err := range c.Watch(ctx, key, &opts) {
 		if err != nil {
 			return err
 		}
-		warned = false
+		warned = time.Time{}
 		for _, change := range w.expand(r) {
 			if !yield(change, nil) {
 				return nil
@@ -122,7 +135,9 @@ func (w *watcher) expand(r *client.Response) (changes []*client.Response) {
 		w.after.Number = r.Node.ModifiedIndex
 		return []*client.Response{r}
 	}
-	if w.after.Number > 0 {
+	if w.after.Number > r.Index {
+		w.app.Warnf("The cluster was replaced: its index has gone back to %d. The current values follow.", r.Index)
+	} else if w.after.Number > 0 {
 		w.app.Warnf("The history was cleared: changes from index %d to %d are missed. The current values follow.", w.after.Number+1, r.Index)
 	}
 	w.after.Number = r.Index
