@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -131,8 +133,8 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 			}
 			d.connection.debugf(d.app, "gRPC call: %s", method)
 			return invoke(ctx, method, req, reply, conn, opts...)
-		}, d.explainRepeats(len(endpoints))),
-		grpc.WithChainStreamInterceptor(probeWatches()),
+		}, d.explainRepeats(len(endpoints)), skipLeaderless(len(endpoints))),
+		grpc.WithChainStreamInterceptor(ProbeWatches(d.app.Warnf)),
 	}
 	c, err := interruptible(ctx, func() (*clientv3.Client, error) { return clientv3.New(config) })
 	if err != nil {
@@ -160,6 +162,22 @@ func (d *V3Dialer) explainRepeats(endpoints int) grpc.UnaryClientInterceptor {
 			once.Do(func() { d.app.Warnf("Trying again: %s", shell.Printable(cause[0])) })
 		}
 		return err
+	}
+}
+
+// skipLeaderless returns an interceptor for the calls with which a waiter takes and releases its lock. gRPC uses the
+// endpoints in turn, so without it, every few calls would wait for the timeout of a member that is cut off.
+// The last attempt requires no leader, and so outlasts an election.
+func skipLeaderless(endpoints int) grpc.UnaryClientInterceptor {
+	return func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+		if method == pb.KV_Range_FullMethodName || method == pb.Lease_LeaseRevoke_FullMethodName {
+			for range endpoints - 1 {
+				if err := invoke(clientv3.WithRequireLeader(ctx), method, req, reply, conn, opts...); !errors.Is(err, rpctypes.ErrGRPCNoLeader) {
+					return err
+				}
+			}
+		}
+		return invoke(ctx, method, req, reply, conn, opts...)
 	}
 }
 

@@ -65,7 +65,7 @@ func (s *v3Lease) renew() {
 		}
 		// Each attempt is short, so that the next can go to another member.
 		attempt, cancel := context.WithTimeout(s.ctx, min(interval, time.Until(s.Deadline())))
-		_, err := s.client.KeepAliveOnce(attempt, s.id)
+		_, err := s.client.KeepAliveOnce(clientv3.WithRequireLeader(attempt), s.id)
 		cancel()
 		switch {
 		case err == nil:

@@ -138,10 +138,8 @@ func (w *watcher) resolve(ctx context.Context, r *watchRequest) error {
 
 func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan {
 	opts := switches(map[*bool]clientv3.OpOption{&r.prevKV: clientv3.WithPrevKV(), &r.progress: clientv3.WithProgressNotify()})
-	if r.from.Number == 0 {
-		opts = append(opts, clientv3.WithCreatedNotify())
-	}
-	// A member that is cut off from the others would otherwise just fall silent.
+	opts = append(opts, clientv3.WithCreatedNotify())
+	// As with etcdctl, the watch ends if no endpoint has a leader.
 	return w.client.Watch(clientv3.WithRequireLeader(ctx), r.key, append(opts, clientv3.WithRange(r.end), clientv3.WithRev(r.from.Number))...)
 }
 
@@ -151,7 +149,14 @@ func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3
 	var created int64 // until its first event, clientv3 resumes a watch at this revision instead of after it
 	for message := range messages {
 		if message.Created && message.Err() == nil {
-			created = message.Header.GetRevision()
+			if now := message.Header.GetRevision(); r.from.Number == 0 {
+				created = now
+			} else if r.from.Number > now+1 {
+				w.app.Warnf("Waiting for revision %d, but the member is only at %d. If the cluster was replaced, omit --rev.", r.from.Number, now)
+			}
+			continue
+		}
+		if cli.IsProbeResponse(&message) {
 			continue
 		}
 		if len(message.Events) > 0 {
