@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,13 +21,17 @@ const killDelay = 5 * time.Second
 func execWatchCommand(app *cli.App) *cobra.Command {
 	w := watcher{app: app}
 	var parallel uint16
+	var overlap bool
 	cmd := &cobra.Command{
 		Use:   "exec-watch KEY -- COMMAND [ARG...]",
 		Short: "Run a command for each change",
 		Long: `Run a command for each change, with the environment variables ETCD_WATCH_ACTION,
 ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX. Changes to
 directories are skipped. The watch continues even if a command fails. When you
-interrupt witanctl, it sends SIGTERM to any commands that are still running.`,
+interrupt witanctl, it sends SIGTERM to any commands that are still running.
+
+The commands for one key run one at a time, in the order of the changes, so the
+newest value is applied last. Commands for different keys run in parallel.`,
 		Example: `  witanctl exec-watch /app/config -- systemctl reload app
   witanctl exec-watch -r --parallel 1 /app -- sh -c 'echo "$ETCD_WATCH_KEY=$ETCD_WATCH_VALUE"'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,18 +51,18 @@ interrupt witanctl, it sends SIGTERM to any commands that are still running.`,
 			if _, err := exec.LookPath(argv[0]); err != nil {
 				return err
 			}
-			return w.execEach(cmd.Context(), key, argv, max(int(parallel), 1))
+			return w.execEach(cmd.Context(), key, argv, max(int(parallel), 1), overlap)
 		},
 	}
 	w.bind(cmd)
-	cmd.Flags().Uint16Var(&parallel, "parallel", 64, "run at most this `number` of commands at once; 1 keeps their order")
+	cmd.Flags().Uint16Var(&parallel, "parallel", 64, "run at most this `number` of commands at once; 1 keeps the order across keys")
+	cmd.Flags().BoolVar(&overlap, "overlap", false, "start a command even if the previous one for the same key is still running")
 	return cmd
 }
 
-func (w *watcher) execEach(ctx context.Context, key string, argv []string, parallel int) error {
-	var running sync.WaitGroup
-	defer running.Wait()
-	slots := make(chan struct{}, parallel)
+func (w *watcher) execEach(ctx context.Context, key string, argv []string, parallel int, overlap bool) error {
+	runner := newOrderedRunner(parallel)
+	defer runner.wait()
 	for r, err := range w.changes(ctx, key) {
 		if err != nil {
 			return err
@@ -68,16 +71,23 @@ func (w *watcher) execEach(ctx context.Context, key string, argv []string, paral
 			w.app.Warnf("Ignored dir %s change", r.Node.Key)
 			continue
 		}
-		slots <- struct{}{}
-		running.Go(func() {
-			w.exec(ctx, argv, r)
-			<-slots
-		})
+		run := func() { w.exec(ctx, argv, r) }
+		switch {
+		case parallel == 1: // in order across keys too
+			run()
+		case overlap:
+			runner.add(fmt.Sprint(r.Node.ModifiedIndex), run)
+		default:
+			runner.add(r.Node.Key, run)
+		}
 	}
 	return nil
 }
 
 func (w *watcher) exec(ctx context.Context, argv []string, r *client.Response) {
+	if ctx.Err() != nil {
+		return // an interrupt discards the backlog
+	}
 	command := child.Command{Argv: argv, KillTimeout: killDelay}
 	env := append(os.Environ(),
 		"ETCD_WATCH_ACTION="+r.Action, "ETCD_WATCH_KEY="+r.Node.Key, "ETCD_WATCH_VALUE="+r.Node.Value,
