@@ -57,7 +57,8 @@ func (q Queue) pushDelayed(ctx context.Context, values []string, delay time.Dura
 		ops = append(ops, nextID)
 	}
 	_, earlier, err := q.doOnce(ctx, q.Dir, q.Once, strings.Join(ids, "/"), ops...)
-	if q.cause(err).Reason == TooLarge && len(values) == 1 {
+	retries := q.Once.given() && !q.inMember() // such a client must learn that no record protects it
+	if q.cause(err).Reason == TooLarge && len(values) == 1 && !retries {
 		_, err = q.Keys.Do(ctx, ops[0])
 	}
 	switch {

@@ -12,6 +12,9 @@ import (
 // reader goes on with the kept messages and the chain.
 var ErrUnverified = errors.New("the event history does not reach back to the position")
 
+// ErrReplaced says that the cluster is behind an index that it has shown to a reader.
+var ErrReplaced = errors.New("the cluster was replaced, so messages may have been missed; subscribe again")
+
 // Missed counts messages that have expired or were removed before they were read. It is never a guess.
 type Missed struct {
 	Count   int
@@ -27,6 +30,10 @@ type Feed struct {
 	// Listing says that the last page was listed because the history was cleared. Clear it to get
 	// ErrUnverified again.
 	Listing bool
+
+	// Reached, unless it is 0, is an index that the cluster has shown. The feed then keeps it up to date, and fails with
+	// ErrReplaced if the cluster falls behind it.
+	Reached uint64
 
 	since uint64 // when the subscription began; older messages cannot be missed
 
@@ -97,7 +104,14 @@ func (f *Feed) fill(ctx context.Context, wait time.Duration) error {
 	if wait > 0 {
 		t.beforeWait()
 	}
+	retrying := false
 	changes, err := Retry(ctx, t.Store, func() (changes []Change, err error) {
+		if retrying {
+			if err := f.sync(ctx); err != nil {
+				return nil, err
+			}
+		}
+		retrying = true
 		changes, index, err = t.Keys.Changes(ctx, t.Dir, f.seen, TopicPage, min(wait, probeInterval))
 		return changes, err
 	})
@@ -114,8 +128,20 @@ func (f *Feed) fill(ctx context.Context, wait time.Duration) error {
 		return err
 	}
 	f.seen, f.Listing, f.caughtUp = max(f.seen, index), false, len(changes) < TopicPage
+	if f.Reached > 0 {
+		f.Reached = max(f.Reached, index)
+	}
 	if wait >= probeInterval && len(changes) == 0 { // a member without a quorum is silent too
-		_, err = t.Sync(ctx, t.Dir)
+		err = f.sync(ctx)
+	}
+	return err
+}
+
+// sync makes sure that the cluster has a quorum, and is still the same.
+func (f *Feed) sync(ctx context.Context) error {
+	index, err := f.Topic.Sync(ctx, f.Topic.Dir)
+	if err == nil && index < f.Reached {
+		return ErrReplaced
 	}
 	return err
 }

@@ -19,7 +19,6 @@ var (
 
 // Once makes a request take effect once, however often and wherever it is repeated. Its record, the key
 // Dir/_requests/Name, is created in the same batch as the effect. The zero value asks for nothing.
-// Only members use it.
 type Once struct {
 	Name        string // one part of a key
 	Fingerprint string // of what the request asks for; without spaces

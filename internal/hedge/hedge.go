@@ -18,7 +18,12 @@ const (
 // Do returns the first success of attempt, or the failure of its first call. It calls attempt again after each
 // interval in which no call has reported progress. All calls have ended when Do returns; discard, unless it is nil,
 // has got the other successes.
-func Do[T any](ctx context.Context, attempt func(ctx context.Context, progress func()) (T, error), discard func(T)) (result T, err error) {
+func Do[T any](ctx context.Context, attempt func(ctx context.Context, progress func()) (T, error), discard func(T)) (T, error) {
+	return After(ctx, 0, attempt, discard)
+}
+
+// After is Do for a long poll, which is expected to be silent for wait.
+func After[T any](ctx context.Context, wait time.Duration, attempt func(ctx context.Context, progress func()) (T, error), discard func(T)) (result T, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var decided, heard atomic.Bool
@@ -37,7 +42,7 @@ func Do[T any](ctx context.Context, attempt func(ctx context.Context, progress f
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(interval):
+			case <-time.After(wait + interval):
 			}
 			if !heard.Swap(false) {
 				n++

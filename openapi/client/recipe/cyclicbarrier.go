@@ -43,7 +43,14 @@ func (b CyclicBarrier) Wait(ctx context.Context) error { return b.WaitUntil(ctx,
 // zero. No round counts a waiter that has given up. It looks once even if the deadline is over, and
 // only ctx limits its requests.
 func (b CyclicBarrier) WaitUntil(ctx context.Context, deadline time.Time) error {
-	err := b.rules().Wait(ctx, deadline)
+	// If the response to its arrival is lost, the others may pass on this waiter's account. The idempotency record lets
+	// it follow them, where a second arrival would wait for the next round.
+	recorded := b.rules()
+	recorded.Once = newOnce()
+	err := recorded.Wait(ctx, deadline)
+	if rejectsRecord(err) {
+		err = b.rules().Wait(ctx, deadline)
+	}
 	if late, ok := errors.AsType[*coord.IncompleteError](err); ok {
 		return (*IncompleteError)(late)
 	}

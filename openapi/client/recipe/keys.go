@@ -1,13 +1,17 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptrace"
 	"path"
+	"sync/atomic"
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/hedge"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -28,6 +32,31 @@ func retry[T any](ctx context.Context, f func() (T, error)) (T, error) {
 	return coord.Retry(ctx, coord.Store{Keys: keys{}}, f)
 }
 
+// errAnswered skips a further attempt of hedged.
+var errAnswered = errors.New("an earlier attempt is receiving its response")
+
+// hedged repeats a read whose response has not begun a few seconds after wait. A proxy may have passed it to a member
+// that is frozen or cut off.
+func hedged[T any](ctx context.Context, wait time.Duration, read func(context.Context) (T, error)) (T, error) {
+	type outcome struct {
+		result T
+		err    error
+	}
+	var answered atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: func() { answered.Store(true) }})
+	o, err := hedge.After(ctx, wait, func(ctx context.Context, _ func()) (outcome, error) {
+		if answered.Load() {
+			return outcome{}, errAnswered
+		}
+		result, err := read(ctx)
+		if client.IsTemporary(err) {
+			return outcome{}, err
+		}
+		return outcome{result, err}, nil // "not found" is an answer too
+	}, nil)
+	return o.result, cmp.Or(err, o.err)
+}
+
 // isGone reports whether err says that a key is missing or is somebody else's.
 func isGone(err error) bool { return keys{}.Explain(err).Gone() }
 
@@ -36,7 +65,7 @@ func (k keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, er
 	if r.After != "" {
 		opts.After = path.Join(key, r.After)
 	}
-	resp, err := k.client.Get(ctx, key, opts)
+	resp, err := hedged(ctx, 0, func(ctx context.Context) (*client.Response, error) { return k.client.Get(ctx, key, opts) })
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.ErrKeyNotFound {
 		return coord.Page{Index: e.Index}, nil
 	}
@@ -140,7 +169,13 @@ func (k keys) awaitRemoval(ctx context.Context, key string, index uint64) bool {
 }
 
 func (k keys) Changes(ctx context.Context, dir string, after uint64, limit int, wait time.Duration) ([]coord.Change, uint64, error) {
-	run, err := k.client.Events(ctx, dir, after+1, &client.EventsOptions{Limit: limit, Wait: wait})
+	opts := &client.EventsOptions{Limit: limit, Wait: wait}
+	if wait > 0 {
+		opts.MaxStale = idleWait
+	}
+	run, err := hedged(ctx, wait, func(ctx context.Context) (*client.Events, error) {
+		return k.client.Events(ctx, dir, after+1, opts)
+	})
 	if err != nil {
 		return nil, 0, err
 	}

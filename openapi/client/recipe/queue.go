@@ -51,6 +51,7 @@ type Job struct {
 
 // Push adds a job and returns its id. It does not retry: after
 // [client.ErrOutcomeUnknown], another Push may add the job a second time.
+// [Queue.PushOnce] retries safely.
 func (q Queue) Push(ctx context.Context, value string) (string, error) {
 	return q.PushAfter(ctx, value, 0)
 }

@@ -23,12 +23,21 @@ var ErrFull = coord.ErrFull
 
 // PushBatch is [Queue.PushAfter] for up to [MaxBatch] jobs. It adds all, in their order, or none. Witan only.
 func (q Queue) PushBatch(ctx context.Context, values []string, delay time.Duration) ([]string, error) {
+	return q.push(ctx, coord.Once{}, values, delay)
+}
+
+func (q Queue) push(ctx context.Context, once coord.Once, values []string, delay time.Duration) ([]string, error) {
 	if q.MaxDepth <= 0 {
-		return q.rules().Push(ctx, delay, values...)
+		rules := q.rules()
+		rules.Once = once
+		return rules.Push(ctx, delay, values...)
 	}
 	req, err := q.pushRequest(ctx, values, delay)
 	if err != nil {
 		return nil, err
+	}
+	if once.Name != "" {
+		req.Header.Set("Idempotency-Key", once.Name)
 	}
 	resp, err := q.Client.Do(req)
 	if err != nil {

@@ -23,6 +23,9 @@ const idleWait = 10 * time.Second
 // But a message of a plain POST that is gone has left no trace.
 var ErrUnverified = coord.ErrUnverified
 
+// ErrReplaced ends a subscription without a name if its cluster was replaced by one with lower indexes.
+var ErrReplaced = coord.ErrReplaced
+
 // MissedError says that messages have expired or were removed before a subscriber had
 // acknowledged them. It is never a guess.
 type MissedError struct {
@@ -97,7 +100,9 @@ func (t Topic) subscribe(ctx context.Context, opts *SubscribeOptions, acquire fu
 		start.Index = 0
 	}
 	if o.Name == "" {
-		return &Subscription{feed: topic.Feed(start)}, nil
+		feed := topic.Feed(start)
+		feed.Reached = now // a named subscriber notices a replaced cluster by the loss of its lease
+		return &Subscription{feed: feed}, nil
 	}
 	s := &Subscription{named: coord.Subscriber{Topic: topic, Name: o.Name}}
 	if s.lease, err = acquire(Lock{Client: t.Client, Dir: s.named.LockDir(), TTL: o.TTL}, ctx); err != nil {

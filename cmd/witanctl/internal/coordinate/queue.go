@@ -78,7 +78,7 @@ func pushCommand(app *cli.App) *cobra.Command {
 func push(ctx context.Context, app *cli.App, q recipe.Queue, batch []string, delay time.Duration, notAdded func(int) string) error {
 	ctx, cancel := app.Bounded(ctx)
 	defer cancel()
-	ids, err := q.PushBatch(ctx, batch, delay)
+	ids, err := q.PushOnce(ctx, batch, delay)
 	if errors.Is(err, recipe.ErrFull) {
 		return cli.Failf(exitNotAcquired, "%w; jobs not added: %s", err, notAdded(len(batch)))
 	}
