@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// pollTime bounds a long poll, so that a member which is cut off holds no client for ever.
-	pollTime = 20 * time.Second
+	// pollTime bounds a long poll, so that a member which is cut off holds no client for long.
+	pollTime = 10 * time.Second
 	// pollLimit is for a member that is frozen, however long the client's own time-out is.
 	pollLimit = pollTime + 5*time.Second
 )

@@ -3,8 +3,11 @@ package services
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
@@ -12,6 +15,38 @@ import (
 
 // This file lets a Follower serve one long poll. The request says where the client's copy stands, so a member
 // keeps nothing between two polls, and each may go to another member.
+
+var errBehind = apierror.New(apierror.Unavailable,
+	"this member is behind the list that you already have, and cannot catch up; ask another member").Retry(time.Second)
+
+// catchUp makes sure that a long poll does not end with an older list than its client has. If the whole cluster is
+// behind that list, the list came from a cluster that has been replaced, and the client needs the new one at once.
+func (s *Server) catchUp(ctx context.Context, req request) (replaced bool, _ error) {
+	if behind, err := s.isBehind(ctx, req); !behind || err != nil {
+		return false, err
+	}
+	_, unconfirmed := s.fresh.Require(ctx, 0)
+	if behind, err := s.isBehind(ctx, req); !behind || err != nil {
+		return false, err
+	}
+	if unconfirmed != nil {
+		return false, errBehind
+	}
+	return req.view != "", nil // without a view, the client may mean an index in the future
+}
+
+// isBehind reports whether the member's copy of either API is older than the client's list.
+func (s *Server) isBehind(ctx context.Context, req request) (bool, error) {
+	req.Quorum = false
+	r, err := open(ctx, s.source, req.Query)
+	if err != nil {
+		return false, err
+	}
+	defer r.close()
+	_, revision := parseView(req.view)
+	inV3 := r.v3 != nil && req.Rights.open != access.V3 && r.v3.Header().Revision < revision
+	return inV3 || r.v2.Index+1 < req.waitIndex, nil
+}
 
 // resume follows a copy that any member has made: the result of q before the index next, with that view. Without
 // an index or a revision, it watches that API from now on.

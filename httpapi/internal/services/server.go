@@ -170,6 +170,10 @@ func (s *Server) await(r *http.Request, req request, f *Follower) error {
 		return err
 	}
 	defer clientconn.OnDisconnect(r, func() { cancel(nil) })()
+	req.Rights = rights
+	if replaced, err := s.catchUp(r.Context(), req); replaced || err != nil {
+		return err
+	}
 	if err := f.resume(r.Context(), req.Query, req.waitIndex, cmp.Or(req.view, rights.digest())); err != nil {
 		return err
 	}
