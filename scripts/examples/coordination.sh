@@ -16,7 +16,8 @@ agent=$1 version=$ETCD_WATCH_VALUE run=$1-$(date +%s)
 send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
 await() { until curl -fsS -m 40 -X POST "$@"; do sleep 1; done; }
 await "$url/v2/barriers/ready-$version?count=6&name=$agent&timeout=30" -H "Idempotency-Key: $run"
-lock=$url/v2/locks/restart/$(await "$url/v2/locks/restart?limit=2&ttl=20&wait=true&timeout=30" | jq -r .id)
+until lock=$url/v2/locks/restart/$(await "$url/v2/locks/restart?limit=2&ttl=20&wait=true&timeout=30" | jq -r .id) &&
+  send -X PUT $lock | grep -q '"token"'; do sleep 1; done
 ./restart $agent $version & work=$!
 while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lock | grep -q '"token"' || kill $work; done &
 wait $work || exit

@@ -101,11 +101,11 @@ func TestGuidesBeginWithCurl(t *testing.T) {
 
 // A default nginx takes a member for dead when a request has waited there for 60 s.
 func TestGuidesLimitTheirWaits(t *testing.T) {
-	waits, limited := regexp.MustCompile(`\$(url|topic)/\S*(wait=true|barriers/)`), regexp.MustCompile(`&timeout=30["&]`)
+	waits, limited := regexp.MustCompile(`\$(url|topic)/\S*(wait=true|barriers/)`), regexp.MustCompile(`&timeout=[13]0["&]`)
 	for _, name := range guided(t) {
 		for _, line := range commands(read(t, "../../docs/guides/"+name+".md")) {
 			if waits.MatchString(line) && !limited.MatchString(line) {
-				t.Errorf("%s waits without timeout=30: %s", name, line)
+				t.Errorf("%s waits without a timeout of 10 or 30 s: %s", name, line)
 			}
 		}
 	}

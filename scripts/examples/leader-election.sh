@@ -75,8 +75,8 @@ END
 
 program candidate <<'END'
 send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
-until won=$(curl -fsS -m 40 "$url/v2/elections/scheduler?ttl=20&wait=true&timeout=30" -d "$HOSTNAME"); do sleep 1; done
-lease=$url/v2/elections/scheduler/$(jq -r .id <<<"$won")
+until won=$(curl -fsS -m 40 "$url/v2/elections/scheduler?ttl=20&wait=true&timeout=30" -d "$HOSTNAME") &&
+  lease=$url/v2/elections/scheduler/$(jq -r .id <<<"$won") && send -X PUT $lease | grep -q '"token"'; do sleep 1; done
 ./scheduler & work=$!
 trap 'kill $work 2>/dev/null; wait $work; send -X DELETE $lease' EXIT
 while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lease | grep -q '"token"' || kill $work; done &

@@ -16,15 +16,16 @@ echo "$WORKER has done $job" >>jobs.log
 END
 
 program worker <<'END'
-set -o pipefail
 send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
-job=$(mktemp) || exit
+key= job=$(mktemp) || exit
 trap 'kill $(jobs -p) 2>/dev/null; rm "$job"' EXIT
 while true; do
-  id=$(curl -fsS -m 40 -D - -o "$job" -X POST "$url/v2/queues/mail/claims?raw=true&ttl=20&maxTries=3&wait=true&timeout=30" |
-    awk -F '[ \r]' 'tolower($1) == "x-witan-claim:" {print $2}') || { sleep 1; continue; }
-  [ "$id" ] || continue   # no job came in 30 s
+  key=${key:-$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')}
+  reply=$(curl -fsS -m 13 -D - -o "$job" -w '%{http_code}' -H "Idempotency-Key: $key" -X POST \
+    "$url/v2/queues/mail/claims?raw=true&ttl=20&maxTries=3&wait=true&timeout=10") || [[ $reply == *410 ]] || { sleep 1; continue; }
+  key= id=$(awk -F '[ \r]' 'tolower($1) == "x-witan-claim:" {print $2}' <<<"$reply")
   claim=$url/v2/queues/mail/claims/$id
+  [ "$id" ] && send -X PUT $claim | grep -q '"token"' || continue   # no job came, or its claim has expired
   ./work <"$job" & work=$!
   while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $claim | grep -q '"token"' || kill $work; done &
   if wait $work; then send -X DELETE $claim; else send -X DELETE "$claim?retry=1s"; fi
@@ -38,8 +39,8 @@ END
 
 program nightly <<'END'
 send() { curl -sS -m 2 --retry 10 --retry-delay 1 --retry-max-time 10 --retry-all-errors "$@"; }
-until held=$(curl -fsS -m 40 -X POST "$url/v2/locks/nightly?ttl=20&wait=true&timeout=30"); do sleep 1; done
-lock=$url/v2/locks/nightly/$(jq -r .id <<<"$held")
+until held=$(curl -fsS -m 40 -X POST "$url/v2/locks/nightly?ttl=20&wait=true&timeout=30") &&
+  lock=$url/v2/locks/nightly/$(jq -r .id <<<"$held") && send -X PUT $lock | grep -q '"token"'; do sleep 1; done
 ./report & work=$!
 trap 'kill $work 2>/dev/null; wait $work; send -X DELETE $lock' EXIT
 while sleep 2 && kill -0 $work 2>/dev/null; do send -X PUT $lock | grep -q '"token"' || kill $work; done &
