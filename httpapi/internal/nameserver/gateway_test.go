@@ -142,8 +142,13 @@ func TestGatewayMissesNoChange(t *testing.T) {
 			time.Sleep(10 * time.Second) // for elections
 			write()
 			expectAt(0, fmt.Sprint("write ", i), "[web]")
-			expectAt(2, "a move to a member that lacks it", "all")
-			expectAt(0, "the move back", "[web]")
+			p.address = addresses[2]
+			for range 2 {
+				if _, err := p.source.Next(t.Context(), 0); err == nil {
+					t.Errorf("a member that lacks write %d has replaced the list", i)
+				}
+			}
+			expectAt(0, "the move back", "all")
 			simtest.Of(t).Heal()
 			time.Sleep(10 * time.Second)
 		}

@@ -71,6 +71,10 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 		return Snapshot{}, err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusServiceUnavailable && query.Has("view") {
+		// The member may be behind. Ask for the whole list at once, but still for none older than the last.
+		p.wait = url.Values{"wait": {"true"}, "waitIndex": query["waitIndex"], "view": query["view"], "timeout": {"0"}}
+	}
 	if resp.StatusCode != http.StatusOK {
 		return Snapshot{}, p.errorOf(resp)
 	}

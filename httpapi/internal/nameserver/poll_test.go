@@ -24,7 +24,7 @@ func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 	}{
 		{"", http.StatusOK, listing, false, false},
 		{waiting, http.StatusServiceUnavailable, "", true, false},
-		{"", http.StatusNotFound, "", true, false},
+		{"timeout=0&view=v&wait=true&waitIndex=8", http.StatusNotFound, "", true, false},
 		{"", http.StatusOK, listing, false, false},
 		{waiting, http.StatusOK, listing[:9], true, false},
 		{"", http.StatusUnauthorized, "", true, true},
