@@ -28,7 +28,8 @@ const (
 // goes on for as long as the member may need and responds to probes. last says
 // that no other endpoint is left to try.
 func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abort context.CancelCauseFunc) (stop func()) {
-	ctx, cancel := context.WithCancel(req.Context())
+	// Not the request's context, whose httptrace hooks would take a probe's response for the request's.
+	ctx, cancel := context.WithCancel(context.Background())
 	start, limit := time.Now(), c.config.Timeout+requestedWait(req)
 	timer := time.AfterFunc(limit, func() {
 		// Another member may have the quorum that this one lacks, but only a read can go there.

@@ -116,7 +116,9 @@ func (w *watcher) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, ErrHistoryCleared) && w.Snapshot:
-			w.Since, w.reached, w.clusterID = 0, 0, ""
+			w.Since = 0
+			w.reached = 0
+			w.clusterID = ""
 		case err == io.EOF: //nolint:errorlint // unwrapped: the server has ended the watch in good order
 		case !IsTemporary(err), w.Retry != nil && !w.Retry(err):
 			return err
@@ -179,7 +181,8 @@ func (w *watcher) receive(ctx context.Context) error {
 	}
 	defer conn.close()
 	defer w.client.onStall(conn.endpoint, conn.cancel)()
-	index, clusterID := indexOf(conn.resp.Header), conn.resp.Header.Get("X-Etcd-Cluster-Id")
+	index := indexOf(conn.resp.Header)
+	clusterID := conn.resp.Header.Get("X-Etcd-Cluster-Id")
 	w.clusterID = cmp.Or(w.clusterID, clusterID)
 	if clusterID != "" && clusterID != w.clusterID {
 		return w.client.clusterReplaced(index, fmt.Sprintf("its ID has changed from %s to %s", w.clusterID, clusterID))
