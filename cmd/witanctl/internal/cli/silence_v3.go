@@ -189,7 +189,8 @@ func requiresLeader(ctx context.Context) bool {
 
 // inspect starts the checks that a response calls for, and reports whether to pass it on.
 func (w *probedWatch) inspect(r *pb.WatchResponse) bool {
-	start, revision := w.latest.Load().GetStartRevision(), r.Header.GetRevision()
+	start := w.latest.Load().GetStartRevision()
+	revision := r.Header.GetRevision()
 	w.replaying = r.Created && 0 < start && start <= revision
 	if len(r.Events) > 0 {
 		w.history.doublings.Store(0)
@@ -216,6 +217,8 @@ func (w *probedWatch) inspect(r *pb.WatchResponse) bool {
 // checkReplaced ends the watch for good if the whole cluster is behind a revision that it once reached.
 func (w *probedWatch) checkReplaced(reached int64) {
 	if current, ok := w.clusterRevision(); ok && current < reached {
+		// clientv3's observer of an election discards the error.
+		w.history.warnf("The cluster was replaced: its revision has gone back from %d to %d.", reached, current)
 		w.cancel(errReplaced)
 	}
 }

@@ -22,6 +22,8 @@ const (
 	safeFifths     = 4
 )
 
+var errNotRenewed = fmt.Errorf("%w: it was not renewed in time", recipe.ErrLost)
+
 // v3Lease is recipe.Lease for v3: a lease with one key on it. It counts as lost four fifths of
 // the TTL after the last successful renewal was sent. clientv3's session ends only when the
 // whole TTL is over, by when another holder may have begun.
@@ -60,7 +62,7 @@ func (s *v3Lease) renew() {
 	for pause := interval; cli.Sleep(s.ctx, min(pause, time.Until(s.Deadline()))); {
 		sent := time.Now()
 		if !sent.Before(s.Deadline()) {
-			s.end(fmt.Errorf("%w: it was not renewed in time", recipe.ErrLost))
+			s.end(errNotRenewed)
 			return
 		}
 		// Each attempt is short, so that the next can go to another member.

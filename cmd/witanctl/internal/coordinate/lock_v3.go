@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -108,7 +109,7 @@ func (h *holder) v3Lock(cmd *cobra.Command, c *clientv3.Client, name string, pas
 // winAndRun is holder.lock for v3: it wins a lock or an election, and holds it while the command runs.
 func (h *holder) winAndRun(cmd *cobra.Command, c *clientv3.Client, block, try contest, stdin io.Reader) error {
 	ctx := cmd.Context()
-	s, err := acquire(cmd, h, h.contend(c, block), h.contend(c, try))
+	s, err := acquire(cmd, h, h.rejoining(h.contend(c, block)), h.contend(c, try))
 	if err != nil {
 		return err
 	}
@@ -131,6 +132,25 @@ func (h *holder) contend(c *clientv3.Client, enter contest) func(context.Context
 			return nil, err
 		}
 		return s, nil
+	}
+}
+
+// rejoining makes a waiter join the line again if an outage has cost it its lease. It has held nothing yet, so it loses
+// only its place.
+func (h *holder) rejoining(contend func(context.Context) (*v3Lease, error)) func(context.Context) (*v3Lease, error) {
+	return func(ctx context.Context) (*v3Lease, error) {
+		s, err := contend(ctx)
+		if !errors.Is(err, errNotRenewed) {
+			return s, err
+		}
+		h.app.Warnf("Waiting again, with a new lease: %v.", err)
+		for errors.Is(err, errNotRenewed) || kvclient.IsTemporary(err) {
+			if !cli.Sleep(ctx, time.Second) {
+				return nil, ctx.Err()
+			}
+			s, err = contend(ctx)
+		}
+		return s, err
 	}
 }
 

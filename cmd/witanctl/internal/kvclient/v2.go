@@ -152,7 +152,8 @@ func convert[From, To any](items iter.Seq2[From, error], to func(From) To) iter.
 func (s v2) AwaitChange(ctx context.Context, root string, index uint64) (err error) {
 	const maxRejections = 8 // some seconds of them: a proxy responds even when no member does
 	rejections := 0
-	began, broken := time.Now(), false
+	began := time.Now()
+	broken := false
 	reachable := func(err error) bool {
 		switch {
 		case errors.As(err, new(*client.UnavailableError)):

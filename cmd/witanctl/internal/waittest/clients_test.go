@@ -68,7 +68,7 @@ func (w *waiter) dir() string { return "/devices/" + w.id }
 func (w *waiter) client() *client.Client {
 	transport := w.site.transport()
 	transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return w.site.dial(ctx, address) }
-	return must(client.New(client.Config{Endpoints: w.addresses, Transport: transport}))
+	return must(client.New(client.Config{Endpoints: w.addresses, Transport: transport, Timeout: 2 * time.Second})) // witanctl's --timeout
 }
 
 func watch(o client.WatchOptions) func(context.Context, *waiter) error {

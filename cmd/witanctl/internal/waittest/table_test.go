@@ -24,6 +24,7 @@ type column struct {
 	inject   func(*site)
 	short    bool // it also runs with -short
 	replaces bool
+	extra    time.Duration // beyond recovery
 }
 
 var columns = map[string]column{
@@ -32,7 +33,8 @@ var columns = map[string]column{
 		s.cutOff(0)
 		simtest.Partition([]*simtest.Host{s.Host(0)}, []*simtest.Host{s.world.Client})
 	}},
-	"lagging":       {inject: func(s *site) { s.Host(0).StallDisk() }},
+	// gRPC may give a v3 watch to the same member a second time.
+	"lagging":       {extra: 15 * time.Second, inject: func(s *site) { s.Host(0).StallDisk() }},
 	"lost response": {inject: func(s *site) { s.losses.Add(1) }},
 	"rolling restart": {short: true, inject: func(s *site) {
 		for i := range 3 {
@@ -41,7 +43,8 @@ var columns = map[string]column{
 			time.Sleep(2 * time.Second)
 		}
 	}},
-	"no quorum": {inject: func(s *site) {
+	// A candidate may have to wait for its own lost lease to expire.
+	"no quorum": {extra: 15 * time.Second, inject: func(s *site) {
 		s.cutOff(0)
 		s.cutOff(1)
 		time.Sleep(45 * time.Second)
@@ -115,7 +118,7 @@ func (c column) judge(t *testing.T, w *waiter, injected time.Time) {
 		t.Errorf("%s does not report the replacement: %v", w.id, w.err)
 	case !mustStop && w.err != nil:
 		t.Errorf("%s has failed: %v", w.id, w.err)
-	case took > recovery && !strings.HasSuffix(w.id, "nginx"): // there, each request may meet the failed member again
+	case took > recovery+c.extra && !strings.HasSuffix(w.id, "nginx"): // there, each request may meet the failed member again
 		t.Errorf("%s has taken %v", w.id, took)
 	default:
 		t.Logf("%s: %v", w.id, took)

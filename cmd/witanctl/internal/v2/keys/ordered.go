@@ -26,7 +26,8 @@ func (r *orderedRunner) add(key string, task func()) {
 	r.admitted <- struct{}{}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	previous, done := r.last[key], make(chan struct{})
+	previous := r.last[key]
+	done := make(chan struct{})
 	r.last[key] = done
 	r.tasks.Go(func() {
 		if previous != nil {
