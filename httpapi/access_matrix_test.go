@@ -220,6 +220,9 @@ func (x *matrix) checkV2() {
 
 // skips leaves out what TestAccessTable covers well enough.
 func (x *matrix) skips(pattern, method string) bool {
+	if pattern == route.Changes { // it needs all keys, which no class stands for
+		return true
+	}
 	switch isUse := slices.ContainsFunc(useDirs, func(dir string) bool { return strings.HasPrefix(pattern+"/", "/v2"+dir) }); {
 	case isUse: // their keys are checked like all others, so the states in which one API guards or locks the other will do
 		return strings.HasSuffix(pattern, "*") || method == http.MethodPatch || x.state.v2 == x.state.v3 || x.state.unprotected != ""
