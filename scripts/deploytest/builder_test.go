@@ -3,6 +3,7 @@
 package deploytest
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,6 +11,17 @@ import (
 	"strings"
 	"testing"
 )
+
+func TestLongPrebuiltImageWithoutOptionalInputs(t *testing.T) {
+	need(t, "Docker", "docker", "info")
+	dir := t.TempDir()
+	image := fmt.Sprint("witan-minimal-", os.Getpid())
+	run(t, "mkdir", dir+"/volume")
+	run(t, "touch", dir+"/witan", dir+"/witanctl")
+	// The cache can hide the legacy builder's failure.
+	run(t, "env", "DOCKER_BUILDKIT=0", "docker", "build", "--no-cache", "--force-rm", "--tag", image, "--file", "deployments/Dockerfile.prebuilt", dir)
+	run(t, "docker", "rmi", image)
+}
 
 // importGoImage makes an image that stands in for golang:VERSION where no registry is in reach. It
 // has this machine's Go, install and CA certificates, the modules that the binaries need, and their entries of the build cache.

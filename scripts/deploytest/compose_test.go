@@ -38,7 +38,7 @@ func TestE2EDockerfilesAgree(t *testing.T) {
 	}
 	settings := func(name string) string {
 		text := read("deployments/" + name)
-		return text[strings.LastIndex(text, "/usr/local/bin/\n"):]
+		return text[strings.Index(text, "\n# These are defaults"):]
 	}
 	if source, prebuilt := settings("Dockerfile"), settings("Dockerfile.prebuilt"); source != prebuilt {
 		t.Errorf("the images differ:\n%s\n%s", source, prebuilt)
