@@ -65,8 +65,12 @@ deploytest: ## run the packages, docs/operations.md, the Compose demo, the pods 
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
 
 .PHONY: manifests
-manifests: ## check the Kubernetes manifests against the types of k8s.io/api
-	$(QUICK_BUILD) go -C scripts/kubeschema test -count=1 -vet=off .
+manifests: ## check the Helm chart and the Kubernetes manifests; ARGS=-update generates the manifests from the chart
+	$(QUICK_BUILD) go -C scripts/kubeschema test -count=1 -vet=off . $(ARGS)
+
+.PHONY: bin/test/kubeschema
+bin/test/kubeschema:
+	$(QUICK_BUILD) go -C scripts/kubeschema build -o "$(CURDIR)/$@" .
 
 .PHONY: $(PLATFORMS)
 $(PLATFORMS): bin/%:

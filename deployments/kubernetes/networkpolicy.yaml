@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 # Without TLS, whoever reaches the peer port can join the cluster. Only members may.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

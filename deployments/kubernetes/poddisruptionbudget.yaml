@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 # Draining nodes takes down one member at a time, so the quorum stays.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -2,9 +2,10 @@
 # Replaces the pods of the StatefulSet that differ from its template, one at a time. A ready pod
 # is evicted only while all pods are available, so the quorum stays. Interrupt it or run it again
 # at any time.
-# usage: roll.sh [OPTIONS OF KUBECTL, such as --namespace NAME]
+# usage: [STATEFULSET=witan] roll.sh [OPTIONS OF KUBECTL, such as --namespace NAME]
 set -eo pipefail
 
+statefulset=${STATEFULSET:-witan}
 options=("$@")
 kubectl() { command kubectl "${options[@]}" "$@"; }
 
@@ -29,13 +30,13 @@ pod_fields='{.metadata.name},{.metadata.labels.controller-revision-hash},{.statu
 set_fields='{.metadata.namespace},{.metadata.generation},{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.status.availableReplicas}'
 
 for (( ; ; )); do
-  pods=$(kubectl get pods --selector app.kubernetes.io/name=witan -o "jsonpath={range .items[*]}$pod_fields{\"\\n\"}{end}")
-  fields=$(kubectl get statefulset witan -o "jsonpath=$set_fields")
+  pods=$(kubectl get pods --selector "app.kubernetes.io/name=$statefulset" -o "jsonpath={range .items[*]}$pod_fields{\"\\n\"}{end}")
+  fields=$(kubectl get statefulset "$statefulset" -o "jsonpath=$set_fields")
   IFS=, read -r namespace generation observed wanted replicas available <<<"$fields"
 
   outdated='' outdated_down='' down='' up=0
   while IFS=, read -r name revision ready deleted; do
-    [[ $name =~ ^witan-[0-9]+$ ]] || continue
+    [[ $name =~ ^"$statefulset"-[0-9]+$ ]] || continue
     if [ "$ready" = True ] && [ -z "$deleted" ]; then
       up=$((up + 1))
       [ "$revision" = "$wanted" ] || outdated=$name

@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 # Gives each pod the name POD.witan-peers.NAMESPACE.svc.
 apiVersion: v1
 kind: Service
@@ -16,7 +17,7 @@ spec:
     - {name: peer, port: 2380, targetPort: peer}
     - {name: metrics, port: 2381, targetPort: metrics}
 ---
-# For clients: http://witan:2379 leads to a member that is ready.
+# For clients: witan:2379 leads to a member that is ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -10,7 +11,7 @@ spec:
   # A cluster is founded only when all members run, and a member is ready only with a
   # quorum, so OrderedReady would never get past the first pod.
   podManagementPolicy: Parallel
-  # With Parallel, a RollingUpdate may delete witan-2 while witan-0 is down, and it ignores
+  # With Parallel, a RollingUpdate may delete one pod while another is down, and it ignores
   # the disruption budget. That loses the quorum. roll.sh replaces the pods instead.
   updateStrategy:
     type: OnDelete
@@ -28,14 +29,15 @@ spec:
       # Service links would add variables such as WITAN_PORT, which look like settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -47,9 +49,19 @@ spec:
                     app.kubernetes.io/name: witan
       containers:
         - name: witan
-          image: witan:latest # from `make image`; push it to your registry and name it here and in offline/
+          image: witan:latest
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/witan]
+          resources: # witan sizes its caches by the memory limit
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/witan/data
@@ -61,7 +73,7 @@ spec:
             - --initial-cluster=witan-0=http://witan-0.$(DOMAIN):2380,witan-1=http://witan-1.$(DOMAIN):2380,witan-2=http://witan-2.$(DOMAIN):2380
             - --initial-cluster-state=auto
             - --replace-lost-self
-            # networkpolicy.yaml protects the peer port; secure/ has TLS and users.
+            # Without a cluster key, only the NetworkPolicy protects the peer port.
             - --peer-insecure
             # Keep serving until the Service has stopped sending clients here.
             - --shutdown-delay=5s
@@ -89,13 +101,6 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 3
-          resources:
-            requests: {cpu: 250m, memory: 1Gi}
-            limits: {memory: 1Gi} # witan sizes its caches by this limit
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/witan}
   volumeClaimTemplates:

@@ -18,11 +18,10 @@ import (
 	"github.com/witan-kv/witan/internal/launch"
 )
 
-const namespace = "shop"
-
 // statefulSet is what the test reads of the manifest; scripts/kubeschema validates all of it.
 type statefulSet struct {
-	Spec struct {
+	Metadata struct{ Name string }
+	Spec     struct {
 		Service  string `yaml:"serviceName"`
 		Replicas int
 		Template struct {
@@ -59,6 +58,8 @@ type pod struct {
 // kubelet runs the pods of the StatefulSet.
 type kubelet struct {
 	root      *testing.T // outlives the steps, and prints the pods' logs
+	name      string     // of the StatefulSet
+	namespace string
 	binary    string
 	imageEnv  []string
 	service   string
@@ -70,10 +71,13 @@ type kubelet struct {
 	clientPrefix string // of the client URLs, up to the host
 }
 
-func newKubelet(t *testing.T, binary, manifest string) *kubelet {
+func newKubelet(t *testing.T, binary, namespace, manifests string) *kubelet {
 	var set statefulSet
-	readManifest(t, manifest, &set)
-	k := &kubelet{root: t, clientPrefix: "http://", binary: binary, service: set.Spec.Service, security: set.Spec.Template.Spec.Security, container: set.Spec.Template.Spec.Containers[0]}
+	decodeKind(t, manifests, "StatefulSet", &set)
+	k := &kubelet{
+		root: t, name: set.Metadata.Name, namespace: namespace, clientPrefix: "http://", binary: binary,
+		service: set.Spec.Service, security: set.Spec.Template.Spec.Security, container: set.Spec.Template.Spec.Containers[0],
+	}
 	run(t, "sh", "-ec", "ip link add pods up address 02:00:00:00:00:01 type bridge; ip address add 10.244.0.254/24 dev pods")
 	k.imageEnv = strings.Fields(run(t, "grep", "-oE", "ETCD_[A-Z_]+=[^ ]+", "deployments/Dockerfile"))
 	syscall.Umask(0o022) // the pods' user must be able to read their files
@@ -83,16 +87,26 @@ func newKubelet(t *testing.T, binary, manifest string) *kubelet {
 	return k
 }
 
-// readManifest reads the first document of a file.
-func readManifest(t *testing.T, name string, object any) {
+// manifest returns a file of deployments/kubernetes.
+func manifest(t *testing.T, name string) string {
 	text, err := os.ReadFile(repository + "/deployments/kubernetes/" + name)
 	must(t, err)
-	first, _, _ := strings.Cut(string(text), "\n---\n")
-	must(t, yaml.Unmarshal([]byte(first), object))
+	return string(text)
+}
+
+// decodeKind decodes the first object of a kind in a YAML stream.
+func decodeKind(t *testing.T, manifests, kind string, object any) {
+	for document := range strings.SplitSeq(manifests, "\n---\n") {
+		if strings.Contains(document, "\nkind: "+kind+"\n") {
+			must(t, yaml.Unmarshal([]byte(document), object))
+			return
+		}
+	}
+	t.Fatalf("no %s in:\n%s", kind, manifests)
 }
 
 func (k *kubelet) addPod(t *testing.T) *pod {
-	name := fmt.Sprint("witan-", len(k.pods))
+	name := fmt.Sprint(k.name, "-", len(k.pods))
 	p := &pod{name: name, root: "/run/" + name}
 	run(t, "install", "-D", k.binary, p.root+k.container.Command[0])
 	run(t, "mkdir", "-p", p.root+"/etc", p.root+"/proc", k.volume(p))
@@ -115,17 +129,17 @@ func (k *kubelet) scale(t *testing.T, n int) {
 	}
 }
 
-// runPod runs a manifest of deployments/kubernetes on the volume of p, and returns its output.
-func (k *kubelet) runPod(t *testing.T, manifest string, p *pod, stdin io.Reader) string {
+// runPod runs the Pod among the manifests on the volume of p, and returns its output.
+func (k *kubelet) runPod(t *testing.T, manifests string, p *pod, stdin io.Reader) string {
 	var job struct {
 		Spec struct{ Containers []container }
 	}
-	readManifest(t, manifest, &job)
+	decodeKind(t, manifests, "Pod", &job)
 	cmd := k.command(job.Spec.Containers[0], p)
 	cmd.Stdin = stdin
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", manifest, err, out)
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	return string(out)
 }
@@ -178,7 +192,7 @@ func (k *kubelet) plug(t *testing.T, p *pod) {
 func (k *kubelet) command(c container, p *pod, prefix ...string) *exec.Cmd {
 	command := append(prefix, "chroot", fmt.Sprintf("--userspec=%v:%v", k.security["runAsUser"], k.security["runAsGroup"]), p.root)
 	env := append([]string{"PATH=" + os.Getenv("PATH")}, k.imageEnv...)
-	fields := map[string]string{"metadata.name": p.name, "metadata.namespace": namespace}
+	fields := map[string]string{"metadata.name": p.name, "metadata.namespace": k.namespace}
 	var known []string
 	for _, v := range c.Env {
 		value := strings.NewReplacer(known...).Replace(v.Value) + fields[v.From["fieldRef"]["fieldPath"]]
@@ -217,7 +231,7 @@ func (k *kubelet) publishNames(t *testing.T) {
 	var hosts []byte
 	for _, p := range k.pods {
 		if p.address != "" {
-			hosts = fmt.Appendf(hosts, "%s %s.%s.%s.svc\n", p.address, p.name, k.service, namespace)
+			hosts = fmt.Appendf(hosts, "%s %s.%s.%s.svc\n", p.address, p.name, k.service, k.namespace)
 		}
 	}
 	for _, p := range k.pods {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestLongKubernetes does with the StatefulSet what a kubelet would: each pod is
@@ -16,7 +18,7 @@ import (
 // steps are those of docs/containers.md.
 func TestLongKubernetes(t *testing.T) {
 	isolated(t, buildServer, func(t *testing.T, dir string) {
-		k := newKubelet(t, dir+"/witan", "statefulset.yaml")
+		k := newKubelet(t, dir+"/witan", "shop", manifest(t, "statefulset.yaml"))
 		var w writes
 		var ids []string
 		step(t, "first start", func(t *testing.T) {
@@ -62,7 +64,7 @@ func TestLongKubernetes(t *testing.T) {
 		})
 		step(t, "recover from witan-2", func(t *testing.T) {
 			k.delete(t, k.pods...)
-			k.runPod(t, "offline/recover.yaml", k.pods[2], nil)
+			k.runPod(t, manifest(t, "offline/recover.yaml"), k.pods[2], nil)
 			k.replaceVolume(t, k.pods[0], k.pods[1])
 			k.start(t, k.pods...)
 			verify(t, 0, 1)
@@ -75,7 +77,7 @@ func TestLongKubernetes(t *testing.T) {
 			in, err := os.Open(backup)
 			must(t, err)
 			defer in.Close()
-			wantText(t, k.runPod(t, "offline/restore.yaml", k.pods[0], in), "nodes restored")
+			wantText(t, k.runPod(t, manifest(t, "offline/restore.yaml"), k.pods[0], in), "nodes restored")
 			k.start(t, k.pods...)
 			verify(t, 0, 1, 2)
 		})
@@ -85,9 +87,9 @@ func TestLongKubernetes(t *testing.T) {
 // TestLongKubernetesSecure does the same with the manifests in secure/.
 func TestLongKubernetesSecure(t *testing.T) {
 	isolated(t, buildServer, func(t *testing.T, dir string) {
-		k := newKubelet(t, dir+"/witan", "secure/statefulset.yaml")
+		k := newKubelet(t, dir+"/witan", "shop", manifest(t, "secure/statefulset.yaml"))
 		run(t, "env", "-C", dir, "PATH="+dir+":"+os.Getenv("PATH"), "sh", "-ec", codeBlocks(t, "containers.md", "TLS and users under Kubernetes")[0])
-		k.clientPrefix = trust(t, dir, "witan."+namespace+".svc")
+		k.clientPrefix = trust(t, dir, "witan.shop.svc")
 		k.mountSecret(t, k.pods[0], dir+"/root.env")
 		for _, p := range k.pods {
 			k.mountSecret(t, p, dir+"/cluster.key")
@@ -103,7 +105,7 @@ func TestLongKubernetesSecure(t *testing.T) {
 			wantClosed(t, k.urls()...)
 		}
 		step(t, "first start", func(t *testing.T) {
-			k.runPod(t, "secure/offline/init.yaml", k.pods[0], nil)
+			k.runPod(t, manifest(t, "secure/offline/init.yaml"), k.pods[0], nil)
 			start(t)
 		})
 		step(t, "new addresses and a lost volume", func(t *testing.T) {
@@ -113,7 +115,7 @@ func TestLongKubernetesSecure(t *testing.T) {
 		})
 		step(t, "recover from witan-2", func(t *testing.T) {
 			k.delete(t, k.pods...)
-			k.runPod(t, "offline/recover.yaml", k.pods[2], nil)
+			k.runPod(t, manifest(t, "offline/recover.yaml"), k.pods[2], nil)
 			k.replaceVolume(t, k.pods[0], k.pods[1])
 			start(t, 0, 1)
 		})
@@ -121,13 +123,12 @@ func TestLongKubernetesSecure(t *testing.T) {
 			backup := fetch(t, http.MethodGet, k.urls()[1]+"/v2/backup", "")
 			k.delete(t, k.pods...)
 			k.replaceVolume(t, k.pods...)
-			k.runPod(t, "secure/offline/restore.yaml", k.pods[0], strings.NewReader(backup))
+			k.runPod(t, manifest(t, "secure/offline/restore.yaml"), k.pods[0], strings.NewReader(backup))
 			start(t, 0, 1, 2)
 		})
 	})
 }
 
 func buildServer(t *testing.T, dir string) {
-	run(t, "make", "build")
-	run(t, "install", "bin/witan", dir)
+	run(t, "install", witantest.Binary(t, "witan"), dir)
 }

@@ -33,7 +33,7 @@ type rollout struct {
 	polls   int // since the last eviction
 }
 
-// roll runs roll.sh with the real kubectl. witan-0 is down at first, and each pod that is
+// roll runs roll.sh with the real kubectl. Pod 0 is down at first, and each pod that is
 // evicted stays down until the script has looked twice.
 func (k *kubelet) roll(t *testing.T, w *writes) {
 	need(t, "kubectl", "sh", "-c", "command -v kubectl")
@@ -54,8 +54,11 @@ func (k *kubelet) roll(t *testing.T, w *writes) {
 	t.Cleanup(api.Close)
 
 	var out strings.Builder
-	cmd := exec.CommandContext(t.Context(), repository+"/deployments/kubernetes/roll.sh", "--server", api.URL, "--namespace", namespace)
+	cmd := exec.CommandContext(t.Context(), repository+"/deployments/kubernetes/roll.sh", "--server", api.URL, "--namespace", k.namespace)
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}, &out, &out
+	if k.name != "witan" {
+		cmd.Env = append(cmd.Env, "STATEFULSET="+k.name)
+	}
 	done := make(chan error, 1)
 	go func() { done <- cmd.Run() }()
 	for timeout := time.After(2 * patience); ; {
@@ -66,7 +69,7 @@ func (k *kubelet) roll(t *testing.T, w *writes) {
 			t.Fatalf("roll.sh has not ended; it has evicted %v", r.evicted)
 		case err := <-done:
 			t.Log(out.String())
-			if want := []string{"witan-0", "witan-2", "witan-1"}; err != nil || !slices.Equal(r.evicted, want) {
+			if want := []string{k.name + "-0", k.name + "-2", k.name + "-1"}; err != nil || !slices.Equal(r.evicted, want) {
 				t.Fatalf("roll.sh has evicted %v, want %v; error %v", r.evicted, want, err)
 			}
 			return
@@ -75,14 +78,14 @@ func (k *kubelet) roll(t *testing.T, w *writes) {
 }
 
 func (r *rollout) answer(t *testing.T, req *http.Request) string {
-	pods := "/api/v1/namespaces/" + namespace + "/pods"
+	pods := "/api/v1/namespaces/" + r.namespace + "/pods"
 	switch url := req.URL.Path; {
-	case url == pods:
+	case url == pods && req.URL.Query().Get("labelSelector") == "app.kubernetes.io/name="+r.name:
 		return r.listPods(t)
-	case url == "/apis/apps/v1/namespaces/"+namespace+"/statefulsets/witan":
+	case url == "/apis/apps/v1/namespaces/"+r.namespace+"/statefulsets/"+r.name:
 		// The count is always full, as a status that lags behind the pods can be.
-		return fmt.Sprintf(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"witan","namespace":%q,"generation":2},
-			"spec":{"replicas":3},"status":{"observedGeneration":2,"updateRevision":"new","availableReplicas":3}}`, namespace)
+		return fmt.Sprintf(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":%q,"namespace":%q,"generation":2},
+			"spec":{"replicas":3},"status":{"observedGeneration":2,"updateRevision":"new","availableReplicas":3}}`, r.name, r.namespace)
 	case req.Method == http.MethodPost && path.Dir(path.Dir(url)) == pods && path.Base(url) == "eviction":
 		r.evict(t, path.Base(path.Dir(url)))
 		return `{"apiVersion":"v1","kind":"Status","status":"Success"}`

@@ -24,7 +24,7 @@ const repository = "https://github.com/witan-kv/witan"
 // shipped lists the files and directories that are copied.
 var shipped = []string{
 	"README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs", "openapi/openapi.yaml",
-	"deployments/grafana", "deployments/kubernetes", "deployments/prometheus",
+	"deployments/grafana", "deployments/helm", "deployments/kubernetes", "deployments/prometheus",
 }
 
 // layout returns the place of a shipped file in the copy.

@@ -34,6 +34,9 @@ func TestMakefileAndChangelogKnowTheVersion(t *testing.T) {
 	if !strings.Contains(read(t, "CHANGELOG.md"), "\n## "+buildinfo.Version+"\n") {
 		t.Errorf("CHANGELOG.md has no section for %s", buildinfo.Version)
 	}
+	if want := "\nversion: " + buildinfo.Version + "\nappVersion: " + buildinfo.Version + "\n"; !strings.Contains(read(t, "deployments/helm/witan/Chart.yaml"), want) {
+		t.Errorf("Chart.yaml lacks %q", want)
+	}
 }
 
 func TestMakeTestCoversTheProduct(t *testing.T) {

@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 # Makes the member on one volume, named in the last line, the only member of its cluster. This
 # cannot be undone; without --apply it is a dry run. See docs/containers.md.
 apiVersion: v1
@@ -5,31 +6,36 @@ kind: Pod
 metadata:
   name: witan-recover
 spec:
-  automountServiceAccountToken: false
-  enableServiceLinks: false
   restartPolicy: Never
+  # Service links would add variables such as WITAN_PORT, which look like settings.
+  enableServiceLinks: false
+  automountServiceAccountToken: false
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 65532
-    runAsGroup: 65532
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+    runAsGroup: 65532
+    runAsNonRoot: true
+    runAsUser: 65532
+    seccompProfile:
+      type: RuntimeDefault
   containers:
     - name: witan
       image: witan:latest
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/witan]
-      args: [recover, --apply, /var/lib/witan/data]
-      env:
-        - {name: TMPDIR, value: /var/lib/witan}
-      resources:
-        requests: {cpu: 250m, memory: 1Gi}
-        limits: {memory: 1Gi}
+      resources: # witan sizes its caches by the memory limit
+        limits:
+          memory: 1Gi
+        requests:
+          cpu: 250m
+          memory: 1Gi
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
+      args: [recover, --apply, /var/lib/witan/data]
+      env:
+        - {name: TMPDIR, value: /var/lib/witan}
       volumeMounts:
         - {name: data, mountPath: /var/lib/witan}
   volumes:

@@ -1,3 +1,4 @@
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 # Restores the backup on standard input into a new volume of witan-0, as a cluster of one that
 # the other pods then join. See docs/containers.md.
 apiVersion: v1
@@ -5,21 +6,33 @@ kind: Pod
 metadata:
   name: witan-restore
 spec:
-  automountServiceAccountToken: false
-  enableServiceLinks: false
   restartPolicy: Never
+  # Service links would add variables such as WITAN_PORT, which look like settings.
+  enableServiceLinks: false
+  automountServiceAccountToken: false
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 65532
-    runAsGroup: 65532
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+    runAsGroup: 65532
+    runAsNonRoot: true
+    runAsUser: 65532
+    seccompProfile:
+      type: RuntimeDefault
   containers:
     - name: witan
       image: witan:latest
       imagePullPolicy: IfNotPresent
       command: [/usr/local/bin/witan]
+      resources: # witan sizes its caches by the memory limit
+        limits:
+          memory: 1Gi
+        requests:
+          cpu: 250m
+          memory: 1Gi
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
       args:
         - restore
         - --from=-
@@ -27,21 +40,14 @@ spec:
         - --data-dir=/var/lib/witan/data
         - --initial-advertise-peer-urls=http://witan-0.$(DOMAIN):2380
         - --initial-cluster=witan-0=http://witan-0.$(DOMAIN):2380
-      stdin: true
-      stdinOnce: true
       env:
         - name: POD_NAMESPACE
           valueFrom:
             fieldRef: {fieldPath: metadata.namespace}
         - name: DOMAIN
           value: witan-peers.$(POD_NAMESPACE).svc
-      resources:
-        requests: {cpu: 250m, memory: 1Gi}
-        limits: {memory: 1Gi}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: {drop: [ALL]}
+      stdin: true
+      stdinOnce: true
       volumeMounts:
         - {name: data, mountPath: /var/lib/witan}
   volumes:
@@ -55,6 +61,9 @@ metadata:
   name: data-witan-0
   labels:
     app.kubernetes.io/name: witan
+  annotations:
+    # If the task is installed as a release, Helm must not delete the data with it.
+    helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteOnce]
   resources:

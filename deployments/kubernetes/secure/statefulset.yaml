@@ -1,4 +1,4 @@
-# ../statefulset.yaml with TLS and users. It needs the Secret and the first volume: see docs/containers.md.
+# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,10 +8,10 @@ metadata:
 spec:
   serviceName: witan-peers
   replicas: 3
-  # A member is ready only with a quorum, so after a stop of all pods OrderedReady
-  # would never get past the first.
+  # A cluster is founded only when all members run, and a member is ready only with a
+  # quorum, so OrderedReady would never get past the first pod.
   podManagementPolicy: Parallel
-  # With Parallel, a RollingUpdate may delete witan-2 while witan-0 is down, and it ignores
+  # With Parallel, a RollingUpdate may delete one pod while another is down, and it ignores
   # the disruption budget. That loses the quorum. roll.sh replaces the pods instead.
   updateStrategy:
     type: OnDelete
@@ -29,14 +29,15 @@ spec:
       # Service links would add variables such as WITAN_PORT, which look like settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -48,9 +49,19 @@ spec:
                     app.kubernetes.io/name: witan
       containers:
         - name: witan
-          image: witan:latest # from `make image`; push it to your registry and name it here and in offline/
+          image: witan:latest
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/witan]
+          resources: # witan sizes its caches by the memory limit
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/witan/data
@@ -90,20 +101,13 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 3
-          resources:
-            requests: {cpu: 250m, memory: 1Gi}
-            limits: {memory: 1Gi} # witan sizes its caches by this limit
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/witan}
             - {name: key, mountPath: /etc/witan, readOnly: true}
       volumes:
         - name: key
           secret:
-            secretName: witan
+            secretName: "witan"
             defaultMode: 0440
             items: [{key: cluster.key, path: cluster.key}]
   volumeClaimTemplates:

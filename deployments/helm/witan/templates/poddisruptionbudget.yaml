@@ -1,0 +1,15 @@
+{{- if not .Values.task }}
+{{- $name := include "witan.name" . -}}
+# Draining nodes takes down one member at a time, so the quorum stays.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels:
+    app.kubernetes.io/name: {{ $name }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: {{ $name }}
+{{- end }}

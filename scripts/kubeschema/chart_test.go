@@ -1,0 +1,155 @@
+package main
+
+import (
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/strvals"
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+)
+
+const chartDir = "../../deployments/helm/witan"
+
+// customized sets most values, some of them to text that YAML would misread without quotes.
+const customized = `image.repository=registry:5000/kv,image.tag=1.10,imagePullSecrets[0].name=pull,replicas=5,` +
+	`clusterKey.existingSecret=no,resources.limits.memory=2Gi,persistence.size=1Ti,persistence.storageClass=on,` +
+	`backup.to=s3://b/p?endpoint=https://s3&style=path,backup.existingSecret=off,backup.recipients={ssh-ed25519 AAAA a: #b},` +
+	`nodeSelector.disk=ssd,tolerations[0].key=kv,priorityClassName=yes,serviceAccountName=backups,` +
+	`affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=7,topologySpreadConstraints[0].maxSkew=2,` +
+	`podLabels.team=y,podAnnotations.note=a: b,extraArgs={--cors=*},extraEnv[0].name=TZ,extraEnv[0].value=UTC,podMonitor.enabled=true`
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// renderWith renders the chart in the namespace shop, with values in the syntax of --set.
+func renderWith(t *testing.T, name, set string, upgrade bool) (rendered, error) {
+	t.Helper()
+	values, err := strvals.Parse(set)
+	must(t, err)
+	return render(chartDir, chartutil.ReleaseOptions{Name: name, Namespace: "shop", IsInstall: !upgrade, IsUpgrade: upgrade}, values)
+}
+
+func install(t *testing.T, name, set string) rendered {
+	t.Helper()
+	files, err := renderWith(t, name, set, false)
+	must(t, err)
+	return files
+}
+
+// objectAt decodes one document of a YAML stream.
+func objectAt[T any](t *testing.T, stream string, i int) T {
+	t.Helper()
+	object, err := decode(strings.Split(stream, separator)[i])
+	must(t, err)
+	return object.(T)
+}
+
+func TestValuesReachMembersAndTasks(t *testing.T) {
+	equal := func(got, want any) {
+		t.Helper()
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+	set := objectAt[*apps.StatefulSet](t, install(t, "kv", customized)["statefulset.yaml"], 0).Spec
+	member := set.Template.Spec
+	claim := set.VolumeClaimTemplates[0].Spec
+	equal(*set.Replicas, int32(5))
+	equal(*claim.StorageClassName, "on")
+	equal(claim.Resources.Requests.Storage().String(), "1Ti")
+	equal(set.Template.Labels["team"], "y")
+	equal(set.Template.Annotations["note"], "a: b")
+	equal(member.Volumes[0].Secret.SecretName, "no")
+	equal(member.TopologySpreadConstraints[0].MaxSkew, int32(2))
+	equal(len(member.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution), 1)
+	equal(member.Containers[0].EnvFrom[0].SecretRef.Name, "off")
+	for _, arg := range []string{"--backup-to=s3://b/p?endpoint=https://s3&style=path", "--backup-recipient=ssh-ed25519 AAAA a: #b", "--cors=*"} {
+		if !slices.Contains(member.Containers[0].Args, arg) {
+			t.Errorf("%q lacks %q", member.Containers[0].Args, arg)
+		}
+	}
+
+	pods := []core.PodSpec{member}
+	for _, task := range []string{"init", "restore", "recover"} {
+		stream := install(t, "kv", customized+",task="+task).manifests()
+		pods = append(pods, objectAt[*core.Pod](t, stream, 0).Spec)
+		if task != "recover" {
+			created := objectAt[*core.PersistentVolumeClaim](t, stream, 1)
+			equal(created.Spec, claim)
+			equal(created.Annotations["helm.sh/resource-policy"], "keep")
+		}
+	}
+	for _, pod := range pods {
+		c := pod.Containers[0]
+		equal(c.Image, "registry:5000/kv:1.10")
+		equal(c.Resources.Limits.Memory().String(), "2Gi")
+		equal(c.Env[len(c.Env)-1], core.EnvVar{Name: "TZ", Value: "UTC"})
+		equal(pod.ImagePullSecrets[0].Name, "pull")
+		equal(pod.NodeSelector["disk"], "ssd")
+		equal(pod.Tolerations[0].Key, "kv")
+		equal(pod.PriorityClassName, "yes")
+		equal(pod.ServiceAccountName, "backups")
+		equal(pod.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution[0].Weight, int32(7))
+	}
+}
+
+// A name or selector that ignores the release's name would reach into another cluster in the namespace.
+func TestReleasesShareNoName(t *testing.T) {
+	harmless := regexp.MustCompile(`kv-witan|(lib|etc|bin|backups)/witan|- name: witan\n|image: .*|# .*`)
+	for _, set := range []string{"backup.existingClaim=b", "task=restore", "task=recover", customized, customized + ",task=init"} {
+		for line := range strings.Lines(harmless.ReplaceAllString(install(t, "kv", set).manifests(), "")) {
+			if strings.Contains(line, "witan") {
+				t.Errorf("with %s: %s", set, line)
+			}
+		}
+	}
+}
+
+func TestMistakesAreRejected(t *testing.T) {
+	for _, tc := range []struct {
+		name, set, want string
+		upgrade         bool
+	}{
+		{name: "1st", want: "another release name"},
+		{name: "a.b", want: "another release name"},
+		{name: strings.Repeat("a", 47), want: "another release name"},
+		{name: "kv", set: "replicaCount=3", want: "replicaCount"},
+		{name: "kv", set: "replicas=0", want: "replicas"},
+		{name: "kv", set: "clusterKey.secret=kv", want: "clusterKey"},
+		{name: "kv", set: "image.repository=witan:1", want: "repository"},
+		{name: "kv", set: "persistence.size=10GB", want: "size"},
+		{name: "kv", set: "backup.to=/backups", want: "s3://"},
+		{name: "kv", set: "backup.to=s3://b,backup.existingClaim=b", want: "not both"},
+		{name: "kv", set: "backup.continuous=true", want: "need a destination"},
+		{name: "kv", set: `podLabels.app\.kubernetes\.io/name=a`, want: "from podLabels"},
+		{name: "kv", set: "task=init", want: "needs clusterKey.existingSecret"},
+		{name: "kv", set: "task=restore", upgrade: true, want: "helm template"},
+	} {
+		_, err := renderWith(t, tc.name, tc.set, tc.upgrade)
+		if err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%+v: error %v", tc, err)
+		}
+	}
+}
+
+func TestNotesGiveTheNextCommand(t *testing.T) {
+	for upgrade, want := range map[bool]string{
+		false: "=5 --timeout=5m statefulset/kv-witan\n",
+		true:  "STATEFULSET=kv-witan deployments/kubernetes/roll.sh --namespace shop\n",
+	} {
+		files, err := renderWith(t, "kv", customized, upgrade)
+		must(t, err)
+		if notes := files[notesFile]; !strings.Contains(notes, want) || !strings.Contains(notes, "https://kv-witan.shop.svc:2379") {
+			t.Errorf("the notes lack %q or the URL:\n%s", want, notes)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v3/pkg/chart/loader"
+	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/engine"
+	"helm.sh/helm/v3/pkg/lint"
+	"helm.sh/helm/v3/pkg/lint/support"
+)
+
+const (
+	notesFile = "NOTES.txt"
+	separator = "\n---\n"
+)
+
+// rendered has the output of each template, by the template's file name.
+type rendered map[string]string
+
+// render checks the values against the chart's schema, and executes its templates.
+// Like `helm lint --strict`, it also fails if the linter has a warning.
+func render(dir string, release chartutil.ReleaseOptions, values map[string]any) (rendered, error) {
+	chart, err := loader.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	scope, err := chartutil.ToRenderValues(chart, values, release, nil)
+	if err != nil {
+		return nil, err
+	}
+	outputs, err := engine.Render(chart, scope)
+	if err != nil {
+		return nil, err
+	}
+	for _, message := range lint.AllWithKubeVersion(dir, values, release.Namespace, nil).Messages {
+		if message.Severity >= support.WarningSev {
+			return nil, message
+		}
+	}
+	files := rendered{}
+	for name, text := range outputs {
+		files[path.Base(name)] = strings.TrimSpace(text)
+	}
+	return files, nil
+}
+
+// manifests returns all objects as one YAML stream.
+func (r rendered) manifests() string {
+	var documents []string
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		if name != notesFile && r[name] != "" {
+			documents = append(documents, r[name])
+		}
+	}
+	return strings.Join(documents, separator)
+}
