@@ -48,12 +48,13 @@ wait $work
 END
 
 program bill <<'END'
-jq --arg total "$1" '{ops: [.check, {op: "set", key: "/billing/total", value: $total}]}' |
+jq -n --arg lock "$WITAN_LEASE_KEY" --arg total "$1" \
+  '{ops: [{op: "check", key: $lock, prevExist: true}, {op: "set", key: "/billing/total", value: $total}]}' |
   curl -sS --fail-with-body $url/v2/batch --json @-
 END
 
 step "Start witan. Three reports start at once, two under curl and one under witanctl, and take turns"
-start_witan 1
+start_witan 1 --groups 3 # as in make demo
 run 'tail -n +2 nightly'
 start report1 ./nightly
 start report2 ./nightly
@@ -110,14 +111,13 @@ await "only the delayed job to be left" 'curl -fsS $url/v2/queues/mail | grep "\
 run 'curl -fsS $url/v2/queues/mail'
 expect '"delayed":1,"failed":0'
 
-step "A holder of a lock stalls for longer than its TTL. Another takes over, and writes"
+step "A lock passes from one holder to another, who writes"
 run 'tail -n +2 bill'
-retry 'curl -fsS -X POST "$url/v2/locks/billing?ttl=3" -o first.json'
-run 'curl -fsS -X POST "$url/v2/locks/billing?ttl=60&wait=true&timeout=30" -o second.json'
-run './bill fresh <second.json'
+run 'witanctl lock /billing/lock -- printenv WITAN_LEASE_KEY >first.key'
+run 'witanctl lock /billing/lock -- ./bill fresh'
 
-step "The first holder wakes up and writes; witan refuses"
-run_fails './bill stale <first.json'
-expect "\"errorCode\":100.*$(jq -r .key first.json).*\"op\":0"
+step "The first holder writes too late; witan refuses"
+run_fails 'WITAN_LEASE_KEY=$(cat first.key) ./bill stale'
+expect "\"errorCode\":100.*$(cat first.key).*\"op\":0"
 run 'witanctl get /billing/total'
 expect '^fresh$'
