@@ -22,7 +22,7 @@ func TestReadme(t *testing.T) {
 	witantest.Program(t, "curl")
 	witantest.Program(t, "jq")
 	all := examples(t, "../../README.md")
-	if len(all) < 8 {
+	if len(all) < 5 {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	all = append(all, example{command: "url=$W; witanctl set /shop/db/host db1", want: "db1"})

@@ -21,6 +21,14 @@ var headlineSources = []struct {
 	{typicalName, []string{"witan, v3", "etcd 3.7", "ratio"}},
 }
 
+// headlineRows are the rows that readmeFile shows: one each for CPU, disk, memory and latency.
+var headlineRows = []string{
+	"CPU of all members, share of a core",
+	"written a second, per member",
+	"resident memory per member",
+	"from a put to its watcher, p50",
+}
+
 // writeHeadline builds the table of readmeFile from reportFile, because one run measures only one API.
 func writeHeadline() error {
 	page, err := os.ReadFile(reportFile)
@@ -47,6 +55,7 @@ func writeHeadline() error {
 			joined.rows[i] = append(joined.rows[i], row[1:]...)
 		}
 	}
+	joined.rows = slices.DeleteFunc(joined.rows, func(row []string) bool { return !slices.Contains(headlineRows, row[0]) })
 	var text strings.Builder
 	joined.markdown(&text)
 	return replaceSection(readmeFile, typicalHeadline, text.String())

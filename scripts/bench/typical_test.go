@@ -97,4 +97,7 @@ func TestHeadlineShowsBothAPIs(t *testing.T) {
 	if !strings.Contains(string(got), "share of a core | 3.0 % | 2.0 % | **1.50** | 1.0 % | 2.0 % | 0.50 |\n") {
 		t.Errorf("%s%v", got, err)
 	}
+	if rows := rowsOf(string(got), typicalHeadline); len(rows) != len(headlineRows) {
+		t.Errorf("the headline has the rows %q, want %q", rows, headlineRows)
+	}
 }

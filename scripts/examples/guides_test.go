@@ -57,12 +57,12 @@ func TestGuidesQuoteTheirExamples(t *testing.T) {
 	if len(guides) != len(guided(t)) {
 		t.Errorf("the guides are %q, but the Makefile has the examples %q", guides, names(t))
 	}
-	readme := read(t, "../../README.md")
+	index := read(t, "../../docs/README.md")
 	for _, name := range guided(t) {
 		t.Run(name, func(t *testing.T) {
 			start, guide := "make example NAME="+name, read(t, "../../docs/guides/"+name+".md")
-			if !strings.Contains(guide, start) || !strings.Contains(readme, start) {
-				t.Errorf("the guide and README.md must both show %q", start)
+			if !strings.Contains(guide, start) || !strings.Contains(index, start) {
+				t.Errorf("the guide and docs/README.md must both show %q", start)
 			}
 			quoted := commands(guide)
 			if len(quoted) == 0 {
