@@ -19,7 +19,7 @@ const chartDir = "../../deployments/helm/witan"
 const customized = `image.repository=registry:5000/kv,image.tag=1.10,imagePullSecrets[0].name=pull,replicas=5,` +
 	`clusterKey.existingSecret=no,resources.limits.memory=2Gi,persistence.size=1Ti,persistence.storageClass=on,` +
 	`backup.to=s3://b/p?endpoint=https://s3&style=path,backup.existingSecret=off,backup.recipients={ssh-ed25519 AAAA a: #b},` +
-	`nodeSelector.disk=ssd,tolerations[0].key=kv,priorityClassName=yes,serviceAccountName=backups,` +
+	`backup.interval=6h30m,backup.keep=3,nodeSelector.disk=ssd,tolerations[0].key=kv,priorityClassName=yes,serviceAccountName=backups,` +
 	`affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=7,topologySpreadConstraints[0].maxSkew=2,` +
 	`podLabels.team=y,podAnnotations.note=a: b,extraArgs={--cors=*},extraEnv[0].name=TZ,extraEnv[0].value=UTC,podMonitor.enabled=true`
 
@@ -72,7 +72,7 @@ func TestValuesReachMembersAndTasks(t *testing.T) {
 	equal(member.TopologySpreadConstraints[0].MaxSkew, int32(2))
 	equal(len(member.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution), 1)
 	equal(member.Containers[0].EnvFrom[0].SecretRef.Name, "off")
-	for _, arg := range []string{"--backup-to=s3://b/p?endpoint=https://s3&style=path", "--backup-recipient=ssh-ed25519 AAAA a: #b", "--cors=*"} {
+	for _, arg := range []string{"--backup-to=s3://b/p?endpoint=https://s3&style=path", "--backup-recipient=ssh-ed25519 AAAA a: #b", "--backup-interval=6h30m", "--backup-keep=3", "--cors=*"} {
 		if !slices.Contains(member.Containers[0].Args, arg) {
 			t.Errorf("%q lacks %q", member.Containers[0].Args, arg)
 		}
@@ -81,7 +81,9 @@ func TestValuesReachMembersAndTasks(t *testing.T) {
 	pods := []core.PodSpec{member}
 	for _, task := range []string{"init", "restore", "recover"} {
 		stream := install(t, "kv", customized+",task="+task).manifests()
-		pods = append(pods, objectAt[*core.Pod](t, stream, 0).Spec)
+		pod := objectAt[*core.Pod](t, stream, 0)
+		equal(pod.Namespace, "shop")
+		pods = append(pods, pod.Spec)
 		if task != "recover" {
 			created := objectAt[*core.PersistentVolumeClaim](t, stream, 1)
 			equal(created.Spec, claim)
@@ -93,6 +95,7 @@ func TestValuesReachMembersAndTasks(t *testing.T) {
 		equal(c.Image, "registry:5000/kv:1.10")
 		equal(c.Resources.Limits.Memory().String(), "2Gi")
 		equal(c.Env[len(c.Env)-1], core.EnvVar{Name: "TZ", Value: "UTC"})
+		equal(c.Resources.Requests.Memory().IsZero(), true) // a default could exceed the user's limit
 		equal(pod.ImagePullSecrets[0].Name, "pull")
 		equal(pod.NodeSelector["disk"], "ssd")
 		equal(pod.Tolerations[0].Key, "kv")
@@ -131,6 +134,9 @@ func TestMistakesAreRejected(t *testing.T) {
 		{name: "kv", set: "backup.to=s3://b,backup.existingClaim=b", want: "not both"},
 		{name: "kv", set: "backup.continuous=true", want: "need a destination"},
 		{name: "kv", set: `podLabels.app\.kubernetes\.io/name=a`, want: "from podLabels"},
+		{name: "kv", set: "backup.interval=1h", want: "need a destination"},
+		{name: "kv", set: "backup.to=s3://b,backup.interval=0s", want: "interval"},
+		{name: "kv", set: "extraEnv[0].name=DOMAIN", want: "from extraEnv"},
 		{name: "kv", set: "task=init", want: "needs clusterKey.existingSecret"},
 		{name: "kv", set: "task=restore", upgrade: true, want: "helm template"},
 	} {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/strvals"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -28,11 +30,22 @@ var generated = map[string]struct{ template, set string }{
 	"secure/offline/restore.yaml": {"task.yaml", "clusterKey.existingSecret=witan,task=restore"},
 }
 
+// generate renders one of those files. It names no namespace, so that kubectl chooses one.
+func generate(t *testing.T, name string) string {
+	source := generated[name]
+	// The request is Kubernetes' default, but omitting it would change the template of running pods.
+	values, err := strvals.Parse("resources.requests.memory=1Gi," + source.set)
+	must(t, err)
+	files, err := render(chartDir, chartutil.ReleaseOptions{Name: "witan", IsInstall: true}, values)
+	must(t, err)
+	return files[source.template]
+}
+
 func TestManifestsComeFromTheChart(t *testing.T) {
 	const header = "# Generated from deployments/helm/witan by `make manifests ARGS=-update`. For its use, see docs/containers.md.\n"
-	for name, source := range generated {
+	for name := range generated {
 		file := "../../deployments/kubernetes/" + name
-		want := header + install(t, "witan", source.set)[source.template] + "\n"
+		want := header + generate(t, name) + "\n"
 		if *update {
 			must(t, os.WriteFile(file, []byte(want), 0o644))
 		}
@@ -46,11 +59,11 @@ func TestManifestsComeFromTheChart(t *testing.T) {
 
 func TestManifestsApplyOverARunningCluster(t *testing.T) {
 	const release = "03b7cfdd" // 0.8.0, the last one without the chart
-	for name, source := range generated {
+	for name := range generated {
 		released, err := exec.CommandContext(t.Context(), "git", "show", release+":deployments/kubernetes/"+name).Output()
 		must(t, err)
 		before := immutableFields(t, string(released))
-		after := immutableFields(t, install(t, "witan", source.set)[source.template])
+		after := immutableFields(t, generate(t, name))
 		if !equality.Semantic.DeepEqual(before, after) {
 			t.Errorf("%s had\n%v\nand has\n%v", name, before, after)
 		}

@@ -16,9 +16,9 @@ clusterKey:
   # authentication. Choose before you install, and run the task `init` first.
   existingSecret: ""
 
-# witan sizes its caches by the memory limit.
+# witan sizes its caches by the memory limit. Unless you request less, Kubernetes reserves all of it.
 resources:
-  requests: {cpu: 250m, memory: 1Gi}
+  requests: {cpu: 250m}
   limits: {memory: 1Gi}
 
 # Each member's volume. Kubernetes rejects a change of these values after the installation.
@@ -31,8 +31,8 @@ backup:
   to: "" # s3://BUCKET/PREFIX[?endpoint=URL]
   existingSecret: "" # a Secret with variables such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
   existingClaim: "" # a PersistentVolumeClaim that all members can mount (ReadWriteMany)
-  interval: 24h
-  keep: 7
+  # interval: 24h
+  # keep: 7
   continuous: false # also save every change, for point-in-time recovery
   recipients: [] # age or SSH public keys that encrypt the backups
 

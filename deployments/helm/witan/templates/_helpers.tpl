@@ -14,17 +14,29 @@ A pod's revision label is this name and 11 more characters, and may have 63.
 {{- $name }}
 {{- end }}
 
+{{/* Keeps `helm template | kubectl apply` in the release's namespace. deployments/kubernetes is rendered without one. */}}
+{{- define "witan.namespace" -}}
+{{- with .Release.Namespace }}
+  namespace: {{ quote . }}
+{{- end }}
+{{- end }}
+
 {{/* The rules for which values.schema.json could give no clear message. */}}
 {{- define "witan.validate" -}}
 {{- $backup := .Values.backup }}
 {{- if and $backup.to $backup.existingClaim }}
 {{- fail "set either backup.to or backup.existingClaim, but not both" }}
 {{- end }}
-{{- if and (or $backup.continuous $backup.recipients $backup.existingSecret) (not (or $backup.to $backup.existingClaim)) }}
+{{- if and (or $backup.interval $backup.keep $backup.continuous $backup.recipients $backup.existingSecret) (not (or $backup.to $backup.existingClaim)) }}
 {{- fail "backups need a destination: set backup.to or backup.existingClaim" }}
 {{- end }}
 {{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
 {{- fail "remove app.kubernetes.io/name from podLabels, because the chart selects its pods by that label" }}
+{{- end }}
+{{- range .Values.extraEnv }}
+{{- if eq .name "DOMAIN" }}
+{{- fail "remove DOMAIN from extraEnv, because the chart builds the members' addresses from it" }}
+{{- end }}
 {{- end }}
 {{- if and (eq (.Values.task | default "") "init") (not .Values.clusterKey.existingSecret) }}
 {{- fail "the task init needs clusterKey.existingSecret; a cluster without a cluster key needs no init" }}

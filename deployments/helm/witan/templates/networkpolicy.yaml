@@ -5,6 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
 spec:

@@ -5,6 +5,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
 spec:

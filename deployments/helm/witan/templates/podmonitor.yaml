@@ -5,6 +5,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}
+  {{- include "witan.namespace" . }}
   labels:
     {{- merge (dict "app.kubernetes.io/name" $name) (.Values.podMonitor.labels | default dict) | toYaml | nindent 4 }}
 spec:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-peers
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
 spec:
@@ -23,6 +24,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
 spec:

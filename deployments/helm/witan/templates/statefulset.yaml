@@ -7,6 +7,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
 spec:
@@ -94,8 +95,12 @@ spec:
             {{- else }}
             - --backup-dir=/var/backups/witan
             {{- end }}
-            - --backup-interval={{ $backup.interval }}
-            - --backup-keep={{ int $backup.keep }}
+            {{- with $backup.interval }}
+            - --backup-interval={{ . }}
+            {{- end }}
+            {{- with $backup.keep }}
+            - --backup-keep={{ int . }}
+            {{- end }}
             - --backup-continuous={{ $backup.continuous }}
             {{- range $backup.recipients }}
             - {{ print "--backup-recipient=" (trim .) | quote }}

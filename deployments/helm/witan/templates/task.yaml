@@ -17,6 +17,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ $name }}-{{ $task }}
+  {{- include "witan.namespace" . }}
 spec:
   restartPolicy: Never
   {{- include "witan.pod" . | nindent 2 }}
@@ -77,6 +78,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-{{ $name }}-0
+  {{- include "witan.namespace" . }}
   labels:
     app.kubernetes.io/name: {{ $name }}
   annotations:
