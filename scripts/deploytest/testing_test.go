@@ -58,12 +58,12 @@ func TestE2ETestingInContainer(t *testing.T) {
 	move := strings.ReplaceAll(codeBlocks(t, "upgrade.md", "Data in an unexpected directory")[0], " kv", " "+image)
 	wantText(t, run(t, "sh", "-ec", `cd "$1"
 		trap 'docker rm -fv "$0"; docker volume rm "$0"' EXIT
-		start() { docker run -d --name "$0" --network none -v "$0:/etcd-data" "$0" "$@"; docker exec "$0" witan health --wait 1m; }
-		start
+		start() { docker run -d --name "$0" --network none -v "$0:/etcd-data" "$@"; docker exec "$0" witan health --wait 1m; }
+		start -e WITAN_IN_CONTAINER=false "$0" # ignores the unused volume, as earlier releases did
 		docker exec "$0" witanctl set /k moved >/dev/null
 		`+move+`
 		docker rm -v "$0"
-		start --data-dir /etcd-data
+		start "$0" --data-dir /etcd-data
 		docker exec "$0" witanctl get /k`, image, t.TempDir()), "\nmoved")
 	for command, want := range map[string]string{"etcdctl --version": "API version", "etcdutl version": "etcdutl version", "--version": "Witan Version"} {
 		wantText(t, run(t, "sh", "-c", "docker run --rm --network none "+image+" "+command), want)
