@@ -163,7 +163,10 @@ func TestSettingsAreShared(t *testing.T) {
 		fmt.Fprintf(leaving, "GET %s HTTP/1.1\r\nHost: witan\r\n\r\n", target)
 		time.Sleep(time.Second)
 		leaving.HangUp()
-		apitest.ExpectMetric(t, address, `witan_http_requests_total{code="499",method="WATCH",route="/v2/settings"} 1`)
+		time.Sleep(10 * time.Millisecond)
+		if m.hub.Watchers() != 0 {
+			t.Error("a client that has left still has a watcher")
+		}
 
 		expect = beginPoll(t, address, target)
 		apitest.CloseServer(t, s)

@@ -38,7 +38,8 @@ type conn struct {
 	// Lock order: conn.mu, then the locks of package watch, then sendQueue.mu or backlog.mu. Pool.mu is also
 	// taken after conn.mu.
 	mu           sync.Mutex
-	watcher      *watch.Watcher  // nil while the connection is idle
+	watcher      *watch.Watcher  // nil while the connection is idle or suspended
+	suspended    *suspension     // a request that waits without a watcher, or nil
 	sampled      *sampling.Watch // registers watcher for samples; may be nil
 	stream       bool
 	blocked      bool   // writeBlocking is running and is the only writer
@@ -74,6 +75,11 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	if err := client.Flush(); err != nil {
 		return nil, err
 	}
+	return p.takeOver(client, r)
+}
+
+// takeOver moves r's connection from net/http to the pool.
+func (p *Pool) takeOver(client *http.ResponseController, r *http.Request) (*conn, error) {
 	nc, rw, err := client.Hijack()
 	if err != nil {
 		p.config.Logger.Error().Err(err).Msg("cannot take over the connection of a watch")
@@ -113,6 +119,9 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, sampled *sampling.Watc
 	c.deliverLocked(head)
 }
 
+// busyLocked reports whether a response is outstanding.
+func (c *conn) busyLocked() bool { return c.watcher != nil || c.suspended != nil }
+
 // count counts the connection's watch, or with the sign -1 its end.
 func (c *conn) count(sign int) {
 	c.pool.watches.Add(int64(sign))
@@ -142,7 +151,9 @@ func (c *conn) awaitRequest() {
 func (c *conn) end() {
 	c.mu.Lock()
 	w := c.watcher
-	if w == nil {
+	if c.suspended != nil {
+		c.suspended.Wake()
+	} else if w == nil {
 		_ = c.net.SetReadDeadline(time.Unix(1, 0))
 	}
 	c.mu.Unlock()
@@ -159,7 +170,7 @@ func (c *conn) close() {
 
 // finishLocked is called when the response is complete. It closes the connection or makes it idle.
 func (c *conn) finishLocked() {
-	c.watcher = nil
+	c.watcher, c.suspended = nil, nil
 	c.count(-1)
 	switch {
 	case !c.keepAlive || c.disconnected || c.pool.closing.Load():

@@ -21,6 +21,8 @@
 // connection stays in the pool. Otherwise the connection is handed off to net/http with the bytes
 // already read, before any handler has run. It returns when a handler calls [Pool.Park].
 //
+// A request whose status is not known in advance, such as one for settings, is parked with [Pool.Suspend].
+//
 // # Writing
 //
 // A publisher only puts the connection into a queue, through [watch.Waker]. A few sender goroutines

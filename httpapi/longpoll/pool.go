@@ -22,7 +22,7 @@ import (
 
 // Config configures a Pool. All fields but Takes, Divert and Count are required.
 type Config struct {
-	// Takes reports whether Handler will either park a GET with wait=true or reject it. The pool
+	// Takes reports whether Handler will park or suspend a GET with wait=true, unless it responds at once. The pool
 	// serves those requests itself, and leaves all others to net/http. Nil means none.
 	Takes func(*http.Request) bool
 
@@ -73,6 +73,7 @@ type Pool struct {
 
 	queue   sendQueue
 	backlog backlog
+	resumes resumeQueue
 	stalled stalledWrites
 	workers *workers
 }

@@ -13,20 +13,32 @@ import (
 )
 
 // responseWriter is the http.ResponseWriter of a request that the pool serves itself. The handler
-// either parks it, or writes a rejection. That is kept in memory until the handler returns.
+// either parks it, or responds. The response is kept in memory until the handler returns, unless it is
+// long and has a Content-Length: thousands of clients may receive the same body at once.
 type responseWriter struct {
-	conn   *conn
-	header http.Header
-	status int // 0 means 200
-	body   []byte
-	parked bool
+	conn    *conn
+	header  http.Header
+	status  int // 0 means 200
+	body    []byte
+	parked  bool
+	begun   bool  // the header has been sent
+	written int   // bytes of the body
+	err     error // of the first write that failed
 }
+
+// maxBufferedBytes is the longest body of a known length that a responseWriter keeps.
+const maxBufferedBytes = 512
 
 func (w *responseWriter) Header() http.Header { return w.header }
 
 func (w *responseWriter) WriteHeader(status int) { w.status = cmp.Or(w.status, status) }
 
 func (w *responseWriter) Write(p []byte) (int, error) {
+	w.written += len(p)
+	if w.written > maxBufferedBytes && w.header["Content-Length"] != nil {
+		w.flush(p)
+		return len(p), w.err
+	}
 	w.body = append(w.body, p...)
 	return len(p), nil
 }
@@ -84,16 +96,37 @@ func (w *responseWriter) finish() {
 	}
 }
 
-// send writes the response. It may block: the pool starts another worker meanwhile.
+// send completes the response. It may block: the pool starts another worker meanwhile.
 func (w *responseWriter) send() error {
-	w.header.Set("Content-Length", strconv.Itoa(len(w.body)))
-	b := w.head(cmp.Or(w.status, http.StatusOK))
-	defer b.release()
-	b.b = append(append(b.b, lineEnd...), w.body...)
-	nc := w.conn.net
-	_ = nc.SetWriteDeadline(time.Now().Add(w.conn.pool.config.WriteTimeout)) // on a broken connection the write fails too
-	if _, err := nc.Write(b.b); err != nil {
-		return err
+	if !w.begun {
+		w.header.Set("Content-Length", strconv.Itoa(len(w.body)))
+		w.flush(nil)
 	}
-	return nc.SetWriteDeadline(time.Time{})
+	if w.err != nil {
+		return w.err
+	}
+	return w.conn.net.SetWriteDeadline(time.Time{})
+}
+
+// flush writes what has been buffered, and then more.
+func (w *responseWriter) flush(more []byte) {
+	if !w.begun {
+		w.begun = true
+		b := w.head(cmp.Or(w.status, http.StatusOK))
+		b.b = append(append(b.b, lineEnd...), w.body...)
+		if len(more) <= maxCopiedBytes {
+			b.b, more = append(b.b, more...), nil
+		}
+		w.write(b.b)
+		b.release()
+	}
+	w.write(more)
+}
+
+func (w *responseWriter) write(p []byte) {
+	if w.err != nil || len(p) == 0 {
+		return
+	}
+	_ = w.conn.net.SetWriteDeadline(time.Now().Add(w.conn.pool.config.WriteTimeout)) // on a broken connection the write fails too
+	_, w.err = w.conn.net.Write(p)
 }

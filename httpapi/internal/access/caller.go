@@ -96,6 +96,11 @@ func (g *Guard) CallerOf(ctx context.Context) *Caller {
 	return g.guest
 }
 
+// WithCaller returns a context for work that goes on for c after the handler of its request has returned.
+func WithCaller(ctx context.Context, c *Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
 // Grant returns the caller's current permissions on v2's keys, or why those are denied to everybody.
 func (c *Caller) Grant(ctx context.Context) (Grant, error) {
 	t, err := c.guard.currentTables(ctx)

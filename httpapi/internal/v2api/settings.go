@@ -1,7 +1,6 @@
 package v2api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -87,18 +85,24 @@ func (s *Server) serveSettings(w http.ResponseWriter, r *http.Request, q *settin
 	if q.wait {
 		observe.SetMethod(w, observe.Watch)
 	}
-	defer clientconn.CancelOnDisconnect(r)() // the metrics then do not count a client that leaves as a failure
 	dir := s.settings.join(q.scope)
 	defer dir.leave()
+	stop := clientconn.CancelOnDisconnect(r) // the metrics then do not count a client that leaves as a failure
 	state, index, err := s.presentSettings(r.Context(), dir, q)
-	if err == nil && q.wait && state.view == q.view {
-		changed := state.changed
-		state.release()
-		state, index, err = s.awaitSettings(r.Context(), dir, q, changed)
-	}
+	stop()
 	if err != nil {
 		return err
 	}
+	if q.wait && state.view == q.view {
+		changed := state.changed
+		state.release()
+		return s.awaitSettings(w, r, q, changed)
+	}
+	return s.sendSettings(w, r, q, state, index)
+}
+
+// sendSettings responds with a state, and releases it.
+func (s *Server) sendSettings(w http.ResponseWriter, r *http.Request, q *settingsRequest, state *settingsState, index uint64) error {
 	defer state.release()
 	// The state was read for everybody, and the caller may have lost the permission since the request began.
 	if err := s.mayReadBelow(r.Context(), q.scope.Key); err != nil {
@@ -136,53 +140,6 @@ func (s *Server) presentSettings(ctx context.Context, dir *settingsDir, q *setti
 		return nil, 0, err
 	}
 	return state, max(a.Index, state.index), nil
-}
-
-// awaitSettings is presentSettings after the view has changed, or after the timeout. changed is that of a present
-// state with the client's view.
-//
-// A later state is newer than the request too, so a change needs no second quorum read. The claim that nothing
-// has changed does.
-func (s *Server) awaitSettings(ctx context.Context, dir *settingsDir, q *settingsRequest, changed *broadcast) (*settingsState, uint64, error) {
-	usersChanged := wakeup.New()
-	defer s.config.Guard.OnChange(usersChanged.Wake)()
-	timeout := time.After(min(cmp.Or(q.timeout, maxSettingsWait), maxSettingsWait))
-	maxStale := cmp.Or(q.maxStale, waiterMaxStale)
-	recheck := time.NewTimer(max(q.maxStale/8, minRecheck))
-	defer recheck.Stop()
-	for {
-		if err := s.mayReadBelow(ctx, q.scope.Key); err != nil {
-			return nil, 0, err
-		}
-		select {
-		case <-changed.done:
-			state, err := dir.state(ctx, 0, changed)
-			if err != nil {
-				return nil, 0, err
-			}
-			if state.view != q.view {
-				return state, state.index, nil
-			}
-			changed = state.changed
-			state.release()
-		case <-timeout:
-			return s.presentSettings(ctx, dir, q)
-		case <-recheck.C:
-			next, err := s.fresh.Require(ctx, maxStale)
-			if err != nil && q.maxStale == 0 {
-				err = errCutOff
-			}
-			if err != nil {
-				return nil, 0, err
-			}
-			recheck.Reset(time.Until(next))
-		case <-usersChanged:
-		case <-s.config.Closing.Done():
-			return nil, 0, errStopping
-		case <-ctx.Done():
-			return nil, 0, ctx.Err()
-		}
-	}
 }
 
 // mayReadBelow fails unless the caller may now read all that is below key.

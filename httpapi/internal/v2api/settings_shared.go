@@ -53,22 +53,44 @@ type settingsDir struct {
 	nextRead time.Time
 }
 
-// broadcast is a watch.Waker that wakes any number of goroutines, once.
+// broadcast is a watch.Waker that wakes any number of others, once.
 type broadcast struct {
-	once sync.Once
-	done chan struct{}
+	mu     sync.Mutex // taken after the locks of package watch
+	done   bool
+	wakers map[watch.Waker]struct{}
 }
 
 // Wake implements watch.Waker.
-func (b *broadcast) Wake() { b.once.Do(func() { close(b.done) }) }
+func (b *broadcast) Wake() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for w := range b.wakers {
+		w.Wake()
+	}
+	b.done, b.wakers = true, nil
+}
 
 func (b *broadcast) woken() bool {
-	select {
-	case <-b.done:
-		return true
-	default:
-		return false
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.done
+}
+
+// subscribe wakes w with b, or at once if b has been woken.
+func (b *broadcast) subscribe(w watch.Waker) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.done {
+		w.Wake()
+	} else {
+		b.wakers[w] = struct{}{}
 	}
+}
+
+func (b *broadcast) unsubscribe(w watch.Waker) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.wakers, w)
 }
 
 // join returns the directory of a scope. The caller leaves it.
@@ -163,7 +185,7 @@ func (d *settingsDir) watch() error {
 	if d.watcher != nil {
 		d.watcher.Close()
 	}
-	d.watcher, d.changed = w, &broadcast{done: make(chan struct{})}
+	d.watcher, d.changed = w, &broadcast{wakers: map[watch.Waker]struct{}{}}
 	if e, err := w.Poll(d.changed); e != nil || err != nil {
 		d.changed.Wake()
 	}
