@@ -147,6 +147,6 @@ func (s *service) gatewayConfig(memory memlimit.Limit) gateway.Config {
 		WriteTimeout: milliseconds(s.cfg.ProxyWriteTimeout),
 		ReadTimeout:  milliseconds(s.cfg.ProxyReadTimeout),
 
-		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
+		Limits: serverLimits(s.cfg), Admission: s.admissionLimits(), BodyGrace: s.cfg.Limits.BodyTimeout,
 	}
 }

@@ -308,7 +308,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
 		WatchProgressInterval: s.cfg.V3.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
 
-		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
+		Limits: serverLimits(s.cfg), Admission: s.admissionLimits(), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
 	}
 }

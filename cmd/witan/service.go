@@ -11,11 +11,13 @@ import (
 
 	"github.com/witan-kv/witan/cluster/discovery"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tracing"
+	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // drainTime is how long requests in progress may take during shutdown.
@@ -27,6 +29,7 @@ type service struct {
 	log         zerolog.Logger
 	observer    *observe.Observer // set by startObserver
 	credentials *credentials      // set by openTLS
+	memoryGuard *memguard.Guard   // set by serve
 	resolver    *net.Resolver     // for --discovery-srv; nil except in tests
 }
 
@@ -38,6 +41,8 @@ func (s *service) serve(ctx context.Context) error {
 		return err
 	}
 	defer stopObserver()
+	s.memoryGuard = memguard.New(int(memlimit.MaxHeap(s.cfg.MemoryBytes)), memguard.ReadRuntime)
+	s.observer.Register(s.memoryGuard)
 	grpcLog.to.Store(new(s.log))
 	if s.cfg.IsGateway() {
 		return s.runGateway(ctx)
@@ -104,8 +109,9 @@ func serverLimits(c *config.Config) httpserver.Limits {
 	}
 }
 
-func admissionLimits(l *config.Limits) admission.Limits {
-	return admission.Limits{InFlight: l.InFlight, InFlightPerAddress: l.InFlightPerAddress, Watches: l.Watches, Rate: l.Rate}
+func (s *service) admissionLimits() admission.Limits {
+	l := &s.cfg.Limits
+	return admission.Limits{InFlight: l.InFlight, InFlightPerAddress: l.InFlightPerAddress, Watches: l.Watches, Rate: l.Rate, Memory: s.memoryGuard}
 }
 
 func milliseconds(n uint) time.Duration { return time.Duration(n) * time.Millisecond }

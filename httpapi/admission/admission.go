@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // Limits are the bounds of one server. 0 means no bound.
@@ -25,6 +26,9 @@ type Limits struct {
 	// While Watches is bounded, one client's watches get only a share of these two. They are enforced elsewhere.
 	Connections   int // open connections
 	WatchKeyBytes int // the memory that the long keys of watches can get
+
+	// Memory rejects watches and gRPC connections before the process runs out of memory. It may be nil.
+	Memory *memguard.Guard
 }
 
 // Limiter applies Limits. It is safe for concurrent use.
@@ -44,7 +48,7 @@ type Limiter struct {
 func New(limits Limits, parked func() int) *Limiter {
 	l := &Limiter{
 		limits: limits, byAddress: map[string]int{},
-		shares: shares{others: parked, byConnection: map[string]tally{}, byAddress: map[string]tally{}},
+		shares: shares{others: parked, guard: limits.Memory, byConnection: map[string]tally{}, byAddress: map[string]tally{}},
 		rate:   httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
 	}
 	if limits.Watches > 0 {
@@ -61,6 +65,9 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if rt := route.Of(r); !rt.Exempt {
 			holds := holdings(rt.Call != "" && route.OfCall(rt.Call).Streams, httpserver.IsWatch(r))
+			if holds[watches] > 0 && httpserver.ConnOf(r) == nil { // net/http does not have the connection
+				holds[memory] = parkingBytes
+			}
 			if rejected := l.admit(r.RemoteAddr, holds); rejected != nil {
 				reject(w, r, rejected)
 				return
@@ -76,9 +83,9 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 func holdings(stream, waits bool) tally {
 	switch {
 	case stream:
-		return tally{streams: 1}
+		return tally{streams: 1, memory: handlerBytes}
 	case waits:
-		return tally{watches: 1}
+		return tally{watches: 1, memory: handlerBytes}
 	}
 	return tally{}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/memguard"
 )
 
 // A pool is something that watches hold without a time limit, and of which a server has only so much.
@@ -15,6 +16,7 @@ const (
 	streams          // of v3, with many requests
 	keyBytes         // of watches with long keys
 	connections      // that have any of the others
+	memory           // estimated bytes; it has no fixed size (memory.go)
 	pools
 )
 
@@ -53,11 +55,13 @@ type shares struct {
 	limit  tally      // as configured; 0 means no bound
 	size   tally      // limit, and for watches and streams the reserve above it
 	others func() int // watches that are counted elsewhere; may be nil
+	guard  *memguard.Guard
 
-	mu    sync.Mutex // no other lock is taken under it
+	mu    sync.Mutex // only guard's lock is taken under it
 	total tally
 	// Invariant: no entry is zero. Those of byConnection do not count the connection itself.
 	byConnection, byAddress map[string]tally
+	grpcConnections         int
 }
 
 // take counts want for a connection, unless it rejects. remote is the client's address with its port, or "" if it is
@@ -100,6 +104,9 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		rejected.Disconnect = pool(p) == connections // or the connections of refused watches would take the rest
 		return rejected
 	}
+	if rejected := s.checkMemoryLocked(connection, address, want[memory]); rejected != nil {
+		return rejected
+	}
 	s.countLocked(remote, want, 1)
 	return nil
 }
@@ -117,6 +124,7 @@ func (s *shares) countLocked(remote string, amount tally, sign int) {
 	}
 	addTo(s.byAddress, hostOf(remote), amount, sign)
 	s.total.add(amount, sign)
+	s.guard.Add(sign * amount[memory])
 }
 
 // addTo changes an entry, and reports whether that has created or deleted it.
@@ -133,7 +141,7 @@ func addTo(m map[string]tally, key string, amount tally, sign int) bool {
 // CountParked counts a watch that stays open after its handler has returned, or with the sign -1 its end.
 // remote is the RemoteAddr of its request.
 func (l *Limiter) CountParked(remote string, sign int) {
-	l.shares.count(remote, tally{watches: 1}, sign)
+	l.shares.count(remote, tally{watches: 1, memory: parkedBytes}, sign)
 }
 
 // Stream counts the watches of one v3 stream. It is not safe for concurrent use.
@@ -148,7 +156,7 @@ func (l *Limiter) StreamOf(remote string) Stream { return Stream{shares: &l.shar
 
 // Open counts a watch whose keys take so many bytes of the memory budget. Unless it rejects, Close must follow.
 func (s *Stream) Open(bytes int) *apierror.Error {
-	want := tally{watches: 1, keyBytes: bytes}
+	want := tally{watches: 1, keyBytes: bytes, memory: watchBytes}
 	rejected := s.shares.take(s.remote, s.held, want)
 	if rejected == nil {
 		s.held.add(want, 1)
@@ -158,7 +166,7 @@ func (s *Stream) Open(bytes int) *apierror.Error {
 
 // Close ends what Open has begun with the same bytes.
 func (s *Stream) Close(bytes int) {
-	had := tally{watches: 1, keyBytes: bytes}
+	had := tally{watches: 1, keyBytes: bytes, memory: watchBytes}
 	s.held.add(had, -1)
 	s.shares.count(s.remote, had, -1)
 }

@@ -51,12 +51,14 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 		f.checkV3(m)
 		f.checkRoomForReplacement(m, members)
 		f.checkRestarts(m)
+		f.checkClientMemory(m.label(), m.metricsText)
 		f.checkNewestBackup(m)
 		f.checkArchive(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
 		f.checkCertificates("the gateway "+endpoint, gateways[endpoint], time.Now())
+		f.checkClientMemory("the gateway "+endpoint, gateways[endpoint])
 	}
 	f.checkSetup(members)
 	f.checkUpgrade(members)

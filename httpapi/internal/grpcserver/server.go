@@ -99,9 +99,9 @@ type Server struct {
 	holdAll time.Time // until when those of all clients are
 
 	mu    sync.Mutex
-	grpc  *grpc.Server // nil until the first connection, so that a server without one has no workers
-	gone  bool         // GoAway was called
-	conns map[*conn]struct{}
+	grpc  *grpc.Server     // nil until the first connection, so that a server without one has no workers
+	gone  bool             // GoAway was called
+	conns map[*conn]func() // each with the function that releases its memory in the limiter
 }
 
 // New returns a Server whose health is NOT_SERVING. The caller must close it. New panics if the program
@@ -111,7 +111,7 @@ func New(c Config) *Server {
 		panic("this program was built with a version of grpc-go that it cannot use: " + grpc.Version)
 	}
 	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
-	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]struct{}{}}
+	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]func(){}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.HoldHandshakes(0)
 	s.endHold()
@@ -133,7 +133,7 @@ func (s *Server) options() []grpc.ServerOption {
 		grpc.NumStreamWorkers(workers),
 		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connWindow),
-		grpc.ReadBufferSize(readBuffer),
+		grpc.ReadBufferSize(s.readBufferSize()),
 		grpc.WriteBufferSize(writeBuffer),
 		grpc.MaxSendMsgSize(math.MaxInt32),
 		grpc.MaxHeaderListSize(s.maxMetadata()),
@@ -144,11 +144,20 @@ func (s *Server) options() []grpc.ServerOption {
 	}
 }
 
+// readBufferSize trades system calls for connections on a server with little memory. The buffer has its full size
+// from a memory limit of 1 GiB.
+func (s *Server) readBufferSize() int {
+	if s.config.Memory.Limit() < 128<<20 {
+		return readBuffer / 8
+	}
+	return readBuffer
+}
+
 func (s *Server) maxMetadata() uint32 {
 	return uint32(min(s.config.Limits.MaxHeaderBytes, maxMetadataBytes))
 }
 
-// Take serves nc, from which read has been read. After GoAway it closes nc.
+// Take serves nc, from which read has been read. After GoAway, or without memory for it, it closes nc.
 func (s *Server) Take(nc net.Conn, read []byte) { s.take(nc, s.hold(nc, read), false) }
 
 // take is Take. A connection that is piped comes from the relay, and does not move there.
@@ -164,8 +173,14 @@ func (s *Server) take(nc net.Conn, read []byte, piped bool) {
 		s.grpc = server
 		s.running.Go(func() { _ = server.Serve(s.handoff) }) // this listener fails only when it is closed
 	}
+	release, ok := s.config.Limiter.OpenConnection()
+	if !ok {
+		s.mu.Unlock()
+		_ = nc.Close() // the client backs off, and uses its other endpoints
+		return
+	}
 	c := newConn(s, nc, read, piped)
-	s.conns[c] = struct{}{}
+	s.conns[c] = release
 	s.mu.Unlock()
 	s.handoff.Pass(c)
 }
@@ -179,7 +194,10 @@ func (s *Server) isGone() bool {
 func (s *Server) forget(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.conns, c)
+	if release, open := s.conns[c]; open {
+		release()
+		delete(s.conns, c)
+	}
 }
 
 func (s *Server) open() []*conn {

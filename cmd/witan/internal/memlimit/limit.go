@@ -1,6 +1,7 @@
 package memlimit
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -27,6 +28,15 @@ func Find(given int64) Limit {
 		goMemLimit = debug.SetMemoryLimit(-1)
 	}
 	return choose(given, goMemLimit, os.DirFS("/"), automemlimit.FromCgroup)
+}
+
+// MaxHeap returns the size of the Go heap above which the process risks being killed. given is as for Find. Unlike Find,
+// it ignores GOMEMLIMIT and counts all of the machine's memory, because the process survives exceeding those targets.
+func MaxHeap(given int64) int64 { return maxHeap(given, os.DirFS("/"), automemlimit.FromCgroup) }
+
+func maxHeap(given int64, root fs.FS, hardLimit automemlimit.Provider) int64 {
+	cgroup, _ := cgroupMemory(root, hardLimit)
+	return heapOf(min(cmp.Or(given, cgroup), cgroup, machineMemory(root)))
 }
 
 // choose implements Find. given and goMemLimit are 0 if not set. root is the root of the file

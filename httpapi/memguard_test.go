@@ -1,0 +1,127 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/memguard"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+// withHeap returns a Config in which clients have so many bytes, by the limiter's estimates.
+func withHeap(bytes int) httpapi.Config {
+	return httpapi.Config{Admission: admission.Limits{Memory: memguard.New(bytes, func() memguard.Sample { return memguard.Sample{} })}}
+}
+
+func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		const heap, cause = 16 << 20, "no memory for more waiting clients"
+		config := withHeap(heap)
+		address := apitest.Serve(t, apitest.V3Node(t), config)
+		settings := settingsPoll(t, address, "")
+		waiting := beginPoll(t, address, settings)
+		established := apitest.DialGRPC(t, address)
+		stream := established.WatchKey(t.Context())
+
+		config.Admission.Memory.Add(heap - heap/16)
+		for _, line := range []string{"GET " + settings, "GET /v2/keys/k?wait=true", "GET /v3/keys/k?wait=true", "POST /v2/locks/l?wait=true"} {
+			c := apitest.OpenConn(t, address)
+			fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: witan\r\n\r\n", line)
+			resp, err := http.ReadResponse(c.Reader, nil)
+			if err != nil || resp.StatusCode != http.StatusServiceUnavailable || !resp.Close || resp.Header.Get("Retry-After") == "" {
+				t.Fatalf("%s: got %+v, %v", line, resp, err)
+			}
+		}
+		beginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream")(200, cause)
+		late := apitest.DialGRPC(t, address)
+		if err := late.GetKey(); err != nil {
+			t.Fatalf("a call that does not wait: %v", err)
+		}
+		rejected, err := pb.NewWatchClient(late).Watch(t.Context())
+		if err == nil {
+			_, err = rejected.Recv()
+		}
+		if !strings.Contains(fmt.Sprint(err), cause) {
+			t.Fatalf("a new watch stream: %v", err)
+		}
+
+		config.Admission.Memory.Add(heap / 16)
+		if apitest.DialGRPC(t, address).GetKey() == nil {
+			t.Error("a gRPC connection was accepted beyond the reserve")
+		}
+		established.WatchKey(t.Context())
+		apitest.Expect(t, address, "GET /health", "", 200, "true")
+		apitest.Expect(t, address, "PUT /v2/keys/app/k?value=new", "", 201, "")
+		waiting(200, "new")
+		if err := established.PutKey(1); err != nil {
+			t.Fatal(err)
+		}
+		if resp, err := stream.Recv(); len(resp.GetEvents()) != 1 {
+			t.Fatalf("an open watch got %v, %v", resp, err)
+		}
+	})
+}
+
+func TestClientsReturnTheirMemory(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		address := apitest.Serve(t, apitest.V3Node(t), withHeap(128<<10))
+		settings := settingsPoll(t, address, "")
+		for range 30 {
+			c := apitest.DialGRPC(t, address)
+			c.WatchKey(t.Context())
+			_ = c.Close()
+			beginPoll(t, address, settings+"&timeout=100ms")(200, "")
+		}
+	})
+}
+
+// The heap is too small for these requests to wait in their handlers.
+func TestSettingsWaitersAreParked(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		address := apitest.Serve(t, m, withHeap(4<<20))
+		target := settingsPoll(t, address, "")
+		for range 300 { // more than are resumed at a time; they never read
+			beginPoll(t, address, target)
+		}
+		const last = "GET /version HTTP/1.1\r\nHost: witan\r\nConnection: close\r\n\r\n"
+		responses := map[*apitest.RawConn]int{}
+		for _, parts := range [][]string{
+			{"HTTP/1.0\r\n\r\n"},
+			{"HTTP/1.1\r\nHost: witan\r\nConnection: close\r\n\r\n"},
+			{"HTTP/1.1\r\nHost: witan\r\n\r\n" + last},
+			{"HTTP/1.1\r\nHost: witan\r\n\r\n", last},
+		} {
+			c := apitest.OpenConn(t, address)
+			parts[0] = "GET " + target + " " + parts[0]
+			for _, part := range parts {
+				fmt.Fprint(c, part)
+				responses[c] += strings.Count(part, "GET ")
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
+		value, changed := strings.Repeat("x", 300<<10), time.Now()
+		set(m, "/app/k", value)
+		for c, want := range responses {
+			all, err := io.ReadAll(c.Reader)
+			if got := strings.Count(string(all), " 200 OK\r\n"); err != nil || got != want || !strings.Contains(string(all), value+`"}}`) {
+				t.Errorf("got %d responses, want %d: %.300s (%v)", got, want, all, err)
+			}
+		}
+		if took := time.Since(changed); took > time.Second {
+			t.Errorf("clients that do not read delayed the others by %v", took)
+		}
+	})
+}

@@ -1,0 +1,58 @@
+package memguard
+
+import (
+	"runtime"
+	"testing"
+)
+
+const mib = 1 << 20
+
+// fill admits clients of 1 MiB until one is rejected, and returns their number.
+func fill(g *Guard, p Priority, sockets int) (n int) {
+	for ; n < 1000 && g.Admit(p, mib, sockets); n++ {
+		g.Add(mib)
+	}
+	return n
+}
+
+func TestGuard(t *testing.T) {
+	var process Sample
+	g := New(192*mib, func() Sample { return process })
+	for _, step := range []struct {
+		name     string
+		measured int // MiB after a new collection, or 0 without one
+		leave    int
+		priority Priority
+		sockets  int
+		want     int
+	}{
+		{name: "a burst between two collections", measured: 20, want: 160},
+		{name: "the reserve for connections", priority: Connection, want: 12},
+		{name: "the reserve for established clients", priority: Established, want: 12},
+		{name: "clients leave before the next collection", leave: 34, want: 10},
+		{name: "the estimates were too high", measured: 150, leave: 1, want: 31},
+		{name: "a cache has grown", measured: 190, leave: 15, want: 5},
+		{name: "sockets count", leave: 10, sockets: 1024, want: 7},
+		{name: "a full heap still admits a few", measured: 900, leave: 177, want: 32},
+	} {
+		if step.measured > 0 {
+			process = Sample{Cycle: process.Cycle + 1, Bytes: step.measured * mib}
+			g.sampledAt = g.sampledAt.Add(-sampleInterval)
+		}
+		g.Add(-step.leave * mib)
+		if got := fill(g, step.priority, step.sockets); got != step.want {
+			t.Fatalf("%s: admitted %d, want %d", step.name, got, step.want)
+		}
+	}
+}
+
+func TestReadRuntimeIgnoresGarbage(t *testing.T) {
+	held := make([]byte, 64*mib)
+	runtime.GC()
+	with := ReadRuntime()
+	runtime.KeepAlive(held)
+	runtime.GC()
+	if without := ReadRuntime(); without.Cycle == with.Cycle || with.Bytes-without.Bytes < 60*mib {
+		t.Errorf("%+v with 64 MiB, and %+v without", with, without)
+	}
+}
