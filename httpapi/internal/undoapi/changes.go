@@ -1,6 +1,7 @@
 package undoapi
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"time"
@@ -48,6 +49,9 @@ type (
 type Format struct{ Values, base64 bool }
 
 // Page returns the body for a page of changes.
+//
+// The removal of a directory can have 32 MiB of values, and json.Marshal would hold several copies of them at once.
+// So the page is marshaled without its keys, which are then inserted one by one.
 func (f Format) Page(p *changelist.Page) ([]byte, error) {
 	page := changePage{Changes: []changeRow{}, Next: p.Next, Since: p.Since, SinceTime: timeOrZero(p.SinceTime), Busy: p.Busy, Stale: p.Stale}
 	for _, r := range p.Rows {
@@ -55,13 +59,55 @@ func (f Format) Page(p *changelist.Page) ([]byte, error) {
 			Index: r.Index, FirstIndex: r.First, Time: timeOrZero(r.Time), User: r.User,
 			Incomplete: r.Incomplete, Truncated: r.Truncated, Expiring: r.Expiring,
 		}
-		for _, e := range r.Edits {
-			row.Keys = append(row.Keys, f.edit(e))
-		}
 		page.Changes = append(page.Changes, row)
 	}
-	body, err := json.Marshal(page)
-	return append(body, '\n'), err
+	outline, err := json.Marshal(page)
+	if err != nil {
+		return nil, err
+	}
+	body := make([]byte, 0, len(outline)+f.editsBytes(p))
+	parts := bytes.Split(outline, []byte(`"keys":null`)) // it cannot match in a string, where quotes are escaped
+	for i, r := range p.Rows {
+		body = append(append(body, parts[i]...), `"keys":`...)
+		if body, err = f.appendEdits(body, r.Edits); err != nil {
+			return nil, err
+		}
+	}
+	return append(append(body, parts[len(p.Rows)]...), '\n'), nil
+}
+
+// editsBytes estimates the encoded size of a page's edits.
+func (f Format) editsBytes(p *changelist.Page) (size int) {
+	const fieldBytes = 80
+	for _, r := range p.Rows {
+		for _, e := range r.Edits {
+			switch {
+			case !f.Values:
+				size += fieldBytes + len(e.Key)
+			case f.base64:
+				size += fieldBytes + base64.StdEncoding.EncodedLen(e.Size())
+			default:
+				size += fieldBytes + e.Size()
+			}
+		}
+	}
+	return size
+}
+
+func (f Format) appendEdits(b []byte, edits []changelist.Edit) ([]byte, error) {
+	if len(edits) == 0 {
+		return append(b, "null"...), nil
+	}
+	separator := byte('[')
+	for _, e := range edits {
+		encoded, err := json.Marshal(f.edit(e))
+		if err != nil {
+			return nil, err
+		}
+		b = append(append(b, separator), encoded...)
+		separator = ','
+	}
+	return append(b, ']'), nil
 }
 
 func (f Format) edit(e changelist.Edit) changedKey {
