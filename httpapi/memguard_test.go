@@ -55,7 +55,24 @@ func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
 			t.Fatalf("a new watch stream: %v", err)
 		}
 
+		renewals, err := pb.NewLeaseClient(apitest.DialGRPC(t, address)).LeaseKeepAlive(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = renewals.Send(&pb.LeaseKeepAliveRequest{ID: 1}) // Recv reports a failure
+		if _, err := renewals.Recv(); err != nil {
+			t.Fatalf("a keep-alive: %v", err)
+		}
+		expectClose := func(want bool) {
+			t.Helper()
+			if resp, err := apitest.OpenConn(t, address).Do("GET", "/version", "", nil); err != nil || resp.Close != want {
+				t.Errorf("got %+v (%v), want Close to be %v", resp, err, want)
+			}
+		}
+		expectClose(false)
+
 		config.Admission.Memory.Add(heap / 16)
+		expectClose(true)
 		if apitest.DialGRPC(t, address).GetKey() == nil {
 			t.Error("a gRPC connection was accepted beyond the reserve")
 		}
@@ -75,12 +92,13 @@ func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
 func TestClientsReturnTheirMemory(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		address := apitest.Serve(t, apitest.V3Node(t), withHeap(128<<10))
+		address := apitest.Serve(t, apitest.V3Node(t), withHeap(160<<10))
 		settings := settingsPoll(t, address, "")
 		for range 30 {
 			c := apitest.DialGRPC(t, address)
 			c.WatchKey(t.Context())
 			_ = c.Close()
+			beginPoll(t, address, settings+"&timeout=100ms", "Connection: close")(200, "")
 			beginPoll(t, address, settings+"&timeout=100ms")(200, "")
 		}
 	})

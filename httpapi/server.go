@@ -236,6 +236,7 @@ func newServer(c Config) *Server {
 	})
 	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
+	c.Admission.Memory.LimitKeepAlive(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: s.http, Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
 		Pauses: s.pauses,

@@ -65,9 +65,6 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if rt := route.Of(r); !rt.Exempt {
 			holds := holdings(rt.Call != "" && route.OfCall(rt.Call).Streams, httpserver.IsWatch(r))
-			if holds[watches] > 0 && httpserver.ConnOf(r) == nil { // net/http does not have the connection
-				holds[memory] = parkingBytes
-			}
 			if rejected := l.admit(r.RemoteAddr, holds); rejected != nil {
 				reject(w, r, rejected)
 				return
@@ -83,7 +80,7 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 func holdings(stream, waits bool) tally {
 	switch {
 	case stream:
-		return tally{streams: 1, memory: handlerBytes}
+		return tally{streams: 1, memory: streamBytes}
 	case waits:
 		return tally{watches: 1, memory: handlerBytes}
 	}

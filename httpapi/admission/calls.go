@@ -14,12 +14,20 @@ func (l *Limiter) EnterCall(rt *route.Route, remote string) *apierror.Error {
 	if address := hostOf(remote); l.limits.Rate > 0 && l.rate.OnLimit(reply.Discard{}, new(http.Request), "address "+address) {
 		return exceeded(apierror.TooManyRequests, "address "+address+tooFast, l.limits.Rate)
 	}
-	return l.admit(remote, holdings(rt.Streams, rt.Waits != route.Never))
+	return l.admit(remote, callHoldings(rt))
 }
 
 // LeaveCall ends what EnterCall has begun.
 func (l *Limiter) LeaveCall(rt *route.Route, remote string) {
-	l.release(remote, holdings(rt.Streams, rt.Waits != route.Never))
+	l.release(remote, callHoldings(rt))
+}
+
+func callHoldings(rt *route.Route) tally {
+	holds := holdings(rt.Streams, rt.Waits != route.Never)
+	if rt.Pattern == "/etcdserverpb.Lease/LeaseKeepAlive" {
+		holds[keepAlives] = 1
+	}
+	return holds
 }
 
 // OpenWatch counts a watch of an unknown client. Unless it rejects the watch, CloseWatch must follow.

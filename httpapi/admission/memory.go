@@ -10,8 +10,8 @@ import (
 // Estimates of memory, which count until the next garbage collection. They are on the low side; see package memguard.
 const (
 	parkedBytes     = 5 << 10  // a request in package longpoll
-	parkingBytes    = 12 << 10 // the same, until its handler has parked it
-	handlerBytes    = 32 << 10 // a request or a stream that waits in its handler
+	handlerBytes    = 12 << 10 // a request that waits in its handler, without its connection
+	streamBytes     = 28 << 10 // a v3 stream
 	watchBytes      = 1 << 10  // a watch in a v3 stream
 	connectionBytes = 28 << 10 // a gRPC connection
 )
@@ -21,13 +21,13 @@ const (
 const addressMemoryFactor = 48
 
 // checkMemoryLocked rejects a wait for which there is no memory. connection and address are what its client holds.
-func (s *shares) checkMemoryLocked(connection, address tally, bytes int) *apierror.Error {
+func (s *shares) checkMemoryLocked(connection, address, want tally) *apierror.Error {
 	priority := memguard.Established
-	if connection == (tally{}) {
+	if connection == (tally{}) && want[keepAlives] == 0 {
 		priority = memguard.NewWaiter
 	}
 	forOthers := max(connection[memory]/connectionFactor, address[memory]/addressMemoryFactor)
-	if s.guard.Admit(priority, bytes+forOthers, s.socketsLocked()) {
+	if s.guard.Admit(priority, want[memory]+forOthers, s.socketsLocked()) {
 		return nil
 	}
 	rejected := apierror.New(apierror.Unavailable, "this server has no memory for more waiting clients: --memory-limit; "+

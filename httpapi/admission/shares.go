@@ -17,6 +17,7 @@ const (
 	keyBytes         // of watches with long keys
 	connections      // that have any of the others
 	memory           // estimated bytes; it has no fixed size (memory.go)
+	keepAlives       // streams that renew leases, which get memory first
 	pools
 )
 
@@ -104,7 +105,7 @@ func (s *shares) take(remote string, stream, want tally) *apierror.Error {
 		rejected.Disconnect = pool(p) == connections // or the connections of refused watches would take the rest
 		return rejected
 	}
-	if rejected := s.checkMemoryLocked(connection, address, want[memory]); rejected != nil {
+	if rejected := s.checkMemoryLocked(connection, address, want); rejected != nil {
 		return rejected
 	}
 	s.countLocked(remote, want, 1)

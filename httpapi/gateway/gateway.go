@@ -141,6 +141,7 @@ func Open(c Config) *Gateway {
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
 	g.pauses = clientconn.WatchPauses(g.base)
 	g.http = httpserver.NewWithHTTP2(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
+	c.Admission.Memory.LimitKeepAlive(g.http)
 	g.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: g.http, Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
 		Pauses: g.pauses,

@@ -115,7 +115,8 @@ func (w *responseWriter) flush(more []byte) {
 		b := w.head(cmp.Or(w.status, http.StatusOK))
 		b.b = append(append(b.b, lineEnd...), w.body...)
 		if len(more) <= maxCopiedBytes {
-			b.b, more = append(b.b, more...), nil
+			b.b = append(b.b, more...)
+			more = nil
 		}
 		w.write(b.b)
 		b.release()

@@ -35,7 +35,8 @@ func (p *Pool) Suspend(w http.ResponseWriter, r *http.Request, next continuation
 	_ = c.net.SetReadDeadline(time.Time{}) // the continuation limits the wait
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.suspended, c.sampled = s, sampling.TakeWatch(w)
+	c.suspended = s
+	c.sampled = sampling.TakeWatch(w)
 	c.count(1)
 	p.running.Add(1)
 	go c.readLoop()
@@ -149,7 +150,8 @@ func (s *suspension) run() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !reusable {
-		c.keepAlive, c.pipelined = false, nil
+		c.keepAlive = false
+		c.pipelined = nil
 	}
 	c.finishLocked()
 }

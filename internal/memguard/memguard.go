@@ -10,6 +10,7 @@ package memguard
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -23,7 +24,8 @@ const (
 	// Connection is a connection that may be a probe's or an operator's.
 	Connection
 
-	// Established is another wait on a connection that already has one. Rejecting a v3 watch ends its whole stream.
+	// Established is a lease keep-alive, or another wait on a connection that already has one. A rejection would cost
+	// the client its lease, or the other watches of its stream.
 	Established
 )
 
@@ -40,6 +42,7 @@ const (
 type Guard struct {
 	limit   int
 	measure func() Sample
+	full    atomic.Bool // the limit was exceeded at the last Add
 
 	mu      sync.Mutex
 	clients int // the sum of the estimates
@@ -63,8 +66,7 @@ func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	// A compaction or a large response can fill the heap for a moment. Rejecting a few clients would not help then.
-	if g.clients+bytes <= g.limit/6 {
+	if g.clients+bytes <= g.guaranteed() {
 		return true
 	}
 	g.sampleLocked()
@@ -85,15 +87,22 @@ func (g *Guard) Add(bytes int) {
 	defer g.mu.Unlock()
 	g.sampleLocked() // first, because a collection that has ended did not see this change
 	g.clients += bytes
+	g.full.Store(g.clients > g.guaranteed() && g.rest+g.clients > g.limit)
 }
+
+// guaranteed returns what clients may hold in any case. A compaction or a large response can fill the heap for a
+// moment, and rejecting a few clients would not help then.
+func (g *Guard) guaranteed() int { return g.limit / 6 }
 
 func (g *Guard) sampleLocked() {
 	drift := g.clients - g.sampledClients
 	if max(drift, -drift) < sampleBytes && time.Since(g.sampledAt) < sampleInterval {
 		return
 	}
-	g.sampledAt, g.sampledClients = time.Now(), g.clients
+	g.sampledAt = time.Now()
+	g.sampledClients = g.clients
 	if s := g.measure(); s.Cycle != g.cycle {
-		g.cycle, g.rest = s.Cycle, s.Bytes-g.clients
+		g.cycle = s.Cycle
+		g.rest = s.Bytes - g.clients
 	}
 }

@@ -67,7 +67,8 @@ func (b *broadcast) Wake() {
 	for w := range b.wakers {
 		w.Wake()
 	}
-	b.done, b.wakers = true, nil
+	b.done = true
+	b.wakers = nil
 }
 
 func (b *broadcast) woken() bool {

@@ -1,7 +1,6 @@
 package memlimit
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -36,7 +35,11 @@ func MaxHeap(given int64) int64 { return maxHeap(given, os.DirFS("/"), automemli
 
 func maxHeap(given int64, root fs.FS, hardLimit automemlimit.Provider) int64 {
 	cgroup, _ := cgroupMemory(root, hardLimit)
-	return heapOf(min(cmp.Or(given, cgroup), cgroup, machineMemory(root)))
+	limit := min(cgroup, machineMemory(root))
+	if given != 0 {
+		limit = min(limit, max(given, 128<<20)) // a lower value only asks for the smallest caches
+	}
+	return heapOf(limit)
 }
 
 // choose implements Find. given and goMemLimit are 0 if not set. root is the root of the file

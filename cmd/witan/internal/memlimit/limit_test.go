@@ -76,7 +76,7 @@ func TestChoose(t *testing.T) {
 func TestMaxHeap(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ given, cgroup, want int64 }{ // MiB, on a machine with 8 GiB
-		{0, 16384, 7936}, {0, 256, 192}, {256, 1024, 192}, {1024, 256, 192},
+		{0, 16384, 7936}, {0, 256, 192}, {256, 1024, 192}, {1024, 256, 192}, {1, 1024, 96},
 	} {
 		if got := maxHeap(tt.given<<20, machine(), automemlimit.Limit(uint64(tt.cgroup)<<20)); got != tt.want<<20 {
 			t.Errorf("%+v: got %d MiB", tt, got>>20)
