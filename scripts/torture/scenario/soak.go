@@ -38,7 +38,9 @@ const keptRounds = 3
 
 // soakFlags let the members' histories and buffers fill within minutes. v3's history needs none, because the
 // workload compacts it every few seconds.
-func soakFlags() []string { return []string{"--event-history=10000", "--memory-limit=256MiB"} }
+func soakFlags() []string {
+	return []string{"--event-history=10000", "--keep-versions=1m", "--memory-limit=256MiB"}
+}
 
 func newSoak() *soak {
 	return &soak{

@@ -37,6 +37,7 @@ type Driver struct {
 
 	tokens map[v3User]string // nil while v3 has no users
 	base   position          // after which the logs of the run begin; the zero value is a new cluster
+	suffix string            // of the names of keys, locks and queues; each round has its own, so that a leak by name shows
 
 	// These are nil unless the workload was started.
 	batches        *batchLoad

@@ -117,10 +117,10 @@ func (m *Mix) draw(c *Client, known map[string]*history.Op) *history.Op {
 	}
 	generation := int(m.count.Add(1)) / m.opsPerKeySet
 	if op.Kind == history.Post {
-		op.Key = fmt.Sprintf("/queue%d/in", c.rng.IntN(mixQueues))
+		op.Key = fmt.Sprintf("/queue%d/in%s", c.rng.IntN(mixQueues), m.driver.suffix)
 		return op
 	}
-	op.Key = fmt.Sprintf("/dir%d/g%d-%d", c.rng.IntN(mixDirs), generation, c.rng.IntN(keysPerDir))
+	op.Key = fmt.Sprintf("/dir%d/g%d-%d%s", c.rng.IntN(mixDirs), generation, c.rng.IntN(keysPerDir), m.driver.suffix)
 	if op.Kind != history.CAS && op.Kind != history.CAD {
 		return op
 	}

@@ -59,9 +59,9 @@ func (r *randomWatchers) draw(rng *rand.Rand) check.ShortWatch {
 	case 0:
 		w.Key = "/"
 	case 1:
-		w.Key = fmt.Sprintf("/queue%d/in", rng.IntN(mixQueues))
+		w.Key = fmt.Sprintf("/queue%d/in%s", rng.IntN(mixQueues), r.driver.suffix)
 	case 2:
-		w.Key, w.Recursive = fmt.Sprintf("/dir%d/g0-%d", rng.IntN(mixDirs), rng.IntN(keysPerDir)), false
+		w.Key, w.Recursive = fmt.Sprintf("/dir%d/g0-%d%s", rng.IntN(mixDirs), rng.IntN(keysPerDir), r.driver.suffix), false
 	}
 	if highest := r.driver.History.Highest(); rng.IntN(5) > 0 {
 		w.From = max(indexSpread+1, highest+uint64(rng.IntN(2*indexSpread))) - indexSpread

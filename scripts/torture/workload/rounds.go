@@ -29,7 +29,8 @@ type position struct {
 // Next returns the driver for another run on the same cluster, with the options and tokens of d. The caller
 // must call Empty, unless nothing was ever written.
 func (d *Driver) Next(run *harness.Run) *Driver {
-	return &Driver{Run: run, Mutations: d.Mutations, V3: d.V3, Padding: d.Padding, Rest: d.Rest, tokens: d.tokens}
+	suffix := fmt.Sprintf("-%x", run.Config.Seed)
+	return &Driver{Run: run, Mutations: d.Mutations, V3: d.V3, Padding: d.Padding, Rest: d.Rest, tokens: d.tokens, suffix: suffix}
 }
 
 // Empty deletes all that earlier runs have left, so that the history of this one explains every key. Their

@@ -18,8 +18,8 @@ type line struct {
 }
 
 func (u *Uses) startLines(ctx context.Context) {
-	election := line{"/elections/one", 1, true}
-	for _, l := range []line{{"/locks/one", 1, false}, {"/locks/two", 2, false}, election} {
+	election := line{"/elections/one" + u.driver.suffix, 1, true}
+	for _, l := range []line{{"/locks/one" + u.driver.suffix, 1, false}, {"/locks/two" + u.driver.suffix, 2, false}, election} {
 		u.start(ctx, l.limit+2, l.contend)
 	}
 	u.start(ctx, 1, election.lookUpLeader)

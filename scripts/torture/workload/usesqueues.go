@@ -21,8 +21,8 @@ const purgedQueue = "/queues/purged"
 // startQueues starts a queue with maxTries and one without, because recipe claims their jobs in different ways. A queue's
 // name is its directory and its route.
 func (u *Uses) startQueues(ctx context.Context) {
-	limited := &check.Queue{Name: "/queues/limited", MaxTries: 2, Revivals: map[string]int{}}
-	endless, purged := &check.Queue{Name: "/queues/endless"}, &check.Queue{Name: purgedQueue}
+	limited := &check.Queue{Name: "/queues/limited" + u.driver.suffix, MaxTries: 2, Revivals: map[string]int{}}
+	endless, purged := &check.Queue{Name: "/queues/endless" + u.driver.suffix}, &check.Queue{Name: purgedQueue}
 	u.queues = []*check.Queue{limited, endless, purged}
 	for _, q := range []*check.Queue{limited, endless} {
 		u.start(ctx, 1, func(ctx context.Context, c *useClient) { c.push(ctx, q) })

@@ -48,7 +48,7 @@ func (l *v3Load) runTxns(ctx context.Context, c *v3Client, rate int) {
 
 // draw chooses the next operation. It reads every key that it deletes.
 func (l *v3Load) draw(c *v3Client, known map[string]history.KV) *history.Txn {
-	set := fmt.Sprintf("%s%d-%d/", v3Keys, l.drawn.Add(1)/v3TxnsPerGeneration, c.rng.IntN(v3Sets))
+	set := fmt.Sprintf("%s%d-%d%s/", v3Keys, l.drawn.Add(1)/v3TxnsPerGeneration, c.rng.IntN(v3Sets), l.driver.suffix)
 	var keys []string
 	for _, i := range c.rng.Perm(v3KeysPerSet) {
 		keys = append(keys, fmt.Sprint(set, i))
