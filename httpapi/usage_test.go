@@ -34,6 +34,7 @@ func TestUsage(t *testing.T) {
 		apitest.Request(t, address, "DELETE", "/v2/keys/sec/k", "")
 		apitest.Request(t, address, "DELETE", "/v3/keys/sec/k", "")
 		m.SetAuth(true, true)
+		time.Sleep(10 * time.Second) // the size of v2's history includes only what is flushed
 		for _, tt := range []struct{ user, target, want string }{
 			{"root:pw", "/v2/usage", `{3 56 7} /app/{2 45 3} /\xff{1 7 1} /sec/{0 4 3} /sec/k*3 /app/d/e/k*2`},
 			{"root:pw", "/v2/usage?prefix=app/", "{2 41 3} /app/d/{1 29 2} /app/_h{1 12 1} /app/d/e/k*2"},
@@ -59,6 +60,10 @@ func TestUsage(t *testing.T) {
 			got := fmt.Sprint(resp.StatusCode)
 			if resp.StatusCode == http.StatusOK && json.Unmarshal([]byte(body), &r) == nil && r.Partial == strings.HasPrefix(tt.user, "app") {
 				got = fmt.Sprint(r.Total)
+			}
+			all := resp.StatusCode == http.StatusOK && !r.Partial && !strings.Contains(tt.target, "prefix=")
+			if all != (r.HistoryBytes > 0) {
+				t.Errorf("%s as %s: historyBytes is %d", tt.target, tt.user, r.HistoryBytes)
 			}
 			for _, c := range r.Children {
 				got += fmt.Sprint(" ", c.Prefix, c.Counts)

@@ -5534,6 +5534,7 @@ components:
             properties: { prefix: *usagePrefix, prefixBase64: *usageRaw, changes: *usageChanges }
         approximate: { type: boolean, description: "True if there are more than 10,000 children. Some of a listed child's usage may then be counted in `rest`." }
         partial: { type: boolean, description: True if your read permissions cover only part of the prefix. }
+        historyBytes: { type: integer, format: int64, description: 'The approximate size of the events and old values in the history, before compression. Present only if the report covers all keys and the size is not 0.' }
     Traffic:
       type: object
       description: The load during a sample. The figures are totals, not rates.

@@ -1,6 +1,12 @@
 package store
 
-import "github.com/witan-kv/witan/store/internal/replicated"
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/witan-kv/witan/store/internal/replicated"
+)
 
 // ReclaimOptions configures Store.Reclaim.
 type ReclaimOptions struct {
@@ -22,6 +28,30 @@ type ReclaimOptions struct {
 func (s *Store) Reclaim(o ReclaimOptions) (dropped int, err error) {
 	s.shrinkVersions(o.HistoryBytes)
 	return s.base.Reclaim(replicated.ReclaimOptions(o))
+}
+
+// Defragment is like Reclaim, but keeps the whole history. It first waits for the sweep of the directories that
+// were removed before the call, because their keys become garbage only then.
+func (s *Store) Defragment(stop <-chan struct{}) error {
+	frontier, interrupted := s.Frontier(), s.interrupted(stop)
+	for {
+		if m, ok := s.engine.Head().removals.unswept(); !ok || m.index > frontier {
+			break
+		}
+		if err := cmp.Or(interrupted(), s.Err()); err != nil {
+			return err
+		}
+		time.Sleep(sweepPause)
+	}
+	_, err := s.base.Reclaim(replicated.ReclaimOptions{HistoryBytes: math.MaxInt64, Stop: stop})
+	return err
+}
+
+// Sizes returns the bytes of the current keys and of the history, before compression. They are measured in the
+// background: less often in a large store, and only once in a store below 32 MiB.
+func (s *Store) Sizes() (live, history int64) {
+	sizes := s.base.Sizes()
+	return sizes.Live, sizes.History
 }
 
 // LimitHistory drops the oldest events of the history if it holds more than limit bytes, counted as

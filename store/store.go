@@ -72,6 +72,9 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	s.base.Go(s.runSweeper)
+	if o.Lasting != nil { // a tool must not rewrite the store that it reads
+		s.base.Go(s.base.RunCollector)
+	}
 	if o.Lasting != nil && o.Lasting.Age > 0 {
 		s.base.Go(s.runAging)
 	}

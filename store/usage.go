@@ -24,7 +24,16 @@ func (s *Store) ScanUsage(ctx context.Context, scan *usage.Scan) error {
 	if err = v.countChanges(ctx, dir, scan); err == nil {
 		err = v.countNodes(ctx, dir, scan)
 	}
+	if err == nil && scan.CoversAll() {
+		err = s.countHistory(ctx, scan)
+	}
 	return cmp.Or(s.failIfDamaged(err), ctx.Err())
+}
+
+func (s *Store) countHistory(ctx context.Context, scan *usage.Scan) error {
+	sizes, err := s.base.Measure(ctx.Done())
+	scan.History(sizes.History)
+	return cmp.Or(ctx.Err(), err)
 }
 
 func (v *view) countChanges(ctx context.Context, dir Key, scan *usage.Scan) error {

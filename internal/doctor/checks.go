@@ -56,6 +56,7 @@ func diagnose(members []*Member, a access, gateways map[string]string) Findings 
 		f.checkArchive(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
+	f.checkHistories(members)
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
 		f.checkCertificates("the gateway "+endpoint, gateways[endpoint], time.Now())
 		f.checkClientMemory("the gateway "+endpoint, gateways[endpoint])

@@ -22,7 +22,16 @@ type Scan struct {
 
 	total             Counts
 	children, changed table
+	historyBytes      int64
 }
+
+// CoversAll reports whether the scan includes every key of its API.
+func (s *Scan) CoversAll() bool {
+	return s.MayRead == nil && (s.Prefix == "" || !s.V3 && s.Prefix == "/")
+}
+
+// History counts the size of a store's whole history. That size is not known by key, so it needs CoversAll.
+func (s *Scan) History(bytes int64) { s.historyBytes += bytes }
 
 // Change counts an event of a key that has the prefix.
 func (s *Scan) Change(key string) {
@@ -56,6 +65,7 @@ func (s *Scan) add(key string, c Counts) {
 // Report lists the limit largest children by a measure, and after them those with the most changes. It ends the Scan.
 func (s *Scan) Report(by Measure, limit int) Report {
 	r := Report{Total: s.total, Rest: s.total, Children: []Child{}, MostChanged: []ChangedKey{}, Approximate: s.children.shrunk}
+	r.HistoryBytes = s.historyBytes
 	if !s.V3 {
 		s.children.joinDirectories()
 	}

@@ -67,6 +67,8 @@ type Report struct {
 	MostChanged []ChangedKey `json:"mostChanged"`
 	Approximate bool         `json:"approximate"` // a part of a listed child may be in Rest
 	Partial     bool         `json:"partial"`     // the caller may not read all keys that can have the prefix
+
+	HistoryBytes int64 `json:"historyBytes,omitempty"` // see Scan.History
 }
 
 // Cut returns key up to and including its nth separator, or all of it if it has fewer. A separator at

@@ -19,6 +19,9 @@ func (s *Store) ScanUsage(ctx context.Context, scan *usage.Scan) error {
 	}
 	defer v.Release()
 	v.ScanOnce = true
+	if scan.CoversAll() {
+		scan.History(s.Stats().HistoryBytes)
+	}
 	if err := v.countChanges(scan); err != nil {
 		return s.base.FailIfDamaged(err)
 	}

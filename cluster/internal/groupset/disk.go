@@ -59,6 +59,16 @@ func (s *Set) FreeGarbage() {
 	}
 }
 
+// defragmentV2 is v3group.Config.DefragmentV2.
+func (s *Set) defragmentV2(stop <-chan struct{}) error {
+	for _, g := range s.Keys.Groups {
+		if err := g.Store.Defragment(stop); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // StoreBytes returns the disk space of a group's store, up to a second old.
 func (s *Set) StoreBytes(g *Group) int64 {
 	return g.usage.Bytes(datadir.StoreDir(s.Dir.Path, g.begin.Entry))

@@ -85,6 +85,7 @@ func (s *Set) v3Config(g *Group) v3group.Config {
 	c.Alone = func() (bool, <-chan struct{}) { return s.Members.State.OnlyMember(id.MemberID) }
 	c.Admit, c.ClusterVersion = s.Members.CheckStaying, s.Members.State.ClusterVersion
 	c.StoreBytes = func() int64 { return s.StoreBytes(g) }
+	c.DefragmentV2 = s.defragmentV2
 	c.ExcessBytes, c.WatchReader = s.excessBytes, s.WatchReader
 	c.QuorumRoom = func(ctx context.Context, own int64) int64 { return s.quorumRoom(ctx, g, own) }
 	return c

@@ -265,6 +265,9 @@ func collectTree(s samples, g *v2groups.Group) {
 	s.counter("witan_versions_evicted_total", "Edits whose earlier value was dropped before --keep-versions, for lack of room.", g.Store.EvictedVersions())
 	s.gauge("witan_history_events", "Events kept for watches.", float64(events))
 	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
+	live, history := g.Store.Sizes()
+	s.gauge("witan_live_bytes", "Size of the current v2 keys and their version history, when last measured.", float64(live))
+	s.gauge("witan_history_bytes", "Size of the events kept and of their old values, when last measured.", float64(history))
 }
 
 func collectV3(s samples, space *v3group.Group, status *pb.StatusResponse) {

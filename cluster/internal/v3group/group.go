@@ -44,6 +44,8 @@ type Config struct {
 	ClusterVersion func() int
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
+	// DefragmentV2 frees the garbage in the stores of the v2 keys, whose API has no such request.
+	DefragmentV2 func(stop <-chan struct{}) error
 	// ExcessBytes is that of raftgroup.Config.
 	ExcessBytes func() int64
 	// QuorumRoom returns for how many bytes of history a majority of the voters has room, but at least own, this member's room.

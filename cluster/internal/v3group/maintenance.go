@@ -39,6 +39,9 @@ func (s *Group) Status() *pb.StatusResponse {
 // Defragment implements v3kv.Maintenance.
 func (s *Group) Defragment(ctx context.Context) error {
 	_, err := s.Store.Reclaim(store.ReclaimOptions{HistoryBytes: math.MaxInt64, Stop: ctx.Done()})
+	if err == nil {
+		err = s.cfg.DefragmentV2(ctx.Done())
+	}
 	return stoppedBy(ctx, err)
 }
 

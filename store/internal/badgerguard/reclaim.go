@@ -3,6 +3,7 @@ package badgerguard
 import (
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/dgraph-io/badger/v4/table"
@@ -58,6 +59,20 @@ func (d *DB) CompactionBytes() (bytes int64) {
 			}
 			bytes += largest
 		})
+	}
+	return bytes
+}
+
+// FileBytes returns the size of the tables and of the complete value logs. It skips files that it cannot find.
+func (d *DB) FileBytes() (bytes int64) {
+	for level := range d.levels {
+		d.withTables(level, func(tables []*table.Table) { bytes += sizeOf(tables) })
+	}
+	closed, _, _ := listValueLogs(d.dir)
+	for _, log := range closed {
+		if info, err := os.Stat(log.path(d.dir)); err == nil {
+			bytes += info.Size()
+		}
 	}
 	return bytes
 }

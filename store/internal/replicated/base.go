@@ -30,6 +30,9 @@ type Base interface {
 	ForgetTrim()
 	LimitHistory(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error)
 	Reclaim(o ReclaimOptions) (dropped int, err error)
+	RunCollector()
+	Measure(stop <-chan struct{}) (Sizes, error)
+	Sizes() Sizes
 	CompactionBytes() int64
 	Poll() (ok bool)
 

@@ -15,7 +15,7 @@ const (
 	quietEntries = 5_000
 )
 
-// measurement is what LimitHistory found when it last read the database.
+// measurement is what LimitHistory or the collector found when it last read the database.
 type measurement[H AnyHead] struct {
 	db      *mvcc.DB
 	head    H     // of the checkpoint

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
@@ -37,6 +38,8 @@ type Store[H AnyHead] struct {
 	reclaiming chan struct{} // serializes Reclaim and LimitHistory; a sync.Mutex would stop the fake clock of a test
 	reclaimed  reclaimState  // of the last call that left nothing undone
 	measured   measurement[H]
+
+	sizes atomic.Pointer[Sizes] // nil before the first scan
 
 	restoreMu sync.Mutex // serializes Restore
 	seq       uint64     // number of the database in use

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -28,7 +29,8 @@ func duCommand(app *cli.App) *cobra.Command {
 		Short: "Show which prefixes have the most keys, bytes and changes",
 		Long: `For each child of PREFIX, show the number of keys, the size of their names and
 values, and the number of changes in the history. The largest child comes first. A
-second list shows the most frequently changed keys at any depth.
+second list shows the most frequently changed keys at any depth. Without PREFIX,
+du also warns if old values take much of the space.
 
 The report covers both APIs unless you choose one. In v2, PREFIX is a directory.
 In v3, it selects all keys that start with it. Only keys that you may read are
@@ -111,6 +113,9 @@ func printUsage(app *cli.App, reports map[string]*usage.Report) error {
 			} else { // a pipe gets the same columns in all lines
 				children.Row(api, "-", "-", key.Changes, printable(key.Name))
 			}
+		}
+		if usage.HistoryDominates(r.HistoryBytes, r.Total.Bytes) {
+			app.Warnf("In %s, the history takes another %s. %s", api, humanize.IBytes(uint64(r.HistoryBytes)), usage.HistoryAdvice[api])
 		}
 		if r.Partial {
 			app.Warnf("In %s, only the keys that you may read are counted.", api)

@@ -15,7 +15,7 @@ func defragCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "defrag",
 		Short:   "Reclaim unused disk space on each endpoint",
-		Long:    "Return unused disk space to the file system, one endpoint at a time. witan members also do this automatically.",
+		Long:    "Return unused disk space to the file system, one endpoint at a time. This covers\nboth APIs, and keeps their history. witan members also do this automatically.",
 		Example: "  witanctl defrag --cluster",
 		PreRunE: cli.V3Args(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
