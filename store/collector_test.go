@@ -15,7 +15,7 @@ const collectedBytes = 4_000_000
 
 func openCollecting(t *testing.T, dir string, history int) *Store {
 	t.Helper()
-	s, err := Open(Options{Dir: dir, Groups: 16, History: history, Lasting: &LastingOptions{}})
+	s, err := Open(Options{Dir: dir, Groups: 16, History: history, Headroom: func() int64 { return 1 << 40 }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestCollector(t *testing.T) {
 				t.Errorf("the reader has lost the first value: %v", err)
 			}
 			v.Release()
-			time.Sleep(15 * time.Second)
+			time.Sleep(time.Minute)
 			expectFreed(t, s, true)
 		},
 		"frees what an interrupted Reclaim has left": func(t *testing.T, s *Store) {

@@ -43,7 +43,8 @@ type Options struct {
 	// concurrent use.
 	Room func()
 	// Headroom returns how many bytes compactions may write to the disk now, before they free their
-	// input. It must be safe for concurrent use. nil means no limit.
+	// input. It must be safe for concurrent use. nil means no limit, and no search for garbage in the
+	// background, so that a tool does not rewrite the store that it reads.
 	Headroom func() int64
 
 	// Lasting is nil for tools, which carry on the lasting versions that a store has, and begin none.

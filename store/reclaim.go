@@ -33,7 +33,8 @@ func (s *Store) Reclaim(o ReclaimOptions) (dropped int, err error) {
 // Defragment is like Reclaim, but keeps the whole history. It first waits for the sweep of the directories that
 // were removed before the call, because their keys become garbage only then.
 func (s *Store) Defragment(stop <-chan struct{}) error {
-	frontier, interrupted := s.Frontier(), s.interrupted(stop)
+	frontier := s.Frontier()
+	interrupted := s.interrupted(stop)
 	for {
 		if m, ok := s.engine.Head().removals.unswept(); !ok || m.index > frontier {
 			break

@@ -72,8 +72,8 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	s.base.Go(s.runSweeper)
-	if o.Lasting != nil { // a tool must not rewrite the store that it reads
-		s.base.Go(s.base.RunCollector)
+	if o.Headroom != nil && !o.Scratch {
+		s.base.Go(func() { s.base.RunCollector(nil) })
 	}
 	if o.Lasting != nil && o.Lasting.Age > 0 {
 		s.base.Go(s.runAging)

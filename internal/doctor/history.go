@@ -16,7 +16,8 @@ func (f *Findings) checkHistories(members []*Member) {
 		{"v3", "witan_v3_history_bytes", "witan_v3_live_bytes"},
 	} {
 		for _, m := range members {
-			history, live := m.metrics[api.history], m.metrics[api.live]
+			history := m.metrics[api.history]
+			live := m.metrics[api.live]
 			if usage.HistoryDominates(int64(history), int64(live)) {
 				what := fmt.Sprintf("most of the %s data on %s is history: %s of %s",
 					api.name, m.label(), humanize.IBytes(uint64(history)), humanize.IBytes(uint64(history+live)))

@@ -78,7 +78,9 @@ func (m *Member) v3Agreement(members []*Member) (agreement string) {
 func (f *Findings) checkV3(m *Member) {
 	if m.metrics["witan_v3_no_space"] > m.metrics["witan_read_only"] {
 		f.add(Problem, m.label()+" refuses v3 puts with the alarm NOSPACE",
-			"Delete keys (witanctl du shows the largest) or raise --quota-backend-bytes. If a client has activated the alarm, clear it: witanctl alarm disarm")
+			"Delete keys (witanctl du shows the largest) or raise --quota-backend-bytes. "+
+				"With --auto-compaction-retention=0, also discard the history with witanctl compaction. "+
+				"If a client has activated the alarm, clear it: witanctl alarm disarm")
 	}
 	if m.metrics["witan_v3_corrupt"] > 0 {
 		f.add(Problem, m.label()+" refuses v3 writes with the alarm CORRUPT", "A client has activated the alarm. If the members hold the same data, clear it: witanctl alarm disarm")

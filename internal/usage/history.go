@@ -10,6 +10,6 @@ func HistoryDominates(historyBytes, liveBytes int64) bool {
 
 // HistoryAdvice names the setting that limits the history, by API.
 var HistoryAdvice = map[string]string{
-	"v2": "To keep fewer old values, restart the members with a lower --event-history.",
-	"v3": "To keep fewer old values, restart the members with a short --auto-compaction-retention, such as 10m.",
+	"v2": "To limit it, restart the members with --event-history below the number of changes that du shows. To discard it once, see 'witanctl forget --help'.",
+	"v3": "To limit it, restart the members with, for example, --auto-compaction-mode=periodic --auto-compaction-retention=10m. To discard it once, see 'witanctl compaction --help'.",
 }

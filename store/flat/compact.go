@@ -68,6 +68,11 @@ const (
 	reclaimDelay   = time.Second // lets the requests end that have pinned the old history
 )
 
+func (s *Store) neededBytes() int64 {
+	stats := s.Stats()
+	return stats.LiveBytes + stats.HistoryBytes
+}
+
 func (s *Store) wakeReclaimer() {
 	select {
 	case s.compacted <- struct{}{}:

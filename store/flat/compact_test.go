@@ -4,10 +4,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/internal/stall"
 )
@@ -34,4 +36,22 @@ func TestReclaimBesideSlowCompactor(t *testing.T) {
 	if left < 100_000 || left > 150_000 {
 		t.Errorf("the value logs have %d bytes for one value of 100,000", left)
 	}
+}
+
+func TestGarbageFromBeforeARestartIsFreed(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		r := newReplica(t, store.Options{Headroom: func() int64 { return 1 << 40 }}, defaultLimits)
+		for range 40 {
+			r.put("k", strings.Repeat("v", 1<<20), 0)
+		}
+		r.do(&pb.CompactionRequest{Revision: r.Revision()})
+		r.ok(r.Close())
+		r.open()
+		before := r.engine.DB().Guard.FileBytes()
+		time.Sleep(15 * time.Second)
+		if after := r.engine.DB().Guard.FileBytes(); before < 40<<20 || after > 2<<20 {
+			t.Errorf("the files went from %d to %d bytes", before, after)
+		}
+	})
 }

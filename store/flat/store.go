@@ -115,6 +115,9 @@ func open(o store.Options, l limits) (*Store, error) {
 	}
 	freed := s.engine.Head().freed
 	s.base.Go(func() { s.runReclaimer(freed) })
+	if o.Headroom != nil && !o.Scratch { // for the garbage that the reclaimer leaves after a crash, or beside an open view
+		s.base.Go(func() { s.base.RunCollector(s.neededBytes) })
+	}
 	return s, nil
 }
 

@@ -30,7 +30,7 @@ type Base interface {
 	ForgetTrim()
 	LimitHistory(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error)
 	Reclaim(o ReclaimOptions) (dropped int, err error)
-	RunCollector()
+	RunCollector(needed func() int64)
 	Measure(stop <-chan struct{}) (Sizes, error)
 	Sizes() Sizes
 	CompactionBytes() int64

@@ -8,8 +8,8 @@ import (
 )
 
 // Badger frees obsolete versions only as a side effect of further writes, so a store that becomes quiet would keep
-// them for ever. The collector frees them for a state machine that does not count its own garbage. It has to scan the
-// database to find that garbage, and freeing it rewrites live data too, so both steps are rationed.
+// them for ever. The collector frees them. It has to scan the database to find that garbage, and freeing it rewrites
+// live data too, so both steps are rationed.
 const (
 	collectInterval = 5 * time.Second
 	// scannedPerInterval limits the scans to about a thousandth of a core, on average.
@@ -19,6 +19,8 @@ const (
 	// Garbage is collected when it reaches leastCollected, which all groups share, and a share of the other data.
 	leastCollected = 32 << 20
 	collectDivisor = 4
+	// maxBackoff is the longest pause, in intervals, between attempts that leave the garbage in place.
+	maxBackoff = 120
 )
 
 // Sizes divides the flushed entries of a database by what needs them. Bytes are counted before compression.
@@ -63,12 +65,15 @@ type collector[H AnyHead] struct {
 	written int64          // DB.Written at the previous interval
 	scan    measurement[H] // the latest
 	pending bool           // that scan found garbage, which may still be there
+	backoff int            // intervals to wait after that scan; doubles with each attempt to free the same garbage
+	needed  func() int64   // see RunCollector
 }
 
 // RunCollector frees garbage while the store is quiet, and updates Sizes, until the store closes. It never
-// shortens the history.
-func (s *Store[H]) RunCollector() {
-	c := collector[H]{store: s, least: leastCollected / int64(s.opt.Groups)}
+// shortens the history. needed returns the bytes of the keys and the history, or is nil if the state machine does
+// not count them. With it, the database is scanned only if its files are much larger than that.
+func (s *Store[H]) RunCollector(needed func() int64) {
+	c := collector[H]{store: s, needed: needed, least: leastCollected / int64(s.opt.Groups)}
 	for {
 		select {
 		case <-time.After(collectInterval):
@@ -100,19 +105,24 @@ func (c *collector[H]) step() error {
 	if err != nil {
 		return err
 	}
-	now.total, now.entries = garbage.Total, garbage.Entries
+	now.total = garbage.Total
+	now.entries = garbage.Entries
 	c.scan = now
 
 	obsolete := garbage.Below(base)
 	// The scan misses the values whose pointers a compaction has already dropped. Only the files show those.
 	unreferenced := now.db.Guard.FileBytes() - garbage.Total
-	enough := max(c.least, (garbage.Total-obsolete)/collectDivisor)
+	enough := c.enough(garbage.Total - obsolete)
 	c.pending = obsolete+max(unreferenced, 0) >= enough
 	switch {
-	case !c.pending || !quiet:
+	case !c.pending:
+		c.backoff = 0
+		return nil
+	case !quiet:
 		return nil
 	case obsolete >= enough/2:
 		// An open view or a lack of room may keep the garbage, so it stays pending until a scan finds it gone.
+		c.backoff = min(2*c.backoff+1, maxBackoff)
 		_, err = s.Reclaim(ReclaimOptions{HistoryBytes: math.MaxInt64})
 		return err
 	}
@@ -120,16 +130,24 @@ func (c *collector[H]) step() error {
 	return s.Engine.ReleaseLogs(&v, leastMemtable, s.compactionLimits(nil))
 }
 
+// enough returns how much garbage is worth collecting beside the given bytes of other data.
+func (c *collector[H]) enough(needed int64) int64 { return max(c.least, needed/collectDivisor) }
+
 // scanDue reports whether a scan may find something new, and the pause after the previous one has passed.
 func (c *collector[H]) scanDue(now *measurement[H]) bool {
 	last := &c.scan
 	switch {
-	case now.db != last.db:
-		return true
-	case last.calls < last.entries/scannedPerInterval:
+	case now.db != last.db: // opened or restored
+	case last.calls < max(last.entries/scannedPerInterval, c.backoff):
 		return false
 	case c.pending:
 		return true
+	case now.head == last.head, last.total+now.written-last.written < c.least:
+		return false
 	}
-	return now.head != last.head && last.total+now.written-last.written >= c.least
+	if c.needed == nil {
+		return true
+	}
+	needed := c.needed()
+	return now.db.Guard.FileBytes()-needed >= c.enough(needed)
 }
