@@ -93,7 +93,7 @@ func TestE2EEveryView(t *testing.T) {
 		p := newPage(t, site.URL+"/tools/kv")
 		p.visitEveryView()
 		p.click("API docs")
-		p.see("witan "+buildinfo.Version, "curl "+p.base+"/v2/keys/app/color")
+		p.see("witan "+buildinfo.Version, "curl "+p.base+"/v2/keys/example/color")
 		p.waitFor(`document.body.scrollHeight < 3000`)
 		p.gone("The directory is not empty")
 		p.click("Conventions and error codes")
