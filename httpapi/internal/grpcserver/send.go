@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/largerev"
 )
 
@@ -96,12 +97,17 @@ func (c *Call) encode(m any) (mem.Buffer, error) {
 }
 
 // buffer returns a buffer for a message of size bytes, and those bytes. It counts for the connection, unless
-// it is a short one of a call that stays open: grpc-go queues only 64 KiB for each of those.
+// it is a short one of a call that stays open: grpc-go queues only 64 KiB for each of those. A large one
+// of such a call waits for the pacer.
 func (c *Call) buffer(size int) (mem.Buffer, []byte) {
 	if size < minBuffer && c.Route.Streams {
 		b := make([]byte, size)
 		return mem.SliceBuffer(b), b
 	}
-	b := c.conn.unsent.Get(size)
-	return mem.NewBuffer(b, &c.conn.unsent), *b
+	var pool mem.BufferPool = &c.conn.unsent
+	if size >= minPaced && c.Route.Waits != route.Never {
+		pool = c.conn.server.pacer.await(c.ctx, size, pool)
+	}
+	b := pool.Get(size)
+	return mem.NewBuffer(b, pool), *b
 }

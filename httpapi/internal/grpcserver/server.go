@@ -89,6 +89,7 @@ type Server struct {
 	waiting atomic.Int64 // calls in awaitReader
 
 	requests memqueue.Queue
+	pacer    *pacer
 
 	closing    context.Context // ends the calls that wait without a bound
 	beginClose context.CancelFunc
@@ -113,6 +114,7 @@ func New(c Config) *Server {
 	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]func(){}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
+	s.pacer = newPacer(c.Memory.Limit() / 2)
 	s.HoldHandshakes(0)
 	s.endHold()
 	s.health.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
@@ -126,6 +128,7 @@ func New(c Config) *Server {
 
 func (s *Server) options() []grpc.ServerOption {
 	limits := &s.config.Limits
+	readBytes, writeBytes := s.bufferSizes()
 	return []grpc.ServerOption{
 		grpc.UnknownServiceHandler(s.serve),
 		grpc.ForceServerCodecV2(Codec{}),
@@ -133,8 +136,8 @@ func (s *Server) options() []grpc.ServerOption {
 		grpc.NumStreamWorkers(workers),
 		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connWindow),
-		grpc.ReadBufferSize(s.readBufferSize()),
-		grpc.WriteBufferSize(writeBuffer),
+		grpc.ReadBufferSize(readBytes),
+		grpc.WriteBufferSize(writeBytes),
 		grpc.MaxSendMsgSize(math.MaxInt32),
 		grpc.MaxHeaderListSize(s.maxMetadata()),
 		grpc.MaxConcurrentStreams(limits.MaxConcurrentStreams),
@@ -144,13 +147,13 @@ func (s *Server) options() []grpc.ServerOption {
 	}
 }
 
-// readBufferSize trades system calls for connections on a server with little memory. The buffer has its full size
-// from a memory limit of 1 GiB.
-func (s *Server) readBufferSize() int {
+// bufferSizes trades system calls for connections on a server with little memory. The write buffers matter too, because
+// one event makes all of its watchers' connections write at once. Both have their full size from a memory limit of 1 GiB.
+func (s *Server) bufferSizes() (read, write int) {
 	if s.config.Memory.Limit() < 128<<20 {
-		return readBuffer / 8
+		return readBuffer / 8, writeBuffer / 8
 	}
-	return readBuffer
+	return readBuffer, writeBuffer
 }
 
 func (s *Server) maxMetadata() uint32 {
