@@ -193,16 +193,18 @@ func (t *waiter) sendEvents(ctx context.Context) error {
 	heartbeat := max(cmp.Or(t.heartbeat, defaultHeartbeat), minHeartbeat)
 	t.startEventStream()
 	b := v3http.NewBuffer(t.w)
-	defer b.Release()
+	defer func() { b.Release() }()
 	b.Text(httpserver.EventStreamRetry)
 	endEvent(b, t.watcher.Position())
 	for b.Send() == nil && http.NewResponseController(t.w).Flush() == nil {
+		b.Release() // or each idle stream would keep a buffer as large as its largest event
 		untilHeartbeat, cancel := context.WithTimeout(ctx, heartbeat)
 		err := t.next(untilHeartbeat)
 		cancel()
 		if err == nil {
 			err = t.hold(ctx)
 		}
+		b = v3http.NewBuffer(t.w)
 		switch {
 		case isOver(ctx):
 			return nil
