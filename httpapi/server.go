@@ -223,7 +223,7 @@ func newServer(c Config) *Server {
 	s.backups = backupslot.New(s.limiter, c.Limits.WriteTimeout)
 	s.longPolls = longpoll.New(longpoll.Config{
 		Count:         s.limiter.CountParked,
-		Takes:         func(r *http.Request) bool { return v2api.IsPlainWatch(r) || c.Audit == nil && v2api.IsSettingsWait(r) },
+		Takes:         func(r *http.Request) bool { return v2api.IsPlainWatch(r) || v2api.IsSettingsWait(r) },
 		Divert:        s.divertGRPC,
 		Handler:       handler,
 		Context:       base,

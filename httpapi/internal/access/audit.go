@@ -30,6 +30,7 @@ type Record struct {
 	code   codes.Code // of a call of the v3 API
 	denied bool       // the call was rejected for its credentials, whatever its code
 	polled bool       // the request has headerPoll
+	moved  bool       // a Postponed writes the entry
 }
 
 type auditKey struct{}
@@ -63,9 +64,14 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 		}
 		defer a.finish()
 		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))
-		a.setOutcome()
-		a.entry.Index, _ = strconv.ParseUint(w.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
+		a.noteResponse()
 	})
+}
+
+// noteResponse records the response, which must be complete.
+func (a *Record) noteResponse() {
+	a.setOutcome()
+	a.entry.Index, _ = strconv.ParseUint(a.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
 }
 
 func (g *Guard) newRecord(w http.ResponseWriter, r *http.Request) *Record {
@@ -77,7 +83,11 @@ func (g *Guard) newRecord(w http.ResponseWriter, r *http.Request) *Record {
 	}}
 }
 
-func (a *Record) finish() { record(a.log, &a.entry, a.polled) }
+func (a *Record) finish() {
+	if !a.moved {
+		record(a.log, &a.entry, a.polled)
+	}
+}
 
 // record adds e to the log. Whatever the client says, only a successful read can be counted as the repeat of a poll.
 func record(log *audit.Log, e *audit.Entry, polled bool) {

@@ -27,6 +27,7 @@ type settingsWaiter struct {
 	query   *settingsRequest
 	dir     *settingsDir
 	changed *broadcast // that of a state with the client's view
+	audit   *access.Postponed
 
 	deadline time.Time
 	recheck  time.Time // when to check again that the member is not cut off
@@ -47,9 +48,9 @@ func (s *Server) awaitSettings(w http.ResponseWriter, r *http.Request, q *settin
 		request:  detached.WithContext(access.WithCaller(s.config.Closing, s.config.Guard.CallerOf(r.Context()))),
 		deadline: time.Now().Add(min(cmp.Or(q.timeout, maxSettingsWait), maxSettingsWait)),
 		recheck:  time.Now().Add(max(q.maxStale/8, minRecheck)),
+		audit:    access.RecordOf(r.Context()).Postpone(),
 	}
-	// An audit entry is written when the handler returns, and must say what the client has received.
-	if access.RecordOf(r.Context()) == nil && s.config.LongPolls.Suspend(w, r, waiter) {
+	if s.config.LongPolls.Suspend(w, r, waiter) {
 		return nil
 	}
 	defer waiter.Close()
@@ -77,8 +78,7 @@ func (sw *settingsWaiter) Resume(w http.ResponseWriter, waker watch.Waker) (done
 	}
 	state, index, err := sw.poll(sw.request.Context())
 	switch {
-	case state != nil:
-		err = s.sendSettings(w, sw.request, sw.query, state, index)
+	case state != nil: // also while the server closes
 	case s.config.Closing.Err() != nil:
 		err = errStopping
 	case err == nil:
@@ -86,9 +86,14 @@ func (sw *settingsWaiter) Resume(w http.ResponseWriter, waker watch.Waker) (done
 		sw.timer.Reset(min(time.Until(sw.deadline), time.Until(sw.recheck)))
 		return false
 	}
-	if err != nil {
-		s.writeError(w, sw.request, err)
-	}
+	sw.audit.Respond(w, func(w http.ResponseWriter) {
+		if state != nil {
+			err = s.sendSettings(w, sw.request, sw.query, state, index)
+		}
+		if err != nil {
+			s.writeError(w, sw.request, err)
+		}
+	})
 	return true
 }
 
@@ -134,4 +139,5 @@ func (sw *settingsWaiter) Close() {
 		sw.changed.unsubscribe(sw.waker)
 	}
 	sw.dir.leave()
+	sw.audit.Finish()
 }
