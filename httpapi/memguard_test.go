@@ -4,22 +4,27 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/memguard"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // withHeap returns a Config in which clients have so many bytes, by the limiter's estimates.
 func withHeap(bytes int) httpapi.Config {
-	return httpapi.Config{Admission: admission.Limits{Memory: memguard.New(bytes, func() memguard.Sample { return memguard.Sample{} })}}
+	return httpapi.Config{Admission: admission.Limits{Memory: memguard.New(bytes, func() memguard.Sample { return memguard.Sample{} }, zerolog.Nop())}}
 }
 
 func TestWaitersAreRejectedWithoutMemory(t *testing.T) {
@@ -139,4 +144,90 @@ func TestSettingsWaitersAreParked(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAuditedSettingsWaitersAreParked(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		const waiters = 300 // too many to wait in their handlers
+		file := filepath.Join(t.TempDir(), "audit.log")
+		trail, err := audit.Open(file, zerolog.Nop())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer trail.Close()
+		lines := 1 // for the first read
+		expectLines := func(n int, text string) {
+			t.Helper()
+			lines += n
+			poll.Until(t, "the audit log has "+text, func() bool {
+				all, _ := os.ReadFile(file)
+				return strings.Count(string(all), text) == n && strings.Count(string(all), `"key":"/app"`) == lines
+			})
+		}
+		m, config := newMember(t), withHeap(4<<20)
+		config.Audit = trail
+		address := apitest.Serve(t, m, config)
+		target := settingsPoll(t, address, "")
+		var waiting []func(int, string)
+		for range waiters {
+			waiting = append(waiting, beginPoll(t, address, target))
+		}
+
+		leaver := apitest.OpenConn(t, address)
+		fmt.Fprintf(leaver, "GET %s HTTP/1.1\r\nHost: witan\r\n\r\n", target)
+		time.Sleep(time.Second)
+		_ = leaver.Close()
+		expectLines(1, `"outcome":"aborted"`)
+
+		written, _ := apitest.Expect(t, address, "PUT /v2/keys/app/k?value=new", "", 201, "")
+		for _, expect := range waiting {
+			expect(200, "new")
+		}
+		expectLines(waiters, `"outcome":"ok","status":200,"index":`+written.Get("X-Etcd-Index"))
+	})
+}
+
+func TestOptionalStreamsLeaveMemoryForPolls(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		const clients = 50 // their streams alone would fill the heap
+		m := newMember(t)
+		address := apitest.Serve(t, m, withHeap(3<<19))
+		for range clients {
+			beginPoll(t, address, "/v2/keys/k?wait=true&stream=true&maxStale=10s", "Accept: text/event-stream", "X-Witan-Fallback: poll")
+		}
+		var polls []func(int, string)
+		for range clients {
+			polls = append(polls, beginPoll(t, address, "/v2/keys/k?wait=true"))
+		}
+		set(m, "/k", "new")
+		for _, expect := range polls {
+			expect(200, "new")
+		}
+	})
+}
+
+// It measures the whole heap, so it must not run in parallel. The simulated network would keep buffers of its own.
+func TestIdleEventStreamsKeepNoLargeBuffer(t *testing.T) {
+	const clients, size = 300, 50 << 10
+	address := apitest.Serve(t, apitest.V3Node(t), httpapi.Config{})
+	var streams []io.Reader
+	for range clients {
+		c := apitest.OpenConn(t, address)
+		fmt.Fprint(c, "GET /v3/keys/k?wait=true HTTP/1.1\r\nHost: witan\r\nAccept: text/event-stream\r\n\r\n")
+		resp, err := http.ReadResponse(c.Reader, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		streams = append(streams, resp.Body)
+	}
+	before := memoryInUse()
+	apitest.Expect(t, address, "PUT /v3/keys/k", strings.Repeat("x", size), 201, "", "Content-Type: text/plain")
+	for _, stream := range streams {
+		if _, err := io.CopyN(io.Discard, stream, size); err != nil {
+			t.Fatal(err)
+		}
+	}
+	poll.Until(t, "the buffers are freed", func() bool { return (memoryInUse()-before)/clients < size/2 })
 }

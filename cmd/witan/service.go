@@ -41,7 +41,7 @@ func (s *service) serve(ctx context.Context) error {
 		return err
 	}
 	defer stopObserver()
-	s.memoryGuard = memguard.New(int(memlimit.MaxHeap(s.cfg.MemoryBytes)), memguard.ReadRuntime)
+	s.memoryGuard = memguard.New(int(memlimit.MaxHeap(s.cfg.MemoryBytes)), memguard.ReadRuntime, s.log)
 	s.observer.Register(s.memoryGuard)
 	grpcLog.to.Store(new(s.log))
 	if s.cfg.IsGateway() {

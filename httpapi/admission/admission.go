@@ -65,6 +65,9 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if rt := route.Of(r); !rt.Exempt {
 			holds := holdings(rt.Call != "" && route.OfCall(rt.Call).Streams, httpserver.IsWatch(r))
+			if holds[watches] > 0 && r.Header.Get(headerFallback) == "poll" {
+				holds[optionalStreams] = 1
+			}
 			if rejected := l.admit(r.RemoteAddr, holds); rejected != nil {
 				reject(w, r, rejected)
 				return

@@ -20,6 +20,14 @@ const (
 // and memory has no reserve above the limit.
 const addressMemoryFactor = 48
 
+// The Go client replaces a quiet long poll with an event stream, which costs six times as much. headerFallback says that
+// it continues to poll if the stream is rejected. Each such stream leaves pollReserve bytes free. Otherwise the streams of
+// the first clients would lock out the polls of the others.
+const (
+	headerFallback = "X-Witan-Fallback"
+	pollReserve    = 64 << 10
+)
+
 // checkMemoryLocked rejects a wait for which there is no memory. connection and address are what its client holds.
 func (s *shares) checkMemoryLocked(connection, address, want tally) *apierror.Error {
 	priority := memguard.Established
@@ -27,6 +35,9 @@ func (s *shares) checkMemoryLocked(connection, address, want tally) *apierror.Er
 		priority = memguard.NewWaiter
 	}
 	forOthers := max(connection[memory]/connectionFactor, address[memory]/addressMemoryFactor)
+	if want[optionalStreams] > 0 {
+		forOthers += s.total[optionalStreams] * pollReserve
+	}
 	if s.guard.Admit(priority, want[memory]+forOthers, s.socketsLocked()) {
 		return nil
 	}

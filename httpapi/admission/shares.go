@@ -12,12 +12,13 @@ import (
 type pool int
 
 const (
-	watches     pool = iota
-	streams          // of v3, with many requests
-	keyBytes         // of watches with long keys
-	connections      // that have any of the others
-	memory           // estimated bytes; it has no fixed size (memory.go)
-	keepAlives       // streams that renew leases, which get memory first
+	watches         pool = iota
+	streams              // of v3, with many requests
+	keyBytes             // of watches with long keys
+	connections          // that have any of the others
+	memory               // estimated bytes; it has no fixed size (memory.go)
+	keepAlives           // streams that renew leases, which get memory first
+	optionalStreams      // watches with headerFallback, which leave memory for long polls
 	pools
 )
 

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/rs/zerolog"
 )
 
 // Priority orders requests for memory. Each priority may use a sixteenth of the limit more than the one before it.
@@ -42,6 +44,7 @@ const (
 type Guard struct {
 	limit   int
 	measure func() Sample
+	log     zerolog.Logger // at most a line a minute
 	full    atomic.Bool // the limit was exceeded at the last Add
 
 	mu      sync.Mutex
@@ -57,7 +60,9 @@ type Guard struct {
 }
 
 // New returns a Guard for a heap that may grow to limit bytes. Outside tests, measure is ReadRuntime.
-func New(limit int, measure func() Sample) *Guard { return &Guard{limit: limit, measure: measure} }
+func New(limit int, measure func() Sample, log zerolog.Logger) *Guard {
+	return &Guard{limit: limit, measure: measure, log: log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})}
+}
 
 // Admit reports whether bytes are free beside the given number of sockets. The caller then calls Add.
 func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
@@ -75,6 +80,7 @@ func (g *Guard) Admit(p Priority, bytes, sockets int) bool {
 	}
 	g.rejections++
 	g.rejectedAt = time.Now()
+	g.log.Warn().Int("rejected", g.rejections).Msg("out of memory for waiting clients; new ones are rejected")
 	return false
 }
 

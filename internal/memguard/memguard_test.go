@@ -2,7 +2,10 @@ package memguard
 
 import (
 	"runtime"
+	"strings"
 	"testing"
+
+	"github.com/rs/zerolog"
 )
 
 const mib = 1 << 20
@@ -17,7 +20,8 @@ func fill(g *Guard, p Priority, sockets int) (n int) {
 
 func TestGuard(t *testing.T) {
 	var process Sample
-	g := New(192*mib, func() Sample { return process })
+	var log strings.Builder
+	g := New(192*mib, func() Sample { return process }, zerolog.New(&log))
 	for _, step := range []struct {
 		name     string
 		measured int // MiB after a new collection, or 0 without one
@@ -43,6 +47,9 @@ func TestGuard(t *testing.T) {
 		if got := fill(g, step.priority, step.sockets); got != step.want {
 			t.Fatalf("%s: admitted %d, want %d", step.name, got, step.want)
 		}
+	}
+	if strings.Count(log.String(), "out of memory") != 1 {
+		t.Errorf("want one warning for all rejections, got %q", log.String())
 	}
 }
 

@@ -88,6 +88,7 @@ func (w *watcher) send(loop, attempt context.Context, checked bool) (*watchConn,
 	if checked {
 		req.URL.RawQuery += "&maxStale=" + watchMaxStale.String()
 		req.Header.Set("Accept", eventStreamType)
+		req.Header.Set("X-Witan-Fallback", "poll") // a member that is short of memory rejects such streams first
 	}
 	ctx, cancel := context.WithCancelCause(loop)
 	defer context.AfterFunc(attempt, func() { cancel(nil) })()
