@@ -45,7 +45,7 @@ type Guard struct {
 	limit   int
 	measure func() Sample
 	log     zerolog.Logger // at most a line a minute
-	full    atomic.Bool // the limit was exceeded at the last Add
+	full    atomic.Bool    // the limit was exceeded at the last Add
 
 	mu      sync.Mutex
 	clients int // the sum of the estimates
