@@ -63,13 +63,13 @@ func (c *conn) writeLocked(p []byte) (int, error) {
 	a := &c.ack
 	isAck := !a.midFrame && string(p) == bandwidthAck
 	if len(p) > 0 {
-		a.midFrame = len(p) >= writeBuffer
+		a.midFrame = len(p) >= c.server.writeBytes
 	}
 	switch {
 	case isAck && !a.owed:
 		c.holdAckLocked()
 		return len(p), nil
-	case a.owed && len(p) > 0 && len(p) <= a.mayPass:
+	case a.owed && !a.midFrame && len(p) > 0 && len(p) <= a.mayPass:
 		a.mayPass -= len(p)
 	case a.owed:
 		a.owed = false

@@ -9,7 +9,8 @@ import (
 
 func TestShortWritesPassLaterAnswersToPings(t *testing.T) {
 	const ack = bandwidthAck
-	most, full := strings.Repeat("x", passBytes-1), strings.Repeat("x", writeBuffer)
+	const writeBytes = passBytes // as on a server with little memory, where a full buffer is short enough to pass
+	most, full := strings.Repeat("x", passBytes-1), strings.Repeat("x", writeBytes)
 	for name, c := range map[string]struct {
 		in          []string
 		now, atLast string
@@ -17,11 +18,12 @@ func TestShortWritesPassLaterAnswersToPings(t *testing.T) {
 		"short writes":                   {[]string{ack, "a", "b"}, "ab", ack},
 		"too many":                       {[]string{ack, most, "a", "b"}, most + "a" + ack + "b", ""},
 		"a long write":                   {[]string{ack, "a", full}, "a" + ack + full, ""},
+		"a write that splits a frame":    {[]string{ack, full, "a"}, ack + full + "a", ""},
 		"a value that ends like the ack": {[]string{full, "", ack, "a"}, full + ack + "a", ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			log := writeLog{writes: make(chan string, 8)}
-			conn := &conn{Conn: log, server: &Server{}, ack: delayedAck{pings: averagedPings}}
+			conn := &conn{Conn: log, server: &Server{writeBytes: writeBytes}, ack: delayedAck{pings: averagedPings}}
 			conn.writeMu.Lock()
 			for _, p := range c.in {
 				if n, err := conn.writeLocked([]byte(p)); n != len(p) || err != nil {

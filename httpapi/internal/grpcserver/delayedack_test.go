@@ -40,7 +40,7 @@ func TestAnswerToABandwidthPingIsDelayed(t *testing.T) {
 		{[]string{bandwidth, bandwidth, bandwidth}, []string{bandwidth + bandwidth, bandwidth}}, // the last by the timer
 	} {
 		log := writeLog{writes: make(chan string, 4)}
-		conn := &conn{Conn: log, server: &Server{}}
+		conn := &conn{Conn: log, server: &Server{writeBytes: writeBuffer}}
 		conn.writeMu.Lock() // keeps the timer out
 		for _, p := range c.in {
 			if n, err := conn.writeLocked([]byte(p)); n != len(p) || err != nil {

@@ -83,6 +83,8 @@ type Server struct {
 	handoff *clientconn.Listener
 	relay   *relay.Relay
 
+	readBytes, writeBytes int // the sizes of a connection's buffers
+
 	begun   atomic.Int64 // all calls so far; it rises after calls
 	calls   atomic.Int64 // that are being served
 	exempt  atomic.Int64 // those of them that the limiter does not count
@@ -114,6 +116,7 @@ func New(c Config) *Server {
 	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]func(){}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
+	s.readBytes, s.writeBytes = bufferSizes(c.Memory)
 	s.pacer = newPacer(c.Memory.Limit() / 2)
 	s.HoldHandshakes(0)
 	s.endHold()
@@ -128,7 +131,6 @@ func New(c Config) *Server {
 
 func (s *Server) options() []grpc.ServerOption {
 	limits := &s.config.Limits
-	readBytes, writeBytes := s.bufferSizes()
 	return []grpc.ServerOption{
 		grpc.UnknownServiceHandler(s.serve),
 		grpc.ForceServerCodecV2(Codec{}),
@@ -136,8 +138,8 @@ func (s *Server) options() []grpc.ServerOption {
 		grpc.NumStreamWorkers(workers),
 		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connWindow),
-		grpc.ReadBufferSize(readBytes),
-		grpc.WriteBufferSize(writeBytes),
+		grpc.ReadBufferSize(s.readBytes),
+		grpc.WriteBufferSize(s.writeBytes),
 		grpc.MaxSendMsgSize(math.MaxInt32),
 		grpc.MaxHeaderListSize(s.maxMetadata()),
 		grpc.MaxConcurrentStreams(limits.MaxConcurrentStreams),
@@ -149,8 +151,8 @@ func (s *Server) options() []grpc.ServerOption {
 
 // bufferSizes trades system calls for connections on a server with little memory. The write buffers matter too, because
 // one event makes all of its watchers' connections write at once. Both have their full size from a memory limit of 1 GiB.
-func (s *Server) bufferSizes() (read, write int) {
-	if s.config.Memory.Limit() < 128<<20 {
+func bufferSizes(memory *budget.Budget) (read, write int) {
+	if memory.Limit() < 128<<20 {
 		return readBuffer / 8, writeBuffer / 8
 	}
 	return readBuffer, writeBuffer
