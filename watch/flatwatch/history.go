@@ -15,11 +15,8 @@ import (
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
-// A page with more than largePage events, or with a large revision, is shared for shareFor.
-const (
-	largePage = 4 * hub.PageEvents
-	shareFor  = 2 * time.Second
-)
+// shareFor is how long a group keeps its shared page.
+const shareFor = 2 * time.Second
 
 // history is the hub.Source of the v3 key space.
 type history struct{ store *flat.Store }
@@ -40,8 +37,17 @@ func (p *page) serves(f *filter) bool {
 	return p.previous || !f.previous
 }
 
-// sharedPage is a group's last large page. All watchers of a prefix need the revision that deletes
-// it at the same moment, and would each hold a copy of their own.
+// isFull reports whether p has reached the size at which the store ends a page.
+func (p *page) isFull() bool {
+	bytes := 0
+	for _, e := range p.events {
+		bytes += rules{}.Size(e)
+	}
+	return p.large || bytes >= hub.PageBytes
+}
+
+// sharedPage is a group's last full page. After a burst of large values, or the deletion of their prefix, all watchers
+// of a group need the same page at the same moment, and would each hold a copy of their own.
 type sharedPage struct {
 	mu   sync.Mutex // held while the group's history is read
 	page *page
@@ -73,7 +79,8 @@ func (h history) page(f *filter, q hub.Query) (*page, error) {
 		return p, nil
 	}
 	p, err := h.read(f, q)
-	if err == nil && (len(p.events) > largePage || p.large) {
+	// A page from before a compaction may lack the puts that its reader did not want.
+	if err == nil && f.group.open.Load() > 1 && p.isFull() && int64(p.from) >= h.store.Compacted() {
 		if shared.page == nil {
 			time.AfterFunc(shareFor, shared.drop)
 		}
@@ -99,7 +106,7 @@ func (h history) explain(err error) error {
 // read reads a page from the store.
 func (h history) read(f *filter, q hub.Query) (*page, error) {
 	query := flat.EventQuery{From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
-	query.NoPut = f.noPut // a page that lacks puts has only a few deletions, so it is never shared
+	query.NoPut = f.noPut
 	query.Key, query.RangeEnd = f.group.Request()
 	if f.acceptsLarge {
 		query.MaxBytes = -q.Bytes

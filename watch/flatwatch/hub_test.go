@@ -35,15 +35,16 @@ func TestWatchBeginsAfterTheStoresRevision(t *testing.T) {
 }
 
 func TestWatchersOfAPrefixShareAHugeRevision(t *testing.T) {
+	const keys = 2048
 	r := newReplica(t, 1<<20)
-	r.commit(putAll("v", numbered("k", 2*largePage)...))
+	r.commit(putAll("v", numbered("k", keys)...))
 	one, other := r.mustWatch(t, prefix("k")), r.mustWatch(t, prefix("k"))
 	r.commit(remove("k", "l"))
 	group := one.(*watcher).inner.Filter().group
 	group.page.page = &page{} // so no timer drops the next one
 	first, _ := drain(one)
 	second, _ := drain(other)
-	if len(first) != 2*largePage || !slices.Equal(first, second) {
+	if len(first) != keys || !slices.Equal(first, second) {
 		t.Errorf("%d and %d events, which are not the same in memory", len(first), len(second))
 	}
 }

@@ -3,6 +3,7 @@ package flatwatch
 import (
 	"hash/maphash"
 	"sync"
+	"sync/atomic"
 
 	"github.com/witan-kv/witan/internal/keyrange"
 	"github.com/witan-kv/witan/watch/internal/hub"
@@ -11,7 +12,7 @@ import (
 // group is the open watchers of one range.
 type group struct {
 	keyrange.Range
-	open int                           // live or not
+	open atomic.Int64                  // live or not; changed under registry.mu
 	live []*hub.Watcher[event, filter] // in no order
 	node                               // unless the range is a single key
 	page sharedPage
@@ -23,7 +24,7 @@ type group struct {
 type registry struct {
 	seed maphash.Seed
 
-	mu     sync.Mutex // guards the maps, the tree and group.open; taken after the hub's lock, which guards group.live
+	mu     sync.Mutex // guards the maps and the tree; taken after the hub's lock, which guards group.live
 	keys   map[string]*group
 	ranges map[keyrange.Range]*group
 	root   *group // of the tree of ranges
@@ -48,7 +49,7 @@ func (r *registry) acquire(s keyrange.Range) *group {
 		r.ranges[s] = g
 		r.root = r.root.insert(g)
 	}
-	g.open++
+	g.open.Add(1)
 	return g
 }
 
@@ -56,8 +57,8 @@ func (r *registry) acquire(s keyrange.Range) *group {
 func (r *registry) release(g *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch g.open--; {
-	case g.open > 0:
+	switch open := g.open.Add(-1); {
+	case open > 0:
 	case g.Single():
 		delete(r.keys, g.Start)
 	default:
