@@ -88,6 +88,7 @@ type Gateway struct {
 	forwarder    *forwarder
 	channels     *channels
 	proxy        *httputil.ReverseProxy
+	watchProxy   *httputil.ReverseProxy // the same, with smaller buffers
 	bodies       httpserver.Receiver
 	pauses       *clientconn.Pauses
 	endpoints    *endpointList
@@ -136,7 +137,8 @@ func Open(c Config) *Gateway {
 	g.limiter = admission.New(c.Admission, nil) // a gateway parks no watches
 	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
 	g.channels = newChannels(&g.config)
-	g.proxy = g.newProxy()
+	g.proxy = g.newProxy(copyBytes)
+	g.watchProxy = g.newProxy(watchCopyBytes)
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
 	g.pauses = clientconn.WatchPauses(g.base)

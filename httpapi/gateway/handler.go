@@ -84,7 +84,9 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		reply.Reject(w, r, errLoop)
 		return
 	}
+	proxy := g.proxy
 	if httpserver.IsWatch(r) {
+		proxy = g.watchProxy
 		observe.SetMethod(w, observe.Watch)
 		g.watchers.Add(1)
 		defer g.watchers.Add(-1)
@@ -118,7 +120,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		defer lines.close()
 		w = lines
 	}
-	g.proxy.ServeHTTP(w, out)
+	proxy.ServeHTTP(w, out)
 }
 
 // upstreamContext returns the context for forwarding r. It does not end with r's

@@ -18,16 +18,22 @@ import (
 	"github.com/witan-kv/witan/internal/apierror"
 )
 
-// newProxy returns the reverse proxy. BenchmarkForward compares its cost with that of a minimal
+// The sizes of the buffers through which responses are copied. A watch holds its buffer for as long as it waits.
+const (
+	copyBytes      = 32 << 10
+	watchCopyBytes = 4 << 10
+)
+
+// newProxy returns a reverse proxy. BenchmarkForward compares its cost with that of a minimal
 // hand-written proxy.
-func (g *Gateway) newProxy() *httputil.ReverseProxy {
+func (g *Gateway) newProxy(bufferBytes int) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite:        g.rewrite,
 		Transport:      g.forwarder,
 		ModifyResponse: g.modifyResponse,
 		ErrorHandler:   g.handleError,
 		ErrorLog:       httpserver.ErrorLog(g.log, zerolog.DebugLevel),
-		BufferPool:     &bufferPool{},
+		BufferPool:     &bufferPool{size: bufferBytes},
 	}
 }
 
@@ -103,14 +109,17 @@ func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error)
 }
 
 // bufferPool pools the buffers through which responses are copied.
-type bufferPool struct{ pool sync.Pool }
+type bufferPool struct {
+	size int
+	pool sync.Pool
+}
 
 // Get implements httputil.BufferPool.
 func (b *bufferPool) Get() []byte {
 	if p, ok := b.pool.Get().(*[]byte); ok {
 		return *p
 	}
-	return make([]byte, 32<<10)
+	return make([]byte, b.size)
 }
 
 // Put implements httputil.BufferPool.
