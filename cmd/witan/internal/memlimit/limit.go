@@ -79,6 +79,9 @@ func machineMemory(root fs.FS) int64 {
 // files and socket buffers.
 func heapOf(limit int64) int64 { return limit - min(limit/4, 256<<20) }
 
+// implausibleLimit is less than an idle member needs, so the garbage collector would run all the time.
+const implausibleLimit = 8 << 20
+
 // Log logs the limit and its source.
 func (m Limit) Log(log zerolog.Logger) {
 	heap := m.heap
@@ -86,6 +89,9 @@ func (m Limit) Log(log zerolog.Logger) {
 		heap = debug.SetMemoryLimit(-1)
 	}
 	log.Info().Str("limit", formatSize(m.Bytes)).Str("heap", formatSize(heap)).Str("from", m.source).Msg("memory the process may use")
+	if m.Bytes < implausibleLimit {
+		log.Warn().Int64("bytes", m.Bytes).Str("from", m.source).Msg("the memory limit is too low; a size needs a unit, as in 256MiB")
+	}
 }
 
 // formatSize formats a number of bytes in whole MiB.

@@ -2,10 +2,12 @@ package memlimit
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"testing/fstest"
 
 	automemlimit "github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/rs/zerolog"
 )
 
 // machine returns the file system of a machine with 8 GiB of memory. files are pairs of name and
@@ -80,6 +82,16 @@ func TestMaxHeap(t *testing.T) {
 	} {
 		if got := maxHeap(tt.given<<20, machine(), automemlimit.Limit(uint64(tt.cgroup)<<20)); got != tt.want<<20 {
 			t.Errorf("%+v: got %d MiB", tt, got>>20)
+		}
+	}
+}
+
+func TestLimitWithoutAUnitIsReported(t *testing.T) {
+	for bytes, want := range map[int64]bool{256: true, 65536: true, 64 << 20: false} {
+		var out strings.Builder
+		Limit{Bytes: bytes}.Log(zerolog.New(&out))
+		if got := strings.Contains(out.String(), `"level":"warn"`); got != want {
+			t.Errorf("a limit of %d bytes logs %s", bytes, &out)
 		}
 	}
 }
