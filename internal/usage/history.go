@@ -10,6 +10,9 @@ func HistoryDominates(historyBytes, liveBytes int64) bool {
 
 // HistoryAdvice names the setting that limits the history, by API.
 var HistoryAdvice = map[string]string{
-	"v2": "To limit it, restart the members with --event-history below the number of changes that du shows. To discard it once, see 'witanctl forget --help'.",
-	"v3": "To limit it, restart the members with, for example, --auto-compaction-mode=periodic --auto-compaction-retention=10m. To discard it once, see 'witanctl compaction --help'.",
+	"v2": "To discard it now, or if it holds a deleted directory, see 'witanctl forget --help'. " +
+		"To limit it, restart the members with a lower --event-history. Each key group keeps that many changes, so 100 keeps 100 MB of values of 1 MB.",
+	"v3": "To discard it now, see 'witanctl compaction --help'. " +
+		"To limit it, restart the members with, for example, --auto-compaction-mode=periodic --auto-compaction-retention=10m. " +
+		"The first compaction then follows after that time.",
 }

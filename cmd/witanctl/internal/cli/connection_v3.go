@@ -228,7 +228,8 @@ func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 		if err != nil {
 			err = unreachableError{err}
 		} else {
-			err = fmt.Errorf("%s speaks no gRPC, and answers HTTP with %d %.100q; check that it is a client URL, and http or https",
+			err = fmt.Errorf("%s speaks no gRPC, and answers HTTP with %d %.100q; check that it is a client URL, and http or https. "+
+				"A server that is out of memory also closes gRPC connections, which 'witanctl doctor' would report",
 				endpoint, response.Status, strings.TrimSpace(string(response.Body)))
 		}
 		errs = append(errs, err)
