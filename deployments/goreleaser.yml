@@ -47,8 +47,10 @@ archives:
     files:
       - src: bin/doc/archive # from `make packages`
         dst: .
+        info: {owner: root, group: root, mtime: "{{ .CommitDate }}"} # no mode, so that scripts stay executable
+      - src: bin/share
+        dst: share
         info: &file {owner: root, group: root, mode: 0644, mtime: "{{ .CommitDate }}"}
-      - {src: bin/share, dst: share, info: *file}
   # Playbooks derive the folder's name from the version of etcd.
   - id: witan-etcd
     ids: [etcd, etcdctl, etcdutl]

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"go.yaml.in/yaml/v4"
 )
 
 func TestRelink(t *testing.T) {
@@ -53,5 +55,28 @@ func TestPackagedLinksLeadSomewhere(t *testing.T) {
 		if err != nil || links == 0 {
 			t.Errorf("%s: %d links, %v", name, links, err)
 		}
+	}
+}
+
+// GoReleaser applies a configured mode to every file in a directory, including its scripts.
+func TestTarballKeepsTheModes(t *testing.T) {
+	var config struct {
+		Archives []struct {
+			Files []struct {
+				Src  string
+				Info struct{ Mode int }
+			}
+		}
+	}
+	text, err := os.ReadFile("../../deployments/goreleaser.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(text, &config); err != nil {
+		t.Fatal(err)
+	}
+	copied := config.Archives[0].Files[0]
+	if copied.Src != "bin/doc/archive" || copied.Info.Mode != 0 {
+		t.Errorf("the tarball has %s with the mode %o, want bin/doc/archive without a mode", copied.Src, copied.Info.Mode)
 	}
 }
