@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
+	"helm.sh/helm/v3/pkg/engine"
 	"helm.sh/helm/v3/pkg/strvals"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
@@ -117,6 +119,30 @@ func TestReleasesShareNoName(t *testing.T) {
 	}
 }
 
+// Helm gives a dependency its alias as the chart's name.
+func TestAliasesShareNoName(t *testing.T) {
+	for _, release := range []string{"app", "witan", "locks"} {
+		chart, err := loader.Load(chartDir)
+		must(t, err)
+		chart.Metadata.Name = "locks"
+		scope, err := chartutil.ToRenderValues(chart, nil, chartutil.ReleaseOptions{Name: release}, nil)
+		must(t, err)
+		files, err := engine.Render(chart, scope)
+		must(t, err)
+		set := objectAt[*apps.StatefulSet](t, files["locks/templates/statefulset.yaml"], 0)
+		if want := release + "-locks"; set.Name != want {
+			t.Errorf("the StatefulSet is named %s, want %s", set.Name, want)
+		}
+	}
+}
+
+func TestBackupsCanBeConfiguredByVariablesAlone(t *testing.T) {
+	files := install(t, "kv", "extraEnv[0].name=WITAN_BACKUP_TO,extraEnv[0].value=s3://b")
+	if set := files["statefulset.yaml"]; !strings.Contains(set, "WITAN_BACKUP_TO") || strings.Contains(set, "--backup-") {
+		t.Errorf("the variable is missing, or a flag overrides it:\n%s", set)
+	}
+}
+
 func TestMistakesAreRejected(t *testing.T) {
 	for _, tc := range []struct {
 		name, set, want string
@@ -137,6 +163,9 @@ func TestMistakesAreRejected(t *testing.T) {
 		{name: "kv", set: "backup.interval=1h", want: "need a destination"},
 		{name: "kv", set: "backup.to=s3://b,backup.interval=0s", want: "interval"},
 		{name: "kv", set: "extraEnv[0].name=DOMAIN", want: "from extraEnv"},
+		{name: "kv", set: "backup.to=s3://b,extraEnv[0].name=WITAN_BACKUP_CONTINUOUS", want: "remove WITAN_BACKUP_CONTINUOUS"},
+		{name: "kv", set: "backup.existingClaim=b,extraEnv[0].name=ETCD_BACKUP_RECIPIENT", want: "remove ETCD_BACKUP_RECIPIENT"},
+		{name: "kv", set: `backup.to=s3://b,backup.recipients[0]=ssh-ed25519 AAAA ops\, laptop`, want: "no commas"},
 		{name: "kv", set: "task=init", want: "needs clusterKey.existingSecret"},
 		{name: "kv", set: "task=restore", upgrade: true, want: "helm template"},
 	} {

@@ -3,7 +3,7 @@
 # No image is published. Build one with `make image`, and push it to your registry.
 image:
   repository: witan
-  tag: latest
+  tag: latest # to pin the image, write TAG@sha256:DIGEST
   pullPolicy: IfNotPresent
 imagePullSecrets: [] # such as [{name: registry}]
 

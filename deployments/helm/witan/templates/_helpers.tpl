@@ -5,11 +5,16 @@ The usual pair of labels, name and instance, would not work. Selectors are immut
 from deployments/kubernetes select by the name alone, so they would select other releases' pods too.
 
 A pod's revision label is this name and 11 more characters, and may have 63.
+
+A parent chart can include this chart under several aliases, each of which replaces .Chart.Name.
 */}}
 {{- define "witan.name" -}}
-{{- $name := contains "witan" .Release.Name | ternary .Release.Name (print .Release.Name "-witan") }}
+{{- $name := print .Release.Name "-" .Chart.Name }}
+{{- if and (eq .Chart.Name "witan") (contains "witan" .Release.Name) }}
+{{- $name = .Release.Name }}
+{{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) }}
-{{- fail (printf "choose another release name: %q must begin with a letter, and have at most 52 lowercase letters, digits and hyphens" $name) }}
+{{- fail (printf "choose another release name or alias: %q must begin with a letter, and have at most 52 lowercase letters, digits and hyphens" $name) }}
 {{- end }}
 {{- $name }}
 {{- end }}
@@ -30,12 +35,21 @@ A pod's revision label is this name and 11 more characters, and may have 63.
 {{- if and (or $backup.interval $backup.keep $backup.continuous $backup.recipients $backup.existingSecret) (not (or $backup.to $backup.existingClaim)) }}
 {{- fail "backups need a destination: set backup.to or backup.existingClaim" }}
 {{- end }}
+{{- range $backup.recipients }}
+{{- if contains "," . }}
+{{- fail "each item of backup.recipients must be one key with no commas, even in the comment of an SSH key" }}
+{{- end }}
+{{- end }}
 {{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
 {{- fail "remove app.kubernetes.io/name from podLabels, because the chart selects its pods by that label" }}
 {{- end }}
 {{- range .Values.extraEnv }}
 {{- if eq .name "DOMAIN" }}
 {{- fail "remove DOMAIN from extraEnv, because the chart builds the members' addresses from it" }}
+{{- end }}
+{{- /* The members' flags would override it, and a task would receive it without a destination, and exit. */}}
+{{- if and (regexMatch "^(WITAN|ETCD)_BACKUP_" .name) (or $backup.to $backup.existingClaim) }}
+{{- fail (printf "remove %s from extraEnv, and use the values under backup, such as backup.continuous" .name) }}
 {{- end }}
 {{- end }}
 {{- if and (eq (.Values.task | default "") "init") (not .Values.clusterKey.existingSecret) }}
