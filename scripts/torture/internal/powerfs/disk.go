@@ -114,7 +114,9 @@ func (d *Disk) Mount(dir string) error {
 }
 
 // Unmount unmounts the disk, lazily if it is busy. Unsynced data is kept.
-func (d *Disk) Unmount() error {
+func (d *Disk) Unmount() error { return d.unmount(0) }
+
+func (d *Disk) unmount(flags int) error {
 	d.mu.Lock()
 	server, dir := d.server, d.dir
 	d.server = nil
@@ -122,7 +124,7 @@ func (d *Disk) Unmount() error {
 	if server == nil {
 		return nil
 	}
-	if err := syscall.Unmount(dir, 0); err != nil {
+	if err := syscall.Unmount(dir, flags); err != nil {
 		if err = syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
 			return fmt.Errorf("powerfs: unmount: %w", err)
 		}
@@ -138,7 +140,8 @@ func (d *Disk) Cut() (Loss, error) {
 	d.mu.Lock()
 	d.cut = true
 	d.mu.Unlock()
-	if err := d.Unmount(); err != nil {
+	// Without MNT_FORCE, a copy of the mount in another namespace would keep the FUSE connection open.
+	if err := d.unmount(syscall.MNT_FORCE); err != nil {
 		return Loss{}, err
 	}
 	d.mu.Lock()

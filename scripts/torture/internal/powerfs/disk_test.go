@@ -311,3 +311,24 @@ func TestSave(t *testing.T) {
 		t.Errorf("%d bytes, of which the first are %q", len(got), got[:min(20, len(got))])
 	}
 }
+
+// A container or `ip netns exec` copies all mounts when it starts, and its copy outlives an ordinary unmount.
+func TestCutDoesNotWaitForAnotherMountNamespace(t *testing.T) {
+	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Strict})
+	must(t, os.WriteFile(filepath.Join(dir, "f"), []byte("unsynced"), 0o600))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	holder := exec.CommandContext(ctx, "sleep", "infinity")
+	holder.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+	defer cancel()
+	must(t, holder.Start())
+
+	cut(t, d, dir)
+	if ctx.Err() != nil {
+		t.Error("the cut waited until the other namespace had ended")
+	}
+	if _, err := os.Stat(filepath.Join(dir, "f")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the unsynced file should be lost, but Stat returns %v", err)
+	}
+	cancel()
+	_ = holder.Wait()
+}
