@@ -12,7 +12,7 @@ import (
 // TestE2EUsesWorkloadsRun runs a row of each kind. All rows would take too long, because most start their own servers.
 func TestE2EUsesWorkloadsRun(t *testing.T) {
 	binaries := " --binary " + witantest.Binary(t, "witan") + " --etcd " + witantest.Program(t, testEtcd37) + " --nats " + witantest.Program(t, natsBinary)
-	for _, names := range []string{"nats-batch", "claim-delayed", "lock,job", "lock-answers,lock-handover", "queue-memory", "contended", "settings-put-one,settings"} {
+	for _, names := range []string{"nats-batch", "claim-delayed", "lock,job", "lock-answers,lock-handover", "queue-memory", "contended", "settings-put-one", "settings"} {
 		t.Run(names, func(t *testing.T) {
 			t.Parallel()
 			out := runHere(t, "--uses --workloads "+names+binaries+" --keys 10 --jobs 20 --watchers 20 --connections 3 --rounds 1 --duration 10ms --warm-up 0s")
