@@ -34,12 +34,24 @@ func (c *Config) readRecipients() (err error) {
 		files = []string{c.BackupRecipientsFile}
 	}
 	if c.Recipients, err = agefile.ReadRecipients(keys, files); err != nil {
-		return fmt.Errorf("%s: %w", c.recipientFlags(), err)
+		return fmt.Errorf("%s: %w%s", c.recipientFlags(), err, commaAdvice(keys))
 	}
 	if len(c.Recipients) == 0 && c.recipientFlags() != "" {
 		return errors.New(c.recipientFlags() + ": no key is given; leave the setting out for backups without encryption")
 	}
 	return nil
+}
+
+// commaAdvice returns advice if a comma seems to have split the comment of an SSH key. The text after the
+// comma must not be ignored, because it could also be a mistyped key.
+func commaAdvice(keys []string) string {
+	for i := 1; i < len(keys); i++ {
+		isKey := strings.HasPrefix(keys[i], "ssh-") || strings.HasPrefix(keys[i], "age1")
+		if !isKey && strings.HasPrefix(keys[i-1], "ssh-") {
+			return "; commas separate recipients, so remove any comma from the comment of an SSH key"
+		}
+	}
+	return ""
 }
 
 // recipientFlags names those flags for recipients that are set.

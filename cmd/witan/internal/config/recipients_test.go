@@ -21,7 +21,7 @@ func TestRecipients(t *testing.T) {
 	keyFile := "# public key: " + public + "\n" + private
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
-		"recipients": public + "\n" + sshKey, "key": keyFile,
+		"recipients": public + "\n" + sshKey, "key": keyFile, "comma": sshKey + ", laptop",
 		"list.yml": "backup-recipient:\n- " + public + "\n- " + sshKey, "private.yml": "backup-recipient: " + private,
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -43,6 +43,9 @@ func TestRecipients(t *testing.T) {
 		{args: []string{key}, want: "--backup-recipient: no key is given"},
 		{args: []string{file}, want: "--backup-recipients-file: no key is given"},
 		{args: []string{key + public[1:]}, want: "--backup-recipient: recipient 1: not a public key"},
+		{args: []string{key + sshKey + ", laptop"}, want: "remove any comma from the comment"},
+		{env: []string{variable + sshKey + ", laptop," + public}, want: "remove any comma from the comment"},
+		{args: []string{file + "comma"}, recipients: 1},
 		{args: []string{key + private}, want: "holds a private key"},
 		{args: []string{key + keyFile}, want: "holds a private key"},
 		{args: []string{key + public, private}, want: "is not a flag"},
