@@ -131,6 +131,34 @@ func TestBackupsOutliveARecovery(t *testing.T) {
 	}
 }
 
+// A unit or a pod may set a backup's destination as a flag, and the other backup settings as variables.
+// init and restore then see only the variables.
+func TestOnlyAServerNeedsABackupDestination(t *testing.T) {
+	dir := t.TempDir()
+	p := startProcess(t, t.TempDir(), "--name", "a/b", "--backup-dir", dir)
+	backup := filepath.Join(dir, awaitBackups(t, dir, 1, "")[0])
+	p.Stop(t, syscall.SIGTERM)
+
+	env := []string{"WITAN_BACKUP_CONTINUOUS=true", "WITAN_BACKUP_KEEP=3", "WITAN_BACKUP_RECIPIENTS_FILE=not-mounted"}
+	for _, tt := range []struct {
+		args   []string
+		status int
+		want   string
+	}{
+		{[]string{"restore", backup}, exitOK, "of the new cluster"},
+		{[]string{"init", "--address", "127.0.0.1", "--cluster-key", filepath.Join(t.TempDir(), "cluster.key")}, exitOK, "Start this member"},
+		{[]string{"--print-config"}, exitFailed, "needs a place for the archive"},
+		{nil, exitFailed, "needs a place for the archive"},
+	} {
+		var out strings.Builder
+		args := slices.Concat(tt.args, []string{"--data-dir", t.TempDir()})
+		status := run(t.Context(), args, env, &out, &out)
+		if status != tt.status || !strings.Contains(out.String(), tt.want) {
+			t.Errorf("%q: status %d, %s", tt.args, status, &out)
+		}
+	}
+}
+
 func ownBackups(t *testing.T, dir string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "a%2Fb-*"))

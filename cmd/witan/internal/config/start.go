@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// ValidateStart reports the errors that depend on files, and sets Recipients. Call it after
+// ValidateStart reports the errors that depend on files or concern only a server, and sets Recipients. Call it after
 // Validate. A member that has data ignores the flags for a first start (docs/internals/v2-contract.md §5.3).
 func (c *Config) ValidateStart() error {
 	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
@@ -20,7 +20,7 @@ func (c *Config) ValidateStart() error {
 	if err != nil {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
-	errs := []error{c.readRecipients()}
+	errs := []error{c.checkContinuous(), c.readRecipients()}
 	if !c.PrintConfig { // which may run on another machine
 		errs = append(errs, c.CheckOwnAddress())
 	}

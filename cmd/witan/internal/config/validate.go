@@ -25,7 +25,7 @@ func (c *Config) Validate() error {
 		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
 			c.Election, c.Heartbeat))
 	}
-	errs = append(errs, c.parseBackupTo(), c.checkContinuous(), c.parseEtcdVersion(), c.DNS.validate())
+	errs = append(errs, c.parseBackupTo(), c.parseEtcdVersion(), c.DNS.validate())
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
@@ -130,7 +130,8 @@ func quoted(value any) any {
 	return value
 }
 
-// checkContinuous rejects a --backup-continuous that would archive nothing.
+// checkContinuous rejects a --backup-continuous that would archive nothing. Only a server calls it,
+// because init and restore make no backups, and may inherit the variable without the flag for the destination.
 func (c *Config) checkContinuous() error {
 	switch {
 	case !c.BackupContinuous:
