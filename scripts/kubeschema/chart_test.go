@@ -107,6 +107,20 @@ func TestValuesReachMembersAndTasks(t *testing.T) {
 	}
 }
 
+// Kubernetes gives a claim without storageClassName the default class, and binds one with an empty name to a volume without a class.
+func TestStorageClassCanBeDefaultOrNone(t *testing.T) {
+	for value, want := range map[string]*string{"": nil, "-": new("")} {
+		set := "persistence.storageClass=" + value
+		members := objectAt[*apps.StatefulSet](t, install(t, "kv", set)["statefulset.yaml"], 0)
+		task := objectAt[*core.PersistentVolumeClaim](t, install(t, "kv", set+",task=restore").manifests(), 1)
+		for _, claim := range []core.PersistentVolumeClaim{members.Spec.VolumeClaimTemplates[0], *task} {
+			if !reflect.DeepEqual(claim.Spec.StorageClassName, want) {
+				t.Errorf("with %s, the claim %s is %v", set, claim.Name, &claim.Spec)
+			}
+		}
+	}
+}
+
 // A name or selector that ignores the release's name would reach into another cluster in the namespace.
 func TestReleasesShareNoName(t *testing.T) {
 	harmless := regexp.MustCompile(`kv-witan|(lib|etc|bin|backups)/witan|- name: witan\n|image: .*|# .*`)

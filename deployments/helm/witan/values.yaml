@@ -24,7 +24,7 @@ resources:
 # Each member's volume. Kubernetes rejects a change of these values after the installation.
 persistence:
   size: 10Gi
-  storageClass: "" # empty for the default class
+  storageClass: "" # empty for the default class, or "-" for volumes that you created without a class
 
 # To make every member save backups, set either `to` or `existingClaim`.
 backup:

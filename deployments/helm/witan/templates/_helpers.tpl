@@ -47,7 +47,7 @@ A parent chart can include this chart under several aliases, each of which repla
 {{- if eq .name "DOMAIN" }}
 {{- fail "remove DOMAIN from extraEnv, because the chart builds the members' addresses from it" }}
 {{- end }}
-{{- /* The members' flags would override it, and a task would receive it without a destination, and exit. */}}
+{{- /* The members' flags could silently override it. */}}
 {{- if and (regexMatch "^(WITAN|ETCD)_BACKUP_" .name) (or $backup.to $backup.existingClaim) }}
 {{- fail (printf "remove %s from extraEnv, and use the values under backup, such as backup.continuous" .name) }}
 {{- end }}
@@ -98,7 +98,7 @@ securityContext:
 {{- define "witan.claim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .Values.persistence.storageClass }}
-storageClassName: {{ quote . }}
+storageClassName: {{ eq . "-" | ternary "" . | quote }}
 {{- end }}
 resources:
   requests: {storage: {{ .Values.persistence.size }}}
