@@ -2,11 +2,13 @@ package httpapi_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -46,6 +48,38 @@ func TestV3UndoKeepsAConcurrentWrite(t *testing.T) {
 				apitest.Expect(t, address, "POST /v3/undo?index=3&dryRun=true", "", 200, `"complete":true`)
 				apitest.Expect(t, address, "POST /v3/undo?index=3", "", 409, "later changes of k")
 				apitest.Expect(t, address, "GET /v3/keys/k", "", 200, "concurrent")
+			})
+		})
+	}
+}
+
+// Each row makes the undo plan another kind of write, which must be conditional.
+func TestV2UndoKeepsAConcurrentWrite(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		mistake, concurrent string
+		status              int
+	}{
+		"add":                       {"PUT /v2/keys/app/new?value=bad", "/app/new", 409},
+		"change":                    {"PUT /v2/keys/app/old?value=bad", "/app/old", 409},
+		"remove":                    {"DELETE /v2/keys/app/old", "/app/old", 409},
+		"new directory is filled":   {"PUT /v2/keys/app/dir?dir=true", "/app/dir/k", 200}, // the directory stays
+		"new directory is replaced": {"PUT /v2/keys/app/dir?dir=true", "/app/dir", 409},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simtest.Run(t, func(t *testing.T) {
+				s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+				s.write("/app/old=good")
+				method, target, _ := strings.Cut(tt.mistake, " ")
+				resp, _ := apitest.Request(t, s.address, method, target, "")
+				s.beforeWrite = func() error {
+					s.beforeWrite = nil
+					_, _ = s.try("-" + tt.concurrent) // the key may not exist
+					s.write(tt.concurrent + "=concurrent")
+					return nil
+				}
+				s.expect("POST /v2/undo?index="+resp.Header.Get("X-Etcd-Index"), tt.status, "")
+				s.expect("GET /v2/keys"+tt.concurrent, 200, "concurrent")
 			})
 		})
 	}

@@ -16,6 +16,18 @@ func framed(size int) []byte {
 	return b
 }
 
+// A damaged value still decodes as a valid message, so only the checksum can reveal it.
+func TestFlippedBitFailsTheChecksum(t *testing.T) {
+	const size = 16
+	for bit := range 8 * size {
+		damaged := framed(size)
+		damaged[frameHeader+bit/8] ^= 1 << (bit % 8)
+		if _, _, err := readFrame(bytes.NewReader(damaged), &frameBudget{}); !errors.Is(err, errFrameCorrupt) {
+			t.Fatalf("bit %d: %v", bit, err)
+		}
+	}
+}
+
 // Incomplete large frames share one budget, and release it when they fail.
 func TestUnfinishedFrames(t *testing.T) {
 	r := &frameBudget{left: 5 << 20}
