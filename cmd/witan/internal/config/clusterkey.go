@@ -69,7 +69,8 @@ func (c *Config) clusterKeyErrors() (errs []error) {
 		urls List
 	}
 	failIf(c.Address == "" && (!c.IsSet("listen-peer-urls") || !c.IsSet("initial-advertise-peer-urls") || !c.IsSet("listen-client-urls") || !c.IsSet("advertise-client-urls")),
-		"a member with a cluster key needs --address, the IP address or name by which other machines reach it")
+		"a member with a cluster key needs --address, the IP address or name by which other machines reach it; "+
+			"if the member already has data, also set its present --name and --data-dir, because --address changes their defaults")
 	for _, f := range []setting{{"listen-peer-urls", c.ListenPeer}, {"initial-advertise-peer-urls", c.AdvertisePeer}} {
 		failIf(c.IsSet(f.name) && slices.ContainsFunc(f.urls, func(u string) bool { return !IsHTTPS(u) }),
 			"--"+f.name+" ("+c.source(f.name)+") has a URL without TLS, where a peer would need no cluster key; write https, or leave the setting out")

@@ -10,16 +10,25 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 // foundCluster prepares the data directory of the first member of a new cluster, whose only user is root.
 // c must be validated. It overwrites nothing, and stores only a hash of the password.
 func foundCluster(c *config.Config, call *command.Call, rootPassword string) error {
+	// offline.Found rejects such a directory too, but its advice to empty it would lead to a second cluster.
+	// It also reports a directory that cannot be read.
+	if hasData, _ := cluster.HasData(c.DataDir); hasData {
+		return fmt.Errorf("the data directory %s is not empty: it already belongs to a cluster, so skip init and start the member. "+
+			"If that cluster has no cluster key, see docs/without-key.md#giving-a-cluster-a-key. "+
+			"To create a separate, empty cluster, pass another --data-dir", shell.Quote(c.AbsDataDir()))
+	}
 	hash, err := bcrypt.GenerateFromPassword([]byte(rootPassword), c.BcryptCost)
 	if err != nil {
 		return fmt.Errorf("root's password: %w", err)
