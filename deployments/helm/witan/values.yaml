@@ -65,7 +65,7 @@ networkPolicy:
   enabled: true
 
 # Other settings of docs/configuration.md. Tasks receive the variables, but not the flags.
-extraArgs: [] # such as [--tls-san=kv.example.com]
+extraArgs: [] # such as ["--tls-san=kv.example.com,kv.example.org"]
 extraEnv: [] # such as [{name: WITAN_GROUPS, value: "3"}]
 
 # For `helm template`: init, restore or recover. Instead of the cluster, the chart then renders
