@@ -85,7 +85,8 @@ func ReadOnly(dir string) bool { return writable.Dir(dir) != nil }
 func WhileStopped(dir string, read func() error) error {
 	file, err := os.Open(filepath.Join(dir, LockFile))
 	if err == nil {
-		defer file.Close()
+		lock := durable.LockedFile{File: file}
+		defer func() { _ = lock.Close() }() // nothing was written
 		err = syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
 	}
 	switch {

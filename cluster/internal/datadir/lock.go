@@ -13,7 +13,7 @@ import (
 // Lock is the exclusive lock of a data directory. It is safe for concurrent use.
 type Lock struct {
 	dir  string
-	file *os.File
+	file *durable.LockedFile
 	path string      // of file
 	held os.FileInfo // of file; no other file gets its identity while it is open
 

@@ -28,7 +28,7 @@ var errNoDatabase = errors.New("store: no database")
 // openLock creates the directory of a store and locks it until the returned file is closed. It
 // also writes to the file, so that a full or read-only file system is detected here and is not
 // mistaken for damage later.
-func openLock(dir string) (_ *os.File, err error) {
+func openLock(dir string) (_ *durable.LockedFile, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
@@ -38,7 +38,7 @@ func openLock(dir string) (_ *os.File, err error) {
 	}
 	defer func() {
 		if err != nil {
-			f.Close()
+			_ = f.Close()
 		}
 	}()
 	if _, err := f.WriteAt(fmt.Appendf(nil, "%d\n", os.Getpid()), 0); err != nil {

@@ -3,15 +3,15 @@ package replicated
 import (
 	"errors"
 	"fmt"
-	"os"
 
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // Loader creates a store from versions, without a log. It is not safe for concurrent use.
 type Loader struct {
 	dir    string
-	lock   *os.File
+	lock   *durable.LockedFile
 	writer versionWriter
 }
 
@@ -61,7 +61,7 @@ func newLoader(o Options, create func(dir string) (versionWriter, error)) (_ *Lo
 	}
 	defer func() {
 		if err != nil {
-			lock.Close()
+			_ = lock.Close()
 		}
 	}()
 	if seqs, err := listDatabases(o.Dir); err != nil {

@@ -3,10 +3,10 @@ package replicated
 import (
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
@@ -28,9 +28,9 @@ type Store[H AnyHead] struct {
 	opt     Options
 	machine Machine[H]
 
-	lock       *os.File       // lock on the directory, held until Close
-	background sync.WaitGroup // see Go
-	changed    chan struct{}  // ready when the monitor has seen a new head; for the compactor
+	lock       *durable.LockedFile // lock on the directory, held until Close
+	background sync.WaitGroup      // see Go
+	changed    chan struct{}       // ready when the monitor has seen a new head; for the compactor
 	closing    chan struct{}
 	closeOnce  sync.Once
 	closeErr   error
@@ -82,7 +82,7 @@ func (s *Store[H]) Open() (err error) {
 	}
 	defer func() {
 		if err != nil {
-			s.lock.Close()
+			_ = s.lock.Close()
 		}
 	}()
 	if !o.Rebuild {
