@@ -93,7 +93,7 @@ linters:
       - path: _test\.go
         linters: [bodyclose, funlen, unparam]
       # gosec checks only shipped code. Tests and tools may run any program and open any file.
-      - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/freeport/)
+      - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/testutil/freeport/)
         linters: [gosec]
       # A nolint comment may duplicate an exclusion in this file.
       - {linters: [nolintlint], text: unused for linter "gosec"}

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/leadrank"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 const slowSync = 200 * time.Millisecond

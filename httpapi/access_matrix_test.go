@@ -32,7 +32,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 

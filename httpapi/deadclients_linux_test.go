@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // machine has the connections of clients that die together.

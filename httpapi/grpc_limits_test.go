@@ -34,8 +34,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func testRequestSize(t *testing.T, node *cluster.Node) {

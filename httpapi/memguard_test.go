@@ -18,8 +18,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/memguard"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // withHeap returns a Config in which clients have so many bytes, by the limiter's estimates.

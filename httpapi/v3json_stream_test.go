@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // jsonStream is a stream of the JSON API, read as chunks of HTTP.

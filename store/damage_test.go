@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/sparse"
 )

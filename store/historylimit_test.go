@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestLimitHistoryBoundsTheSnapshot(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
 

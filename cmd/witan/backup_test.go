@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // newIdentity returns a public key of age, and the file with its private key.

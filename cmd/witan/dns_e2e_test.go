@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // TestE2EDNSWithoutQuorum takes away one member after the other, with auth enabled.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 var dnsFlags = []string{"--listen-dns", "127.0.0.1:0", "--dns-domain", "example.test", "--bcrypt-cost", "4"}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/agedtest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 

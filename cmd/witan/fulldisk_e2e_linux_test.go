@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // smallDisk returns a data directory on a file system of 200 MiB.

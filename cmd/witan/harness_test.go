@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/freeport"
-	"github.com/witan-kv/witan/internal/launch"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
+	"github.com/witan-kv/witan/internal/testutil/launch"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // testTimeout is how long anything may take before a test gives up.

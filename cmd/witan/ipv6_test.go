@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 // freeURL6 is freeURL on ::1. It skips the test where there is no IPv6.

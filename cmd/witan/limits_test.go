@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestOneClientGetsTheWholeLimit(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // Writes whose clients give up while a member or a gateway is paused are not applied when it wakes.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // wantSubcommand runs witan to its end, and checks its status and parts of its output.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // Under Type=notify, systemd restarts a process that exits before READY=1, whatever its status.

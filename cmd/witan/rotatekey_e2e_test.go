@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/pemfile"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // TestSecondSignalEndsAtOnce stops a program that does not heed the first one.

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // This file has the content of the snapshots in snapshot_e2e_test.go, and compares it after a restore.

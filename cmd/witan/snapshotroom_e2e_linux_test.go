@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // TestE2ESnapshotWaitsForRoom has a member come back whose disk could hold the snapshot, but not the store

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/launch"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/launch"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func freeHTTPS(t *testing.T) string {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestTokenFlags(t *testing.T) {

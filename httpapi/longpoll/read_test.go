@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/longpoll"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // A disconnect frees the watcher and the connection, whatever the client has sent after its request

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/longpoll"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // value makes an event larger than maxCopiedBytes.

@@ -18,8 +18,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/internal/testseam"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 const (

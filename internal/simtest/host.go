@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/memnet"
+	"github.com/witan-kv/witan/internal/testutil/memnet"
 )
 
 // Link is the state of the way from one host to another: its Delay, its BytesPerSecond, its Firewall, and whether it is Cut.

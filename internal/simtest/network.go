@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 // Network is how a test listens and dials: a Host in simulated time, and loopback in real time.

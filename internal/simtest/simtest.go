@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/witan-kv/witan/internal/memnet"
+	"github.com/witan-kv/witan/internal/testutil/memnet"
 )
 
 // began is the time at which every test begins. synctest's year 2000 is one that witan takes for a wrong clock.

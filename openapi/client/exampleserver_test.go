@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 

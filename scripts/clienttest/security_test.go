@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/freeport"
-	"github.com/witan-kv/witan/internal/launch"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
+	"github.com/witan-kv/witan/internal/testutil/launch"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"

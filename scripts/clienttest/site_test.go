@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/drivers"

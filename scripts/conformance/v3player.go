@@ -12,7 +12,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 // v3player has the verbs of v3. A v3 key space cannot be wiped, so a script ends at a difference that may have left the

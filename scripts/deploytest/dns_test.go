@@ -15,7 +15,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 func installWitan(t *testing.T, dir string) {

@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // statefulSet is what the test reads of the manifest; scripts/kubeschema validates all of it.

@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // A release with a lower cluster version than this build's.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 const (

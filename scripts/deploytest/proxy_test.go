@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // proxyAddress is the test's own address, and that of the proxy in docs/proxy.md.

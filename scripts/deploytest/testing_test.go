@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 

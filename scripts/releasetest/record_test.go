@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // With other flags, the binaries of the tests would compile every library a second time.

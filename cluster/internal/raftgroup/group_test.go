@@ -26,8 +26,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/envelope"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/strictjson"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )

@@ -14,7 +14,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // laggard is a transport to a follower that acknowledges no entry. Once it is awake, it responds to heartbeats and

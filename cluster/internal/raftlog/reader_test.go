@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // testConfig configures the only member of a cluster.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // serveBufferedConn serves one unbuffered in-memory connection and returns its client end. A write

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // open goes to a route, such as "#/cluster". A page that is open already is not loaded again.

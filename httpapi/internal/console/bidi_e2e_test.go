@@ -17,8 +17,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"github.com/witan-kv/witan/internal/launch"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/launch"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // firefoxPreferences send all that is not for loopback to a closed port, and give a window without a screen the focus.

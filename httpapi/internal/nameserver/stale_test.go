@@ -18,8 +18,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/nameserver"
 	"github.com/witan-kv/witan/httpapi/internal/services"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store"
 )
 

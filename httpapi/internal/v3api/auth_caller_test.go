@@ -25,7 +25,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {

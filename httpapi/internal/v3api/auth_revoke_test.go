@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 const canceledForPermission = " canceled (rpc error: code = PermissionDenied desc = etcdserver: permission denied)"

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func (m *watchedMember) grant(ids ...int64) {

@@ -25,7 +25,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // snapshotKeys is the number of keys in TestV3Snapshot. Together they exceed what gRPC buffers for a stream.

@@ -16,8 +16,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // TestV3WatchStream goes through docs/internals/v3-contract.md §6.

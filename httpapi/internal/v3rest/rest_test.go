@@ -22,7 +22,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // builds maps the name of a command to a function that builds it once.

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // Language is a library and the command of its driver, which runs in the root of the repository.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
 // Member is one server, with the URLs and files that it keeps across restarts.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // cluster is one member whose "server" is a shell script, which is all that signals and logs need.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 // Address returns the HOST:PORT of a member's URL.

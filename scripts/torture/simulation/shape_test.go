@@ -15,8 +15,8 @@ import (
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/archive/archivetest"
 	"github.com/witan-kv/witan/internal/leadrank"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 

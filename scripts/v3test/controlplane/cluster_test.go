@@ -19,7 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/v3test/internal/servers"
 )

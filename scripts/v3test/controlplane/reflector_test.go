@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/v3test/internal/servers"
 )
 

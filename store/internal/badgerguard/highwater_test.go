@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestNextPollRecordsANewTable(t *testing.T) {

@@ -3,7 +3,7 @@ package badgerguard
 import (
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestMemtablesFollowTheRateOfWrites(t *testing.T) {

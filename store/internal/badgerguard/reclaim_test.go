@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func limitedTo(room int64) Limits {

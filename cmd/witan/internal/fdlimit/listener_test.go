@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // TestSlotsAreShared has two listeners with one slot between them.

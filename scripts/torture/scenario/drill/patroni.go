@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 )

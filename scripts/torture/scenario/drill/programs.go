@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/witan-kv/witan/internal/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/agedtest"
 )
 
 // requestTimeout exceeds the server's own, so that a member without a quorum gets to count its failure.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/freeport"
-	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/agedtest"
+	"github.com/witan-kv/witan/internal/testutil/agedtest"
 	"github.com/witan-kv/witan/scripts/internal/links"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // shownLog is how many bytes from the end of a log a failed test shows.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 func TestLogSpansRestarts(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/testutil/freeport"
 )
 
 // Without the reservation, some of 400 ports are nearly always the same.
