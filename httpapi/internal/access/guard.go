@@ -13,10 +13,10 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/loglimit"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/loglimit"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 

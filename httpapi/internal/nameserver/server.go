@@ -21,7 +21,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/internal/loglimit"
+	"github.com/witan-kv/witan/httpapi/internal/loglimit"
 	"github.com/witan-kv/witan/internal/service"
 )
 

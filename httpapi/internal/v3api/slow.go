@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/loglimit"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/loglimit"
 	"github.com/witan-kv/witan/internal/sampling"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/servicelist"
+	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/service"
-	"github.com/witan-kv/witan/internal/servicelist"
+	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/internal/service/v3instance"
-	"github.com/witan-kv/witan/internal/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 )
 

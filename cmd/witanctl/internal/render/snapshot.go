@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/hedge"
-	"github.com/witan-kv/witan/internal/servicelist"
+	"github.com/witan-kv/witan/internal/service/servicelist"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
