@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/lastaddr"
 	"github.com/witan-kv/witan/internal/leadrank"
@@ -163,7 +163,7 @@ func DefaultConfig() Config {
 		Join:            JoinNew,
 		StrictReconfig:  true,
 		Logger:          zerolog.Nop(),
-		Version:         etcdversion.V2,
+		Version:         buildinfo.V2,
 	}
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/internal/startindex"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
@@ -118,7 +118,7 @@ func TestInitialMembersAgreeOnTheFirstNumber(t *testing.T) {
 		seen := raiseNumbers(t, c.Nodes[0], "a")
 		c.Restart(2)
 		clustertest.SameHashes(t, c)
-		clock := startindex.First(before, 0, zerolog.Nop())
+		clock := origin.First(before, 0, zerolog.Nop())
 		checkAbove(t, c, numbers{clock, clock, int64(clock)})
 		if e, err := watchOne(t, c.Nodes[2], store.ParseKey("/"), seen.index); err != nil || e.Index != seen.index {
 			t.Errorf("the first change: %v, %v", e, err)

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // Versions is the body of /version on the client port and on the peer port (docs/internals/v2-contract.md §4.4).
@@ -18,9 +18,9 @@ type Versions struct {
 func VersionsOf(server string) Versions {
 	v := Versions{Server: server, Cluster: server}
 	if strings.Count(server, ".") >= 2 {
-		v.Cluster = etcdversion.Series(server) + ".0"
+		v.Cluster = buildinfo.Series(server) + ".0"
 	}
-	if etcdversion.AtLeast(server, 3, 6) {
+	if buildinfo.AtLeast(server, 3, 6) {
 		v.Storage = v.Cluster
 	}
 	return v
@@ -36,15 +36,15 @@ func (c *Config) etcdVersion(table *membership.State) string {
 	case c.Version != "":
 		return c.Version
 	case table.ClaimsV3():
-		return etcdversion.V3
+		return buildinfo.V3
 	}
-	return etcdversion.V2
+	return buildinfo.V2
 }
 
 // peerVersions returns the Versions for the peer port, which responds before the member has read its table.
 func (c *Config) peerVersions(caughtUp bool, table *membership.State) any {
 	if c.Version == "" && !caughtUp {
-		return Versions{Server: etcdversion.V3, Cluster: "not_decided"} // as in etcd
+		return Versions{Server: buildinfo.V3, Cluster: "not_decided"} // as in etcd
 	}
 	return VersionsOf(c.etcdVersion(table))
 }

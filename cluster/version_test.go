@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -31,7 +31,7 @@ func TestVersionsOf(t *testing.T) {
 func TestClaimedVersionIsKept(t *testing.T) {
 	simtest.Long(t)
 	t.Parallel()
-	for want, held := range map[string]int{etcdversion.V2: 1, etcdversion.V3: 0} {
+	for want, held := range map[string]int{buildinfo.V2: 1, buildinfo.V3: 0} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {

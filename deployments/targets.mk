@@ -45,7 +45,7 @@ reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries
 	scripts/reproducible.sh
 
 # The version of etcd that witan reports.
-ETCD_RELEASE = $(shell sed -n 's/.*V3 = "\(.*\)"/\1/p' internal/etcdversion/*.go)
+ETCD_RELEASE = $(shell sed -n 's/.*V3 = "\(.*\)"/\1/p' internal/buildinfo/*.go)
 
 .PHONY: release
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them

@@ -36,7 +36,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 const (
@@ -196,7 +196,7 @@ func NewServer(b Backend, c Config) *Server {
 func newServer(c Config) *Server {
 	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
-	c.Version = cmp.Or(c.Version, etcdversion.V2)
+	c.Version = cmp.Or(c.Version, buildinfo.V2)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
 	if c.Now == nil {
 		c.Now = time.Now

@@ -6,7 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/startindex"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -14,7 +14,7 @@ import (
 // DefaultIndexBump makes a restored cluster begin at a number from the clock, which is above all that clients
 // saw after the backup. If the clock is wrong, or the cluster is held below version 3, it is the gap between
 // the backup's numbers and the new ones.
-const DefaultIndexBump = startindex.Gap
+const DefaultIndexBump = origin.Gap
 
 // maxFirstIndex keeps later index arithmetic far from overflow.
 const maxFirstIndex = 1 << 62
@@ -50,16 +50,16 @@ func (c *Config) planStart(info *backup.Info, users *v3auth.Table, bump uint64) 
 	if exact {
 		s.index, s.revision = max(info.Index+bump, leastIndex), revision+bump
 		// Only the clock ends the tokens of other restores. Members may differ here: the log keeps the first seed.
-		s.users = startindex.First(c.now(), max(newest, usersVersion), c.log())
+		s.users = origin.First(c.now(), max(newest, usersVersion), c.log())
 		return s, nil
 	}
-	first := startindex.First(c.now(), max(newest, usersVersion), c.log())
+	first := origin.First(c.now(), max(newest, usersVersion), c.log())
 	if len(c.InitialCluster) == 1 && first > newest {
 		s.index, s.revision, s.users = first, first, first
 		return s, nil
 	}
 	// Several members are restored at different times, and need equal stores. They read the clock when they meet.
-	if startindex.FromClock(newest) {
+	if origin.FromClock(newest) {
 		bump = leastIndex // more would run ahead of the clock, and the next restore would begin lower
 	}
 	s.index, s.revision, s.clock, s.mark = info.Index+bump, revision+bump, first, datadir.Continued

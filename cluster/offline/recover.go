@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/startindex"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -164,7 +164,7 @@ func (m *member) firstNumber(c *Config) uint64 {
 		index, _ := g.store.Position()
 		highest = max(highest, index)
 	}
-	return startindex.First(c.now(), highest, c.log())
+	return origin.First(c.now(), highest, c.log())
 }
 
 // finishRecovery does step 3 if step 2 has been done, and otherwise nothing.

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/v3group"
 	"github.com/witan-kv/witan/internal/archive"
 	"github.com/witan-kv/witan/internal/keyrange"
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -85,13 +85,13 @@ func (k v3Keys) replayChanges(raftIndex uint64, entry []byte, prefix string, cha
 
 // readEvents reads revisions from the history, in bounded memory.
 func (k v3Keys) readEvents(prefix string, from, to int64, report func([]*mvccpb.Event) error) error {
-	q := flat.EventQuery{From: max(from, k.Compacted()), To: to, MaxBytes: -largerev.PartBytes}
+	q := flat.EventQuery{From: max(from, k.Compacted()), To: to, MaxBytes: -v3kv.PartBytes}
 	q.Key, q.RangeEnd = keyrange.PrefixRequest([]byte(prefix))
 	for q.From <= q.To {
 		events, next, err := k.Events(q)
-		if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
-			parts := largerev.Response{Events: math.MaxInt}
-			if parts.From, err = large.Open(largerev.Filter{}); err == nil {
+		if large, ok := errors.AsType[*v3kv.RevisionError](err); ok {
+			parts := v3kv.Response{Events: math.MaxInt}
+			if parts.From, err = large.Open(v3kv.Filter{}); err == nil {
 				err = parts.EachPart(report)
 				parts.From.Close()
 			}

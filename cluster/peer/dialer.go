@@ -11,9 +11,9 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/lastaddr"
 	"github.com/witan-kv/witan/internal/leadrank"
-	"github.com/witan-kv/witan/internal/linkfault"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -40,10 +40,10 @@ var ErrScheme = errors.New("wrong scheme")
 
 // ErrStalled means that a peer port accepts a connection and then stays silent. Either its process hangs, or
 // the network loses large packets, such as those of a TLS handshake.
-var ErrStalled = errors.New(linkfault.Stalled)
+var ErrStalled = errors.New(formats.Stalled)
 
 // ErrNotPeerPort means that a peer URL leads to an HTTP server that does not know the requests of members.
-var ErrNotPeerPort = errors.New(linkfault.NotPeerPort)
+var ErrNotPeerPort = errors.New(formats.NotPeerPort)
 
 // Dialer connects to peer ports. The zero Dialer reaches only URLs without TLS.
 type Dialer struct {

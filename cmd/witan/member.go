@@ -16,8 +16,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
@@ -271,9 +271,9 @@ func (m *member) announce() {
 	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
 		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())
 	claimed := m.node.EtcdVersion()
-	m.log.Info().Msgf("etcdserver: set the initial cluster version to %[1]s; etcdserver: enabled capabilities for version %[1]s", etcdversion.Series(claimed))
-	if m.cfg.EtcdVersion == "" && claimed == etcdversion.V2 {
-		m.log.Info().Str("help", "to move them to the separate key space of v3, restart all members with --etcd-version="+etcdversion.V3).
+	m.log.Info().Msgf("etcdserver: set the initial cluster version to %[1]s; etcdserver: enabled capabilities for version %[1]s", buildinfo.Series(claimed))
+	if m.cfg.EtcdVersion == "" && claimed == buildinfo.V2 {
+		m.log.Info().Str("help", "to move them to the separate key space of v3, restart all members with --etcd-version="+buildinfo.V3).
 			Msg("/version says 2.3.8, because this cluster began without the v3 API; programs that choose their API by it stay with their keys in v2")
 	}
 	m.announcePorts(m.clients, m.cfg.AdvertiseClient)

@@ -9,7 +9,7 @@ import (
 	"runtime"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // versionCommand is `witan version`.
@@ -31,9 +31,9 @@ func versionCommand() command.Command {
 // Scripts choose their API by the first line, and no cluster is at hand to ask. Called as etcd, the program
 // names what a new cluster serves. Under any other name the line stays as in earlier releases.
 func writeVersion(w io.Writer, claimed, calledAs string) {
-	byName := etcdversion.V2
+	byName := buildinfo.V2
 	if filepath.Base(calledAs) == "etcd" {
-		byName = etcdversion.V3
+		byName = buildinfo.V3
 	}
 	fmt.Fprintf(w, "etcd Version: %s\n", cmp.Or(claimed, byName))
 	fmt.Fprintf(w, "Git SHA: %s\n", commit)

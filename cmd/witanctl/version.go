@@ -7,7 +7,6 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 // The linker can set both; see the Makefile.
@@ -23,7 +22,7 @@ func versionText(api string) string {
 
 func apiVersion(v3 bool) string {
 	if v3 {
-		return etcdversion.Series(etcdversion.V3)
+		return buildinfo.Series(buildinfo.V3)
 	}
 	return "2"
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/linkfault"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
@@ -24,13 +24,13 @@ func TestAdviceNamesTheCause(t *testing.T) {
 	}{
 		"wrong clock":            {keyed, expired, "NTP", "copy the current"},
 		"expired file":           {"#", expired, "renew", "cluster key"},
-		"wrong clock of a peer":  {fails(linkfault.OutOfDate), nil, "NTP", "firewalls"},
-		"large packets with TLS": {fails(linkfault.Stalled), nil, "MTU", "firewalls"},
+		"wrong clock of a peer":  {fails(formats.OutOfDate), nil, "NTP", "firewalls"},
+		"large packets with TLS": {fails(formats.Stalled), nil, "MTU", "firewalls"},
 		"large packets":          {`witan_peer_stalls{peer_id="b0"} 1`, nil, "MTU", "firewalls"},
-		"frozen member":          {fails(linkfault.Stalled), down, "Start it", "MTU"},
+		"frozen member":          {fails(formats.Stalled), down, "Start it", "MTU"},
 		"firewall":               {fails("no answer"), nil, "firewalls", "MTU"},
-		"proxy":                  {fails(linkfault.Proxied), nil, "plain TCP", "firewalls"},
-		"client port":            {fails(linkfault.NotPeerPort), nil, "--listen-peer-urls", "firewalls"},
+		"proxy":                  {fails(formats.Proxied), nil, "plain TCP", "firewalls"},
+		"client port":            {fails(formats.NotPeerPort), nil, "--listen-peer-urls", "firewalls"},
 		"stopped container":      {`witan_peer_dns_outage{peer_id="b0"} 1`, down, "Start it", "DNS"},
 		"started once":           {moved + "witan_initial_cluster_ignored 2", nil, "directory aside", "the stored URL"},
 		"moved":                  {moved + "witan_initial_cluster_ignored 0", nil, "member update", "of its own"},

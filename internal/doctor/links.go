@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/linkfault"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/shell"
 )
 
@@ -44,13 +44,13 @@ const mtuAdvice = "The peer port is open, so the network probably loses large pa
 // linkAdvice says what to do when one running member cannot connect to another.
 func linkAdvice(reason string, from, to *Member) string {
 	switch {
-	case reason == linkfault.Stalled && to.Responded(): // a process that hangs looks the same to its peers
+	case reason == formats.Stalled && to.Responded(): // a process that hangs looks the same to its peers
 		return mtuAdvice
-	case reason == linkfault.OutOfDate:
+	case reason == formats.OutOfDate:
 		return clockAdvice([]*Member{from, to})
-	case reason == linkfault.Proxied:
+	case reason == formats.Proxied:
 		return "No data is at fault. Forward the peer port as plain TCP, or see docs/troubleshooting.md for what an HTTP proxy must do."
-	case reason == linkfault.NotPeerPort:
+	case reason == formats.NotPeerPort:
 		return "Compare that URL with the --listen-peer-urls of " + to.label() + ", and correct it with witanctl member update."
 	}
 	return fmt.Sprintf("Check the firewalls, routes and DNS from the machine of %s to that peer URL, and the peer flags of %s.", from.label(), to.label())

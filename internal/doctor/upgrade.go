@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/shell"
 )
@@ -106,8 +106,8 @@ func (f *Findings) checkEtcdVersion(members []*Member) {
 	case len(slices.Compact(claimed)) > 1:
 		f.add(Warning, "the members differ in /version, by which some programs choose their key space: "+strings.Join(claims, ", "),
 			"Set --etcd-version to the same value on all members, or remove it from all of them.")
-	case u != nil && u.Cluster >= formats.ClusterGroups && !etcdversion.AtLeast(claimed[0], 3, 0):
+	case u != nil && u.Cluster >= formats.ClusterGroups && !buildinfo.AtLeast(claimed[0], 3, 0):
 		f.add(Note, "the cluster serves the v3 API too, but /version says "+claimed[0]+", as it does after an upgrade from an earlier release",
-			"Programs that choose their API from /version continue to use their v2 keys. To switch those programs to v3, which has separate keys, restart all members with --etcd-version="+etcdversion.V3+".")
+			"Programs that choose their API from /version continue to use their v2 keys. To switch those programs to v3, which has separate keys, restart all members with --etcd-version="+buildinfo.V3+".")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // largeRevisionBytes returns the size above which the events of a revision are read in parts, for a store with that
@@ -50,7 +50,7 @@ func (p *eventPage) endAtLargeRevision() ([]*mvccpb.Event, int64, error) {
 	if err != nil {
 		return nil, 0, s.base.FailIfDamaged(err)
 	}
-	open := func(f largerev.Filter) (largerev.Reader, error) {
+	open := func(f v3kv.Filter) (v3kv.Reader, error) {
 		r := &revisionReader{page: eventPage{records: records, previous: f.PrevKV}, revision: revision, list: list, filter: f}
 		if err := s.viewHistory(&r.page.view); err != nil {
 			return nil, err
@@ -62,15 +62,15 @@ func (p *eventPage) endAtLargeRevision() ([]*mvccpb.Event, int64, error) {
 		r.next, r.stop = iter.Pull2(r.changes)
 		return r, nil
 	}
-	return nil, int64(revision) + 1, &largerev.RevisionError{Number: int64(revision), Open: open}
+	return nil, int64(revision) + 1, &v3kv.RevisionError{Number: int64(revision), Open: open}
 }
 
-// revisionReader implements largerev.Reader.
+// revisionReader implements v3kv.Reader.
 type revisionReader struct {
 	page     eventPage // has the view, and collects each part
 	revision uint64
 	list     string // of all changes of the revision
-	filter   largerev.Filter
+	filter   v3kv.Filter
 
 	next      func() (mvccpb.Event_EventType, string, bool) // pulls from changes
 	stop      func()
@@ -118,7 +118,7 @@ func (r *revisionReader) Measure(each func(size int)) error {
 func (r *revisionReader) Next(limit int) ([]*mvccpb.Event, error) {
 	p := &r.page
 	defer func() { p.events, p.bytes, p.last = nil, 0, entry{} }() // so that the reader keeps no value
-	for len(p.events) < limit && p.bytes < largerev.PartBytes {
+	for len(p.events) < limit && p.bytes < v3kv.PartBytes {
 		kind, key, more := r.next()
 		if !more {
 			break

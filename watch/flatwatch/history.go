@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/store/flat"
 	"github.com/witan-kv/witan/watch/internal/hub"
@@ -113,7 +112,7 @@ func (h history) read(f *filter, q hub.Query) (*page, error) {
 	}
 	stored, next, err := h.store.Events(query)
 	p := &page{events: make([]event, len(stored)), from: q.From, next: uint64(next), previous: f.previous}
-	if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
+	if large, ok := errors.AsType[*v3kv.RevisionError](err); ok {
 		p.events, p.large = []event{{bare: &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: large.Number}}, large: large}}, true
 	} else if err != nil {
 		return nil, h.explain(err)

@@ -10,19 +10,18 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // drainInParts is drain for a watcher that accepts large revisions. It checks their measured sizes.
-func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisions []*largerev.RevisionError) {
+func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisions []*v3kv.RevisionError) {
 	t.Helper()
 	for {
 		more, err := drain(w)
 		if events = append(events, more...); err == nil {
 			return events, revisions
 		}
-		large, ok := errors.AsType[*largerev.RevisionError](err)
+		large, ok := errors.AsType[*v3kv.RevisionError](err)
 		if !ok || w.Position() < large.Number {
 			t.Fatalf("at %d: %v", w.Position(), err)
 		}
@@ -33,7 +32,7 @@ func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisio
 		}
 		var measured, sizes []int
 		err = reader.Measure(func(size int) { measured = append(measured, size) })
-		err = errors.Join(err, (&largerev.Response{From: reader, Events: len(measured) + 1}).EachPart(func(part []*mvccpb.Event) error {
+		err = errors.Join(err, (&v3kv.Response{From: reader, Events: len(measured) + 1}).EachPart(func(part []*mvccpb.Event) error {
 			for _, e := range part {
 				events, sizes = append(events, e), append(sizes, proto.Size(e))
 			}
@@ -49,12 +48,12 @@ func drainInParts(t *testing.T, w v3kv.Watcher) (events []*mvccpb.Event, revisio
 func TestLargeRevisions(t *testing.T) {
 	r := newReplica(t, 64<<20)
 	r.mustWatch(t, prefix("/")) // fills the tail, without previous values
-	var last *largerev.RevisionError
+	var last *v3kv.RevisionError
 	compare := func(request *pb.WatchCreateRequest, wantLarge int) {
 		t.Helper()
 		request.Key, request.RangeEnd, request.StartRevision = []byte("/a/"), []byte("/a0"), 1
 		w := r.mustWatch(t, request)
-		largerev.Accept(w)
+		v3kv.Accept(w)
 		got, large := drainInParts(t, w)
 		want, err := drain(r.mustWatch(t, request))
 		if err != nil || len(large) != wantLarge || !slices.EqualFunc(got, want, func(a, b *mvccpb.Event) bool { return proto.Equal(a, b) }) {

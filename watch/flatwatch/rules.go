@@ -6,7 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
@@ -16,7 +16,7 @@ type event struct {
 	full *mvccpb.Event // with PrevKv if the key existed; nil if the store has not loaded that
 
 	// If large is set, the event stands for that whole revision, and bare has only its number.
-	large *largerev.RevisionError
+	large *v3kv.RevisionError
 }
 
 func newEvent(e *mvccpb.Event) event {
@@ -44,7 +44,7 @@ type filter struct {
 
 	// Owned by the reader.
 	hasRead      bool // the present poll has read the stored history
-	acceptsLarge bool // see largerev.Accept
+	acceptsLarge bool // see v3kv.Accept
 }
 
 func newFilter(r *pb.WatchCreateRequest) filter {

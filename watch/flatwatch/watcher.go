@@ -9,7 +9,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/watch/internal/hub"
@@ -36,7 +35,7 @@ func (w *watcher) Revision() int64 { return w.revision }
 func (w *watcher) Lagging() bool   { return w.inner.Lagging() }
 func (w *watcher) DropBuffered()   { w.inner.DropBuffered() }
 
-var _ largerev.Acceptor = (*watcher)(nil)
+var _ v3kv.Acceptor = (*watcher)(nil)
 
 func (w *watcher) AcceptLargeRevisions() { w.inner.Filter().acceptsLarge = true }
 
@@ -112,13 +111,13 @@ func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker v3kv.Waker) ([]*mv
 }
 
 // takeLarge moves the watcher past the large revision of w.ahead, and returns that revision.
-func (w *watcher) takeLarge() *largerev.RevisionError {
+func (w *watcher) takeLarge() *v3kv.RevisionError {
 	f, shared := w.inner.Filter(), w.ahead.large
 	w.ahead = event{}
-	return &largerev.RevisionError{
+	return &v3kv.RevisionError{
 		Number: shared.Number,
-		Filter: largerev.Filter{NoPut: f.noPut, NoDelete: f.noDelete, PrevKV: f.previous},
-		Open: func(wanted largerev.Filter) (largerev.Reader, error) {
+		Filter: v3kv.Filter{NoPut: f.noPut, NoDelete: f.noDelete, PrevKV: f.previous},
+		Open: func(wanted v3kv.Filter) (v3kv.Reader, error) {
 			reader, err := shared.Open(wanted)
 			return reader, w.hub.history.explain(err)
 		},

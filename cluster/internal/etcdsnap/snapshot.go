@@ -10,7 +10,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // The buckets. etcd creates all of them at its first start.
@@ -111,7 +111,7 @@ func checkSchema(tx *bbolt.Tx) error {
 			return damaged("it lacks the bucket %q, or is not etcd's", name)
 		}
 	}
-	if version := storageVersion(tx); etcdversion.AtLeast(version, 3, 8) {
+	if version := storageVersion(tx); buildinfo.AtLeast(version, 3, 8) {
 		return fmt.Errorf("the snapshot is of etcd %.32q, and this version reads those of 3.4 to 3.7; copy the keys with witanctl migrate", version)
 	}
 	return nil

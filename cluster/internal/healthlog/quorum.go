@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/linkfault"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
@@ -197,11 +197,11 @@ func ShortReason(err error) string {
 func PublicReason(err error) string {
 	switch {
 	case tlserror.IsOutOfDate(err):
-		return linkfault.OutOfDate
+		return formats.OutOfDate
 	case errors.Is(err, peer.ErrStalled):
-		return linkfault.Stalled
+		return formats.Stalled
 	case errors.Is(err, peer.ErrProxied):
-		return linkfault.Proxied
+		return formats.Proxied
 	}
 	if _, refused := errors.AsType[*tlserror.RefusedError](err); refused {
 		return "a certificate is refused"

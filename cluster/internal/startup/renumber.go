@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupset"
 	"github.com/witan-kv/witan/internal/formats"
-	"github.com/witan-kv/witan/internal/startindex"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -61,7 +61,7 @@ func (s *starter) agreeOnFirstNumber(ctx context.Context, groups []*groupset.Gro
 		highest = max(highest, index)
 	}
 	var patience time.Duration
-	if len(s.id.Members) > 1 && !startindex.ClockServes(s.cfg.GroupSet.V3Config.WallClock(), highest) {
+	if len(s.id.Members) > 1 && !origin.ClockServes(s.cfg.GroupSet.V3Config.WallClock(), highest) {
 		patience = s.Members.MetaGroup.Timeout
 	}
 	for turn := time.After(patience); ; {
@@ -74,7 +74,7 @@ func (s *starter) agreeOnFirstNumber(ctx context.Context, groups []*groupset.Gro
 		case <-ctx.Done():
 			return 0, context.Cause(ctx)
 		case <-turn:
-			if err := s.Members.Renumber(ctx, startindex.First(s.cfg.GroupSet.V3Config.WallClock(), highest, s.cfg.Log)); err != nil {
+			if err := s.Members.Renumber(ctx, origin.First(s.cfg.GroupSet.V3Config.WallClock(), highest, s.cfg.Log)); err != nil {
 				return 0, err
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 var errNotRead = status.Error(codes.Unavailable, "the client has not read the response in time")
@@ -30,7 +30,7 @@ func (w *rangeWriter) Keys(kvs []*mvccpb.KeyValue) error {
 }
 
 // sendLarge sends the response for a large revision while it reads the events.
-func (c *Call) sendLarge(r *largerev.Response) error {
+func (c *Call) sendLarge(r *v3kv.Response) error {
 	if err := c.beginMessage(r.Rest, r.EventBytes, "watch with fragment, or without prev_kv"); err != nil {
 		return err
 	}

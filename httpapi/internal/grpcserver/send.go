@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // Message is an encoded message.
@@ -34,7 +34,7 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// SendMsg implements grpc.ServerStream. m is a proto.Message, a *Message or a *largerev.Response, and is not
+// SendMsg implements grpc.ServerStream. m is a proto.Message, a *Message or a *v3kv.Response, and is not
 // used after SendMsg returns.
 func (c *Call) SendMsg(m any) error {
 	// The chain has looked before the first message of a call.
@@ -46,7 +46,7 @@ func (c *Call) SendMsg(m any) error {
 	if c.Route.Backup { // not earlier: the caller has been checked now
 		c.conn.turns.Backup.Store(true)
 	}
-	if large, ok := m.(*largerev.Response); ok {
+	if large, ok := m.(*v3kv.Response); ok {
 		return c.sendLarge(large)
 	}
 	data, err := c.encode(m)

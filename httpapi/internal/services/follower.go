@@ -12,7 +12,6 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
@@ -133,7 +132,7 @@ func (f *Follower) watch(ctx context.Context, next uint64, revision int64) (uint
 			r.StartRevision = revision + 1
 		}
 		f.v3, err = space.Watch(r)
-		largerev.Accept(f.v3) // like any error, a large revision makes it read all services
+		v3kv.Accept(f.v3) // like any error, a large revision makes it read all services
 	}
 	return a.Index, err
 }

@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/witan-kv/witan/internal/startindex"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -32,7 +32,7 @@ type claims struct {
 // are rejected, because no new password could end them.
 func (c *claims) holds(t *v3auth.Table, now time.Time) bool {
 	u, exists := t.Users[c.user]
-	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !startindex.OfPredecessor(c.version, t.Version, now) &&
+	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !origin.OfPredecessor(c.version, t.Version, now) &&
 		(c.expires.IsZero() || now.Before(c.expires))
 }
 

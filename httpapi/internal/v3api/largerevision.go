@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // newPartSlots returns the semaphore for the parts of large revisions that are in memory. All watchers of a range
@@ -22,7 +22,7 @@ func newPartSlots(memory *budget.Budget) chan struct{} {
 
 // OpenRevision returns a reader, which the caller closes, for a large revision that a watcher has returned. Its
 // Next takes turns with the other readers, and waits no longer than ctx lasts.
-func (s *Services) OpenRevision(ctx context.Context, r *largerev.RevisionError) (largerev.Reader, error) {
+func (s *Services) OpenRevision(ctx context.Context, r *v3kv.RevisionError) (v3kv.Reader, error) {
 	reader, err := r.Open(r.Filter)
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func (s *Services) OpenRevision(ctx context.Context, r *largerev.RevisionError) 
 
 // limitedReader holds a slot while it reads a part. For a part with large values it keeps the slot until its next call.
 type limitedReader struct {
-	largerev.Reader
+	v3kv.Reader
 	ctx   context.Context
 	slots chan struct{}
 	holds bool
@@ -53,7 +53,7 @@ func (r *limitedReader) Next(limit int) ([]*mvccpb.Event, error) {
 	for _, e := range part {
 		size += len(e.Kv.Value) + len(e.PrevKv.GetValue())
 	}
-	if size <= 2*largerev.PartBytes {
+	if size <= 2*v3kv.PartBytes {
 		r.release()
 	}
 	return part, err
@@ -72,11 +72,11 @@ func (r *limitedReader) Close() {
 }
 
 // planResponses divides the events of a reader into responses of limit bytes, by the rule of fitting. They lack Rest.
-func planResponses(from largerev.Reader, limit int) (responses []largerev.Response, err error) {
+func planResponses(from v3kv.Reader, limit int) (responses []v3kv.Response, err error) {
 	filled := 0
 	err = from.Measure(func(size int) {
 		if filled += tagBytes + size; responses == nil || filled >= limit {
-			responses = append(responses, largerev.Response{From: from})
+			responses = append(responses, v3kv.Response{From: from})
 			filled = responseBytes + tagBytes + size
 		}
 		last := &responses[len(responses)-1]

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // JSON leaves out a field that is 0. These fields are never 0 in etcd, so scripts expect them of an empty store too.
@@ -37,8 +37,8 @@ func (s maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	} else {
 		r = treeStatus(s.node.Status())
 	}
-	if r.Version = s.node.EtcdVersion(); !etcdversion.AtLeast(r.Version, 3, 0) {
-		r.Version = etcdversion.V3
+	if r.Version = s.node.EtcdVersion(); !buildinfo.AtLeast(r.Version, 3, 0) {
+		r.Version = buildinfo.V3
 	}
 	r.DbSize, r.DbSizeInUse = max(r.DbSize, leastSize), max(r.DbSizeInUse, leastSize)
 	r.StorageVersion = cluster.VersionsOf(r.Version).Storage

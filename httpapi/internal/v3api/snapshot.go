@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -115,7 +115,7 @@ func (w *snapshotWriter) finish() error {
 func (w *snapshotWriter) send(n, more int) error {
 	message := &pb.SnapshotResponse{
 		Header: w.header, Blob: w.pending[:n], RemainingBytes: uint64(len(w.pending) - n + more),
-		Version: cluster.VersionsOf(etcdversion.V3).Storage,
+		Version: cluster.VersionsOf(buildinfo.V3).Storage,
 	}
 	err := w.slot.Send(func() error { return w.stream.Send(message) })
 	w.header, w.sent = nil, w.sent+int64(n)

@@ -16,7 +16,6 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/keyrange"
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -246,7 +245,7 @@ func (s *watchStream) serveFromHistory(w *watch) error {
 func (s *watchStream) serve(w *watch) error {
 	upTo := s.progress.limit()
 	events, err := w.poll(s.events, upTo)
-	large, isLarge := errors.AsType[*largerev.RevisionError](err)
+	large, isLarge := errors.AsType[*v3kv.RevisionError](err)
 	if err != nil && !isLarge {
 		s.watches.remove(w)
 		return s.fail(w.id, err)
@@ -299,7 +298,7 @@ func (s *watchStream) sendEvents(w *watch, events []*mvccpb.Event, revision int6
 }
 
 // sendLarge is sendEvents for a revision that is read while it is sent. The client gets the same responses.
-func (s *watchStream) sendLarge(w *watch, large *largerev.RevisionError, revision int64) error {
+func (s *watchStream) sendLarge(w *watch, large *v3kv.RevisionError, revision int64) error {
 	if s.call.paced != nil {
 		s.call.paced.ReleaseTurn() // the reader may wait for streams that need a turn
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/sampling"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
@@ -156,7 +155,7 @@ func (s *watchSet) add(from v3kv.Watches, id int64, r *pb.WatchCreateRequest) (*
 		s.release(w)
 		return nil, err
 	}
-	largerev.Accept(w.Watcher)
+	v3kv.Accept(w.Watcher)
 	if w.floor = w.Revision(); r.StartRevision > 0 {
 		w.floor, w.replaying = r.StartRevision-1, r.StartRevision <= w.Revision()
 	}

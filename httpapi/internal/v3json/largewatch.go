@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // eventText is at least the JSON of an event with a previous value, apart from the base64 of its keys and values.
@@ -16,7 +16,7 @@ const eventText = 384
 
 // sendLarge sends the response for a large revision. Some clients parse each chunk of HTTP as a message, so the
 // line is built whole if the budget has room for it. Otherwise it is sent while it is read.
-func (st *stream) sendLarge(r *largerev.Response) error {
+func (st *stream) sendLarge(r *v3kv.Response) error {
 	memory := st.server.config.Memory
 	share := memory.Share()
 	defer share.Close()
@@ -38,7 +38,7 @@ func (st *stream) sendLarge(r *largerev.Response) error {
 }
 
 // writeLarge writes the text that SendMsg would for the whole response, without the newline.
-func writeLarge(w io.Writer, r *largerev.Response) error {
+func writeLarge(w io.Writer, r *v3kv.Response) error {
 	b := v3http.NewBufferTo(w)
 	defer b.Release()
 	b.Text(`{"result":`)

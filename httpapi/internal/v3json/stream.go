@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
-	"github.com/witan-kv/witan/internal/largerev"
+	"github.com/witan-kv/witan/internal/v3kv"
 )
 
 // memoryWait is how long a large message waits for the memory of its text. The wait must end, because
@@ -200,7 +200,7 @@ func (st *stream) drain() {
 }
 
 func (st *stream) SendMsg(m any) error {
-	if large, ok := m.(*largerev.Response); ok {
+	if large, ok := m.(*v3kv.Response); ok {
 		return st.sendLarge(large)
 	}
 	message := m.(proto.Message)

@@ -16,7 +16,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/internal/changelist"
 	"github.com/witan-kv/witan/internal/keyrange"
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/internal/v3kv"
 	"github.com/witan-kv/witan/internal/wakeup"
@@ -104,7 +103,7 @@ func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, 
 		return err
 	}
 	defer w.Close()
-	largerev.Accept(w)
+	v3kv.Accept(w)
 	visitAll := func(events []*mvccpb.Event) error {
 		for _, event := range events {
 			if e := changelist.EditOf(event); (e.Matters() || e.OnlyExpiring()) && undo.Within(e.Key, root) {
@@ -117,7 +116,7 @@ func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, 
 	}
 	for more := wakeup.New(); ; {
 		events, err := w.Poll(nil, int64(span.Last), more)
-		if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
+		if large, ok := errors.AsType[*v3kv.RevisionError](err); ok {
 			err = h.replayLarge(ctx, large, visitAll)
 		} else if err == nil {
 			err = visitAll(events)
@@ -134,7 +133,7 @@ func (h *history) replay(ctx context.Context, root string, keys keyrange.Range, 
 	}
 }
 
-func (h *history) replayLarge(ctx context.Context, revision *largerev.RevisionError, visit func([]*mvccpb.Event) error) error {
+func (h *history) replayLarge(ctx context.Context, revision *v3kv.RevisionError, visit func([]*mvccpb.Event) error) error {
 	reader, err := h.services.OpenRevision(ctx, revision)
 	if err != nil {
 		return err

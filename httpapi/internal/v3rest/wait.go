@@ -19,7 +19,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/internal/largerev"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
@@ -33,7 +32,7 @@ type waiter struct {
 
 	// What next has found: events, or else the reader of a large revision, or neither.
 	events []*mvccpb.Event
-	large  largerev.Reader
+	large  v3kv.Reader
 }
 
 // wait responds with changes of the key, or of the keys that have the prefix.
@@ -79,7 +78,7 @@ func (t *waiter) follow(ctx context.Context, r *pb.WatchCreateRequest) (err erro
 		return err
 	}
 	defer t.watcher.Close()
-	largerev.Accept(t.watcher)
+	v3kv.Accept(t.watcher)
 	if t.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, t.timeout, errTimeout)
@@ -100,7 +99,7 @@ func isOver(ctx context.Context) bool { return errors.Is(context.Cause(ctx), err
 func (t *waiter) next(ctx context.Context) (err error) {
 	t.release()
 	t.events, err = t.watcher.Next(ctx)
-	if large, ok := errors.AsType[*largerev.RevisionError](err); ok {
+	if large, ok := errors.AsType[*v3kv.RevisionError](err); ok {
 		t.large, err = t.services.OpenRevision(t.stream.Context(), large) // a timeout must not cut the revision short
 	}
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets
@@ -163,7 +163,7 @@ var etcdVersionForm = regexp.MustCompile(`^[23]\.(0|[1-9]\d{0,3})(\.(0|[1-9]\d{0
 // parseEtcdVersion checks --etcd-version, and gives it a third number if it has two.
 func (c *Config) parseEtcdVersion() error {
 	if c.EtcdVersion != "" && !etcdVersionForm.MatchString(c.EtcdVersion) {
-		return fmt.Errorf("--etcd-version: %q is not a version of etcd 2 or 3; write one such as %s or %s", c.EtcdVersion, etcdversion.V3, etcdversion.V2)
+		return fmt.Errorf("--etcd-version: %q is not a version of etcd 2 or 3; write one such as %s or %s", c.EtcdVersion, buildinfo.V3, buildinfo.V2)
 	}
 	if strings.Count(c.EtcdVersion, ".") == 1 {
 		c.EtcdVersion += ".0"

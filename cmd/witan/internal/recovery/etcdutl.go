@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
 // Snapshot is `witan snapshot`.
@@ -79,7 +79,7 @@ func Etcdutl(ctx context.Context, name, version string, args []string, stdout, s
 	}})
 	snapshot.AddCommand(snapshotConvertCommand(identityFiles))
 	root.AddCommand(snapshot, &cobra.Command{Use: "version", Run: func(*cobra.Command, []string) {
-		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", etcdversion.V3, etcdversion.Series(etcdversion.V3), version)
+		fmt.Fprintf(stdout, "etcdutl version: %s\nAPI version: %s\nWitan version: %s\n", buildinfo.V3, buildinfo.Series(buildinfo.V3), version)
 	}})
 	root.AddCommand(missingCommands()...)
 	root.SetHelpFunc(func(*cobra.Command, []string) { new(Snapshot()).WriteHelp(stdout) })

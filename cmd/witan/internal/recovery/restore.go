@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/startindex"
+	"github.com/witan-kv/witan/internal/origin"
 )
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
@@ -141,7 +141,7 @@ func (r *restoration) restore(ctx context.Context, c *config.Config, version str
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
 		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witanctl --cluster-key FILE user passwd root then sets root's password")
 	}
-	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && startindex.FromClock(restored.FirstIndex) {
+	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && origin.FromClock(restored.FirstIndex) {
 		fmt.Fprintln(report, "the numbers rise with the clock until the members first meet, and their logs name the final number; --index-bump fixes it in advance")
 	}
 	return nil

@@ -1,11 +1,12 @@
-// Package etcdversion has the versions of etcd that witan claims to be. Clients choose their API and its
-// features by them (docs/internals/v3-contract.md §11).
-package etcdversion
+package buildinfo
 
 import (
 	"strconv"
 	"strings"
 )
+
+// This file has the versions of etcd that witan claims to be. Clients choose their API and its
+// features by them (docs/internals/v3-contract.md §11).
 
 // The releases whose APIs witan follows. Clients parse three numbers, so there is no suffix.
 const (

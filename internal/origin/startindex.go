@@ -1,16 +1,17 @@
-// Package startindex chooses the number at which a restored or recovered cluster begins: its first index,
-// its first revision, and the version of its users that ends all earlier tokens.
-//
-// The number must be above all that clients have seen, and the data does not tell what that is: the old
-// cluster went on after the backup, or another backup was restored in between. Only time orders all such
-// clusters. So each begins at a number that rises with the clock, faster than a cluster counts.
-package startindex
+package origin
 
 import (
 	"time"
 
 	"github.com/rs/zerolog"
 )
+
+// This file chooses the number at which a restored or recovered cluster begins: its first index,
+// its first revision, and the version of its users that ends all earlier tokens.
+//
+// The number must be above all that clients have seen, and the data does not tell what that is: the old
+// cluster went on after the backup, or another backup was restored in between. Only time orders all such
+// clusters. So each begins at a number that rises with the clock, faster than a cluster counts.
 
 // Gap is the distance from the numbers in the data if the clock is of no use.
 const Gap = 1_000_000_000

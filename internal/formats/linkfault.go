@@ -1,6 +1,7 @@
-// Package linkfault names the causes of a failed connection between members for which doctor has specific advice.
+package formats
+
+// This file names the causes of a failed connection between members for which doctor has specific advice.
 // They are values of the label "reason" of witan_peer_connect_error. Other releases compare them, so they must not change.
-package linkfault
 
 // The causes.
 const (

@@ -1,6 +1,4 @@
-// Package largerev declares how a v3 revision that is too large to hold in memory gets from the store to a
-// watcher's client, a few events at a time (watch/DESIGN.md).
-package largerev
+package v3kv
 
 import (
 	"fmt"
@@ -8,6 +6,9 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
+
+// This file declares how a v3 revision that is too large to hold in memory gets from the store to a
+// watcher's client, a few events at a time (watch/DESIGN.md).
 
 // PartBytes is the size from which a part of a revision takes no further event.
 const PartBytes = 64 << 10

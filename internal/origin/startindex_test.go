@@ -1,4 +1,4 @@
-package startindex
+package origin
 
 import (
 	"strings"
