@@ -24,13 +24,13 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/backupslot"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/clusterreport"
+	"github.com/witan-kv/witan/httpapi/internal/coordapi"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/usageapi"
-	"github.com/witan-kv/witan/httpapi/internal/uses"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
@@ -166,7 +166,7 @@ type Server struct {
 	withoutV3 atomic.Bool                        // the Backend has no v3 key space
 
 	// Set by Start, for DNS and metrics.
-	uses     *uses.Server
+	uses     *coordapi.Server
 	guard    *access.Guard
 	services *services.Policy
 
@@ -266,7 +266,7 @@ func (s *Server) Start(b Backend) {
 		Failures: failures, ClusterID: clusterID, Guard: guard, Policy: s.services, Memory: s.memory, Closing: s.closing,
 		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
-	s.uses = uses.New(keys.Backend(), uses.Config{
+	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 func TestAtTime(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAtTime(t *testing.T) {
 		pause := func() string {
 			time.Sleep(time.Second)
 			defer time.Sleep(time.Second)
-			return "atTime=" + moment.Format(time.Now(), time.FixedZone("", 3600)) // with an unescaped +
+			return "atTime=" + timefmt.Format(time.Now(), time.FixedZone("", 3600)) // with an unescaped +
 		}
 		empty := pause()
 		for _, key := range []string{"d/a", "d/b", "e/a"} {
@@ -40,7 +40,7 @@ func TestAtTime(t *testing.T) {
 				"d/a?" + empty: 404, "d/a?" + full: 200, "d/a?" + expired: 200, "d/a?atTime=1s+ago": 404,
 				"d/ttl?" + full: 200, "d/ttl?" + expired: 404, "e/a?atTime=0s": 200,
 			} {
-				if h, _ := apitest.Expect(t, a, get+query, "", status, ""); h.Get(moment.Header) == "" {
+				if h, _ := apitest.Expect(t, a, get+query, "", status, ""); h.Get(timefmt.Header) == "" {
 					t.Errorf("%s%s names no moment", get, query)
 				}
 			}

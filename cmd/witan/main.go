@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	_ "time/tzdata" // for moment.LoadLocal
+	_ "time/tzdata" // for timefmt.LoadLocal
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 	"github.com/witan-kv/witan/internal/buildinfo"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // The linker can set both; see the Makefile.
@@ -26,7 +26,7 @@ func main() {
 	if err := execNamedProgram(os.Args[1:]); err != nil {
 		os.Exit(command.Report(os.Stderr, err))
 	}
-	moment.LoadLocal()
+	timefmt.LoadLocal()
 	commit = buildinfo.Commit(commit)
 	timerslack.Widen()
 	captureGRPCLog()

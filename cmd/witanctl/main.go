@@ -15,10 +15,10 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
-	_ "time/tzdata" // for moment.LoadLocal
+	_ "time/tzdata" // for timefmt.LoadLocal
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 //go:generate go run . markdown ../../docs/cli.md
@@ -35,7 +35,7 @@ func programName(path string) string {
 }
 
 func main() {
-	moment.LoadLocal()
+	timefmt.LoadLocal()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	app := &cli.App{
 		CalledAs: programName(os.Args[0]), DefaultV3: defaultAPI == "3", NewRoot: newRoot,

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/agefile"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // Latest stands for the end of an archive. It is after every time that can be typed.
@@ -169,7 +169,7 @@ func (r *Reader) unavailable(f founding, at time.Time) error {
 	}
 }
 
-func (r *Reader) format(t time.Time) string { return moment.Format(t, cmp.Or(r.Zone, time.UTC)) }
+func (r *Reader) format(t time.Time) string { return timefmt.Format(t, cmp.Or(r.Zone, time.UTC)) }
 
 func (r *Reader) formatSpan(s Span) string { return r.format(s.From) + " to " + r.format(s.To) }
 

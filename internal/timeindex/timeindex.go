@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // Stamp is the time of a change.
@@ -62,7 +62,7 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 			return found, err
 		}
 	}
-	format := func(t time.Time) string { return moment.Format(t.Truncate(time.Millisecond), q.At.Location()) }
+	format := func(t time.Time) string { return timefmt.Format(t.Truncate(time.Millisecond), q.At.Location()) }
 	problem, available := "before the history", "the oldest changes have no times"
 	if future {
 		problem = "in the future"
@@ -78,7 +78,7 @@ func (h History) Find(q Query, unit string) (uint64, error) {
 	}
 	text := fmt.Sprintf("%s is %s: %s", format(q.At), problem, available)
 	if h.Whole && !future && !begin.IsZero() {
-		text = fmt.Sprintf("%s %s old (or was restored then), so %s", moment.TooYoung, max(q.Now.Sub(begin).Round(time.Second), time.Second), text)
+		text = fmt.Sprintf("%s %s old (or was restored then), so %s", timefmt.TooYoung, max(q.Now.Sub(begin).Round(time.Second), time.Second), text)
 	}
 	return 0, &RangeError{Future: future, begin: begin, text: text}
 }

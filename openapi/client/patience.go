@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // How long a member with default flags may work on a request before it responds,
@@ -58,7 +58,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 
 // requestedWait returns how long the request asks the server to wait before it responds.
 func requestedWait(req *http.Request) time.Duration {
-	d, _ := moment.ParseDuration(req.URL.Query().Get("timeout")) // the server rejects a malformed value
+	d, _ := timefmt.ParseDuration(req.URL.Query().Get("timeout")) // the server rejects a malformed value
 	return max(d, 0)
 }
 

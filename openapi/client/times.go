@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // ErrTimeIgnored means that a server has responded to a read at a time with the present.
@@ -84,10 +84,10 @@ func optionalTime(t time.Time) *string {
 	if t.IsZero() {
 		return nil
 	}
-	return new(moment.Format(t, t.Location()))
+	return new(timefmt.Format(t, t.Location()))
 }
 
 // ignoredTime reports whether a generated request has atTime, and the response does not confirm it.
 func ignoredTime(request *url.URL, response http.Header) bool {
-	return strings.Contains(request.RawQuery, "atTime=") && response.Get(moment.Header) == ""
+	return strings.Contains(request.RawQuery, "atTime=") && response.Get(timefmt.Header) == ""
 }

@@ -7,13 +7,13 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/internal/timeindex"
 )
 
 // RevisionAt implements v3kv.Times.
 func (s *Group) RevisionAt(ctx context.Context, text string) (int64, time.Time, error) {
-	at, err := moment.Parse(text, s.cfg.WallClock(), time.UTC)
+	at, err := timefmt.Parse(text, s.cfg.WallClock(), time.UTC)
 	if err != nil {
 		return 0, at, status.Error(codes.InvalidArgument, err.Error())
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // DurationForms tells a client how to write a duration. It follows the words "use a".
@@ -13,9 +13,9 @@ const DurationForms = "duration such as 30s or 1m30s, or a number of seconds"
 
 var errDuration = errors.New("use a " + DurationForms)
 
-// Duration reads a duration as moment.ParseDuration does, and rejects a negative one.
+// Duration reads a duration as timefmt.ParseDuration does, and rejects a negative one.
 func Duration(text string) (time.Duration, error) {
-	d, err := moment.ParseDuration(text)
+	d, err := timefmt.ParseDuration(text)
 	if err != nil || d < 0 {
 		return 0, errDuration
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
@@ -49,7 +49,7 @@ func parseIdle(text string) (time.Duration, error) {
 	if seconds, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 64); err == nil {
 		return time.Duration(min(seconds, uint64(math.MaxInt64/time.Second))) * time.Second, nil
 	}
-	if idle, err := moment.ParseDuration(text); err == nil && idle >= time.Second {
+	if idle, err := timefmt.ParseDuration(text); err == nil && idle >= time.Second {
 		return idle, nil
 	}
 	return 0, fmt.Errorf("%q is not a number of seconds", text)

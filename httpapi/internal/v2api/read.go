@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
 	"github.com/witan-kv/witan/internal/changelist"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/store"
 )
@@ -71,7 +71,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	var when *timeindex.Query
 	if p.read.atTime != "" {
 		now := s.config.Now()
-		at, err := moment.Parse(p.read.atTime, now, time.UTC)
+		at, err := timefmt.Parse(p.read.atTime, now, time.UTC)
 		if err != nil {
 			return cluster.Answer{}, reply.NewV2Error(apierror.V2InvalidField, `invalid value for "atTime": `+err.Error())
 		}
@@ -94,7 +94,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	}
 	e, rejected := errors.AsType[*store.Error](err)
 	if when != nil && (err == nil || rejected && (e.Code == store.CodeKeyNotFound || e.Code == store.CodeNotDir)) {
-		w.Header().Set(moment.Header, moment.Format(when.At, time.UTC))
+		w.Header().Set(timefmt.Header, timefmt.Format(when.At, time.UTC))
 	}
 	return result, err
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
-	"github.com/witan-kv/witan/internal/nested"
+	"github.com/witan-kv/witan/internal/flatten"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/store"
 )
@@ -49,11 +49,11 @@ func parseSettingsDocument(body []byte, dir store.Key, maxValueBytes int) (*sett
 	d := &settingsDocument{prefix: settingsPrefix(dir), nodes: map[string]*wantedNode{}}
 	fitsOneKey := len(body) > 0 && len(body) <= maxValueBytes
 	body = bytes.TrimPrefix(body, []byte("\ufeff")) // editors on Windows save JSON with a byte order mark
-	err := nested.JSON(bytes.NewReader(body), "send the document as UTF-8")(func(root nested.Value) error {
-		if root.Kind != nested.Mapping {
+	err := flatten.JSON(bytes.NewReader(body), "send the document as UTF-8")(func(root flatten.Value) error {
+		if root.Kind != flatten.Mapping {
 			return errors.New("it is not an object")
 		}
-		return nested.Naming{}.Walk(root, d.add)
+		return flatten.Naming{}.Walk(root, d.add)
 	})
 	if err == nil && d.has("view", "index", "exists", "values") { // with prune, it would replace every setting
 		return nil, reply.NewV2Error(apierror.V2InvalidField, `the body is a whole response of GET /v2/settings; send only its "values"`)
@@ -88,23 +88,23 @@ func (d *settingsDocument) has(names ...string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool { return d.nodes[d.prefix+name] == nil })
 }
 
-func (d *settingsDocument) add(e nested.Entry) error {
+func (d *settingsDocument) add(e flatten.Entry) error {
 	if e.Key == "/" {
 		return nil
 	}
 	key := d.prefix + e.Key[1:]
 	if strings.Count(key, "/") > store.MaxDepth {
-		return nested.ErrorAt(e.Line, "it is nested too deeply: a key can have up to %d levels", store.MaxDepth)
+		return flatten.ErrorAt(e.Line, "it is nested too deeply: a key can have up to %d levels", store.MaxDepth)
 	}
 	if len(key) > store.MaxKeyBytes {
-		return nested.ErrorAt(e.Line, "the key %.60q… is longer than %d bytes", key, store.MaxKeyBytes)
+		return flatten.ErrorAt(e.Line, "the key %.60q… is longer than %d bytes", key, store.MaxKeyBytes)
 	}
 	if e.StoredName() != e.Name {
 		d.renamed = append(d.renamed, renamedSetting{Name: e.Name, Key: key})
 		d.bytes += len(e.Name)
 	}
 	node := undo.Node{Key: key, Value: e.Text, Dir: e.IsDir()}
-	return d.insert(wantedNode{Node: node, named: true, list: e.Kind == nested.List}, e.Line)
+	return d.insert(wantedNode{Node: node, named: true, list: e.Kind == flatten.List}, e.Line)
 }
 
 // insert adds a node and its parents.
@@ -112,9 +112,9 @@ func (d *settingsDocument) insert(n wantedNode, line int) error {
 	switch known := d.nodes[n.Key]; {
 	case known == nil:
 	case known.named && n.named:
-		return nested.ErrorAt(line, "%q occurs twice", n.Key)
+		return flatten.ErrorAt(line, "%q occurs twice", n.Key)
 	case known.Dir != n.Dir:
-		return nested.ErrorAt(line, "%q is a directory and cannot also have a value", n.Key)
+		return flatten.ErrorAt(line, "%q is a directory and cannot also have a value", n.Key)
 	default:
 		known.named = known.named || n.named
 		known.filled = known.filled || n.filled
@@ -137,7 +137,7 @@ func (d *settingsDocument) insert(n wantedNode, line int) error {
 func (d *settingsDocument) isInList(key string) bool {
 	for item := key; len(item) > len(d.prefix); item = parentOf(item) {
 		dir := parentOf(item)
-		if wanted := d.nodes[dir]; wanted != nil && wanted.list && nested.IsItemName(item[len(dir)+1:]) {
+		if wanted := d.nodes[dir]; wanted != nil && wanted.list && flatten.IsItemName(item[len(dir)+1:]) {
 			return true
 		}
 	}

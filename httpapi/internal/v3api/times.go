@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/internal/timeindex"
 	"github.com/witan-kv/witan/internal/v3kv"
 )
@@ -45,26 +45,26 @@ func (s *Services) RevisionAt(ctx context.Context, text string) (revision int64,
 func (s *Services) TimeOf(revision int64) string {
 	if times, err := s.times(); err == nil {
 		if at, err := times.TimeOf(revision); err == nil && !at.IsZero() {
-			return moment.Format(at, time.UTC)
+			return timefmt.Format(at, time.UTC)
 		}
 	}
 	return ""
 }
 
-// answerTimes responds to the questions in the metadata of a Range; see moment.RevisionAtKey.
+// answerTimes responds to the questions in the metadata of a Range; see timefmt.RevisionAtKey.
 func (s *Services) answerTimes(ctx context.Context, r *pb.RangeRequest) error {
 	answer := func(key, value string) {
 		_ = grpc.SetHeader(ctx, metadata.Pairs(key, value)) // a call over JSON has no such header
 	}
-	if asked := metadata.ValueFromIncomingContext(ctx, moment.RevisionAtKey); len(asked) > 0 {
+	if asked := metadata.ValueFromIncomingContext(ctx, timefmt.RevisionAtKey); len(asked) > 0 {
 		revision, _, err := s.RevisionAt(ctx, asked[0])
 		if err != nil {
 			return err
 		}
-		answer(moment.RevisionAtKey, strconv.FormatInt(revision, 10))
+		answer(timefmt.RevisionAtKey, strconv.FormatInt(revision, 10))
 	}
-	if len(metadata.ValueFromIncomingContext(ctx, moment.TimeOfKey)) > 0 {
-		answer(moment.TimeOfKey, s.TimeOf(r.Revision))
+	if len(metadata.ValueFromIncomingContext(ctx, timefmt.TimeOfKey)) > 0 {
+		answer(timefmt.TimeOfKey, s.TimeOf(r.Revision))
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // resolveTime sets q.revision from atTime. It is a call of Range, so that only a caller who may read the keys starts a search.
@@ -23,7 +23,7 @@ func (q *request) resolveTime() error {
 			return nil, err
 		}
 		q.revision = revision
-		q.w.Header().Set(moment.Header, moment.Format(at, time.UTC))
+		q.w.Header().Set(timefmt.Header, timefmt.Format(at, time.UTC))
 		return &pb.RangeResponse{Header: &pb.ResponseHeader{Revision: revision}}, nil
 	}, r)
 	if status.Code(err) == codes.OutOfRange {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/spelling"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // parse sets the flags and fills call. It returns flag.ErrHelp if the line asks for help.
@@ -139,7 +139,7 @@ func (p *Program) unknown(word string) error {
 // Duration returns the parser of a flag for a duration.
 func Duration(d *time.Duration) func(string) error {
 	return func(text string) (err error) {
-		*d, err = moment.ParseDuration(text)
+		*d, err = timefmt.ParseDuration(text)
 		return err
 	}
 }

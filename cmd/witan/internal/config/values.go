@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // List is a flag value of comma-separated items. Repeating the flag replaces the list, as in etcd.
@@ -47,7 +47,7 @@ func (a Adding) Set(s string) error {
 // String implements flag.Value. Package flag also calls it on the zero value.
 func (a Adding) String() string { return cmp.Or(a.List, new(List)).String() }
 
-// duration is a setting in the grammar of moment.ParseDuration, but it needs a unit. A bare number means
+// duration is a setting in the grammar of timefmt.ParseDuration, but it needs a unit. A bare number means
 // nanoseconds, milliseconds, seconds or hours in etcd's settings, and with seconds, --backup-interval 24 would
 // replace all backups within minutes.
 type duration time.Duration
@@ -56,8 +56,8 @@ func (d *duration) String() string { return time.Duration(*d).String() }
 func (d *duration) Get() any       { return time.Duration(*d) }
 
 func (d *duration) Set(s string) error {
-	parsed, err := moment.ParseDuration(s)
-	if err != nil || parsed != 0 && moment.IsNumber(s) {
+	parsed, err := timefmt.ParseDuration(s)
+	if err != nil || parsed != 0 && timefmt.IsNumber(s) {
 		return errors.New("give a duration with a unit, such as 30s, 1h30m or 2d")
 	}
 	*d = duration(parsed)

@@ -19,8 +19,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
 	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // The memory of a replay. Its caches are small, so that the heap has room for pieces and for garbage.
@@ -120,14 +120,14 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 	if c := got.Next; c != nil {
 		fmt.Fprintf(stderr, "the result lacks a change just after that moment: %s %s at %s\n"+
 			"witanctl history dates a change slightly earlier than the archive does; witan changes lists the times for --at\n",
-			c.Action, shell.Printable(c.Key), moment.Format(c.Time, a.zone))
+			c.Action, shell.Printable(c.Key), timefmt.Format(c.Time, a.zone))
 	}
 	if errors.Is(err, archive.ErrNotRead) && at.age {
-		err = errors.Join(err, fmt.Errorf("an age moves with the clock; this attempt was for --at %s", moment.Format(at.Time, a.zone)))
+		err = errors.Join(err, fmt.Errorf("an age moves with the clock; this attempt was for --at %s", timefmt.Format(at.Time, a.zone)))
 	}
 	if err == nil {
 		fmt.Fprintf(stdout, "replayed to %s; log entries: %d, saved by %q, founding %s\n",
-			moment.Format(got.At, time.Local), got.Entries, got.Member, got.History)
+			timefmt.Format(got.At, time.Local), got.Entries, got.Member, got.History)
 	}
 	return got, err
 }
@@ -161,7 +161,7 @@ func scratchDir() string {
 type momentFlags struct{ at, before string }
 
 func (m *momentFlags) addFlags(set *flag.FlagSet) {
-	set.StringVar(&m.at, "at", "", "point in time to restore: latest, or a time such as "+moment.Forms)
+	set.StringVar(&m.at, "at", "", "point in time to restore: latest, or a time such as "+timefmt.Forms)
 	set.StringVar(&m.before, "before", "", "instead of --at, restore the state just before this time, as printed by witan changes")
 }
 
@@ -179,16 +179,16 @@ func (m *momentFlags) parse(now time.Time) (askedMoment, error) {
 		return askedMoment{}, command.Usagef("give --at or --before, not both")
 	case m.before != "":
 		t, err := parseMoment("before", m.before, now)
-		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: moment.IsAge(m.before)}, err
+		return askedMoment{Time: t.Add(-time.Nanosecond), before: true, age: timefmt.IsAge(m.before)}, err
 	case strings.EqualFold(m.at, "latest"):
 		return askedMoment{Time: archive.Latest.Local()}, nil
 	}
 	t, err := parseMoment("at", m.at, now)
-	return askedMoment{Time: t, age: moment.IsAge(m.at)}, err
+	return askedMoment{Time: t, age: timefmt.IsAge(m.at)}, err
 }
 
 func parseMoment(flagName, text string, now time.Time) (time.Time, error) {
-	t, err := moment.Parse(text, now, time.Local)
+	t, err := timefmt.Parse(text, now, time.Local)
 	if err != nil {
 		return t, fmt.Errorf("--%s: %w", flagName, err)
 	}

@@ -16,8 +16,8 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/shell"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // changeTime is RFC 3339 with all digits, so that lines align and sort.
@@ -53,7 +53,7 @@ The command needs enough disk space in $TMPDIR or /var/tmp for a copy of a membe
 func defineChanges(flags *flag.FlagSet) command.Run {
 	var c changesCommand
 	c.source.addFlags(flags)
-	flags.StringVar(&c.since, "since", "", "list changes since this time, such as "+moment.Forms)
+	flags.StringVar(&c.since, "since", "", "list changes since this time, such as "+timefmt.Forms)
 	flags.StringVar(&c.until, "until", "", "list changes up to this time, in the same formats as --since")
 	flags.StringVar(&c.output, "output", "text", "output format: text, or json for one object per line; also -o")
 	flags.StringVar(&c.output, "o", "text", "")
@@ -103,7 +103,7 @@ func (c *changesCommand) run(ctx context.Context, stdout, stderr io.Writer) erro
 	err = c.source.read(ctx, scratchDir(), stderr, func(ctx context.Context, r *archive.Reader) error {
 		defer func() { // a change of the last seconds may not be saved yet
 			if within.To.After(r.End()) && ctx.Err() == nil {
-				fmt.Fprintf(stderr, "the archive ends at %s\n", moment.Format(r.End(), r.Zone))
+				fmt.Fprintf(stderr, "the archive ends at %s\n", timefmt.Format(r.End(), r.Zone))
 			}
 		}()
 		return r.Changes(ctx, within, c.prefix, func(change archive.Change) {

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/internal/datafiles"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // open returns the backup to restore.
@@ -44,7 +44,7 @@ func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, repor
 		return nil, err
 	}
 	if several && at.age {
-		return nil, fmt.Errorf("an age would be another moment for each member; give all of them --at %s", moment.Format(at.Time, time.Local))
+		return nil, fmt.Errorf("an age would be another moment for each member; give all of them --at %s", timefmt.Format(at.Time, time.Local))
 	}
 	if isDataDir(cfg.DataDir) { // offline.Restore would say so only after the replay
 		return nil, fmt.Errorf("the data directory %s is not empty; name another one, or move away all that is in it; %s", cfg.DataDir, datafiles.NoMemberFolder)
@@ -65,7 +65,7 @@ func (r *restoration) openMoment(ctx context.Context, cfg *offline.Config, repor
 		return nil, errors.Join(err, f.Close())
 	}
 	if several {
-		fmt.Fprintf(report, "give the other members the same archive and --at %s; all must print the same new cluster\n", moment.Format(got.At, time.Local))
+		fmt.Fprintf(report, "give the other members the same archive and --at %s; all must print the same new cluster\n", timefmt.Format(got.At, time.Local))
 	}
 	return f, nil
 }

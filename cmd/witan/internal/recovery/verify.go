@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/internal/archive"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // verifyCommand is what `witan verify` is asked to do.
@@ -70,7 +70,7 @@ func defineVerify(flags *flag.FlagSet) command.Run {
 }
 
 func (c *verifyCommand) setMaxAge(text string) error {
-	c.maxAge, _ = moment.ParseDuration(strings.TrimSuffix(strings.TrimSpace(text), " ago"))
+	c.maxAge, _ = timefmt.ParseDuration(strings.TrimSuffix(strings.TrimSpace(text), " ago"))
 	if c.maxAge = c.maxAge.Abs(); c.maxAge == 0 { // an age may be written as -5m
 		return errors.New("write an age above zero, such as 5m or 2d")
 	}

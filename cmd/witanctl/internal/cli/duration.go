@@ -4,10 +4,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
-// WidenDurations gives the grammar of moment.ParseDuration to each flag of the type duration at and below cmd.
+// WidenDurations gives the grammar of timefmt.ParseDuration to each flag of the type duration at and below cmd.
 // So a command can declare its flags with pflag's DurationVar.
 func WidenDurations(cmd *cobra.Command) {
 	widen := func(f *pflag.Flag) {
@@ -31,7 +31,7 @@ type wideDuration struct{ pflag.Value }
 
 // Set implements pflag.Value.
 func (w wideDuration) Set(text string) error {
-	d, err := moment.ParseDuration(text)
+	d, err := timefmt.ParseDuration(text)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -47,7 +47,7 @@ func (p *Point[N]) Set(text string) error {
 
 // SetTime reads a time. Without a zone it is local.
 func (p *Point[N]) SetTime(text string) error {
-	at, err := moment.Parse(text, time.Now(), time.Local)
+	at, err := timefmt.Parse(text, time.Now(), time.Local)
 	if err == nil && at.IsZero() { // to the client it would mean the present
 		err = errors.New("the year 1 is before the history")
 	}
@@ -76,7 +76,7 @@ func (p *Point[N]) Resolve(ctx context.Context, app *App, f IndexFinder, key str
 		return err
 	}
 	p.Number = N(index)
-	app.Warnf("%s is %s %d.", moment.Format(*p.Time, time.Local), app.IndexName(), index)
+	app.Warnf("%s is %s %d.", timefmt.Format(*p.Time, time.Local), app.IndexName(), index)
 	return nil
 }
 
@@ -99,7 +99,7 @@ func (a *App) V3Times(c *clientv3.Client) V3Times { return V3Times{c, a.Connecti
 
 // IndexAt implements IndexFinder.
 func (t V3Times) IndexAt(ctx context.Context, key string, at time.Time) (uint64, error) {
-	answer, err := t.ask(ctx, key, 0, moment.RevisionAtKey, moment.Format(at, at.Location()))
+	answer, err := t.ask(ctx, key, 0, timefmt.RevisionAtKey, timefmt.Format(at, at.Location()))
 	if err != nil {
 		return 0, err
 	}
@@ -111,7 +111,7 @@ func (t V3Times) IndexAt(ctx context.Context, key string, at time.Time) (uint64,
 
 // TimeOf returns when a revision was made, or nil if the server does not say.
 func (t V3Times) TimeOf(ctx context.Context, key string, revision int64) (*time.Time, error) {
-	answer, err := t.ask(ctx, key, revision, moment.TimeOfKey, "revision")
+	answer, err := t.ask(ctx, key, revision, timefmt.TimeOfKey, "revision")
 	if answer == "" {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 // TTL is the value of a flag for a time to live: a duration, or seconds as in the --ttl of set.
@@ -16,7 +16,7 @@ func (*TTL) Type() string { return "duration" }
 
 // Set implements pflag.Value.
 func (f *TTL) Set(text string) (err error) {
-	if f.Duration, err = moment.ParseDuration(text); err != nil || f.Duration < time.Second {
+	if f.Duration, err = timefmt.ParseDuration(text); err != nil || f.Duration < time.Second {
 		return errors.New("give at least one second, such as 15, 15s or 2m")
 	}
 	return nil
@@ -34,7 +34,7 @@ func (s *Seconds) String() string { return strconv.FormatInt(int64(*s), 10) }
 func (s *Seconds) Set(text string) error {
 	n, err := strconv.ParseInt(text, 0, 64)
 	if err != nil {
-		d, err := moment.ParseDuration(text)
+		d, err := timefmt.ParseDuration(text)
 		if err != nil || d < 0 || d%time.Second != 0 {
 			return errors.New("give whole seconds, such as 30, 10m or 2d")
 		}

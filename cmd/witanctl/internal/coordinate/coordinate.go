@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -62,7 +62,7 @@ type delayFlag struct{ time.Duration }
 func (*delayFlag) Type() string { return "duration" }
 
 func (f *delayFlag) Set(text string) (err error) {
-	if f.Duration, err = moment.ParseDuration(text); err != nil || f.Duration < 0 {
+	if f.Duration, err = timefmt.ParseDuration(text); err != nil || f.Duration < 0 {
 		return errors.New("give a duration such as 30s or 2m, or a number of seconds")
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -45,7 +45,7 @@ func warnOfSameSecond(ctx context.Context, app *cli.App, s Client, root string, 
 	end := at.Time.Add(time.Second - time.Millisecond)
 	if last, err := s.IndexAt(ctx, root, end); err == nil && last > at.Number && differs(ctx, s, root, at.Number, last) {
 		app.Warnf("Warning: %s changed later within that second. For the state after that second, give %s or %s %d.",
-			cli.Printable(cmp.Or(root, "a key")), moment.Format(end, time.Local), app.IndexName(), last)
+			cli.Printable(cmp.Or(root, "a key")), timefmt.Format(end, time.Local), app.IndexName(), last)
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/witan-kv/witan/internal/nested"
+	"github.com/witan-kv/witan/internal/flatten"
 )
 
-func jsonSyntax(in io.Reader) syntax { return nested.JSON(in, encodingAdvice) }
+func jsonSyntax(in io.Reader) syntax { return flatten.JSON(in, encodingAdvice) }
 
 // CheckJSON returns an error with the line unless data is one JSON document whose maps have a few
 // names, each once. A decoder would take the last of two and drop the other.

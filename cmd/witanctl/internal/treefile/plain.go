@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/witan-kv/witan/internal/nested"
+	"github.com/witan-kv/witan/internal/flatten"
 )
 
 // readPlain reads a document whose maps and lists are directories. Everything else is a value.
@@ -12,10 +12,10 @@ func (l *loader) readPlain(root value) error {
 	if root.Each == nil {
 		return errors.New("expected a dump, or a JSON or YAML map of keys to values; " + syntaxAdvice)
 	}
-	return nested.Naming{Exact: l.Layout == V3, ListDigits: l.ListDigits}.Walk(root, l.addPlain)
+	return flatten.Naming{Exact: l.Layout == V3, ListDigits: l.ListDigits}.Walk(root, l.addPlain)
 }
 
-func (l *loader) addPlain(e nested.Entry) error {
+func (l *loader) addPlain(e flatten.Entry) error {
 	if e.Key == "/format" && strings.HasPrefix(e.Text, dumpFormatPrefix) && !l.Plain {
 		return errorAt(e.Line, `a dump has an unknown field before "format"`)
 	}

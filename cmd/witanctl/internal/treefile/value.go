@@ -1,30 +1,30 @@
 package treefile
 
-import "github.com/witan-kv/witan/internal/nested"
+import "github.com/witan-kv/witan/internal/flatten"
 
-// Every reader in this package produces or consumes the values of package nested, so they have short names here.
+// Every reader in this package produces or consumes the values of package flatten, so they have short names here.
 type (
-	value   = nested.Value
-	visitor = nested.Visitor
-	syntax  = nested.Syntax
+	value   = flatten.Value
+	visitor = flatten.Visitor
+	syntax  = flatten.Syntax
 )
 
 const (
-	null    = nested.Null
-	scalar  = nested.Scalar
-	mapping = nested.Mapping
-	list    = nested.List
+	null    = flatten.Null
+	scalar  = flatten.Scalar
+	mapping = flatten.Mapping
+	list    = flatten.List
 
-	maxNesting = nested.MaxNesting
+	maxNesting = flatten.MaxNesting
 )
 
 var (
-	errEmpty    = nested.ErrEmpty
-	errCutShort = nested.ErrCutShort
+	errEmpty    = flatten.ErrEmpty
+	errCutShort = flatten.ErrCutShort
 )
 
 func errorAt(line int, format string, args ...any) error {
-	return nested.ErrorAt(line, format, args...)
+	return flatten.ErrorAt(line, format, args...)
 }
 
-func atLine(line int, err error) error { return nested.AtLine(line, err) }
+func atLine(line int, err error) error { return flatten.AtLine(line, err) }

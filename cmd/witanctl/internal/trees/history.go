@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 func historyCommand(app *cli.App) *cobra.Command {
@@ -118,12 +118,12 @@ func formatTime(app *cli.App, t *time.Time) string {
 		return "-"
 	}
 	if app.Pretty() {
-		return moment.Format(*t, time.Local)
+		return timefmt.Format(*t, time.Local)
 	}
 	return t.Local().Format(time.RFC3339)
 }
 
-const whenHelp = "A time is " + moment.Forms + ",\nand is local unless it has a zone. A bare number is an index, or in v3 a revision."
+const whenHelp = "A time is " + timefmt.Forms + ",\nand is local unless it has a zone. A bare number is an index, or in v3 a revision."
 
 func diffCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{

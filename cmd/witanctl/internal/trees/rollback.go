@@ -17,7 +17,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/coord"
-	"github.com/witan-kv/witan/internal/moment"
+	"github.com/witan-kv/witan/internal/timefmt"
 )
 
 const (
@@ -151,16 +151,16 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 	for _, j := range findJournals(r.prefix, r.app.Warnf) {
 		byTime := at.Time != nil && j.Time != nil
 		same := byTime && at.Time.Equal(*j.Time) || at.Number != 0 && at.Number == j.Index
-		moved := byTime && when == j.When && moment.IsAge(when) && at.Time.Before(j.lastWrite.Add(inFlight))
+		moved := byTime && when == j.When && timefmt.IsAge(when) && at.Time.Before(j.lastWrite.Add(inFlight))
 		switch {
 		case same && j.hasTargetOf(r.journal) && !r.journal.hasTree():
 			r.others, r.journal = append(r.others, r.journal), j
 		case moved && j.hasTargetOf(r.journal) && time.Since(j.lastWrite) < resumeWithin && r.journal.dir == "":
 			r.journal, r.at.Time = j, j.Time
-			r.app.Warnf("Continuing the unfinished rollback, for which %s meant %s.", when, moment.Format(*j.Time, time.Local))
+			r.app.Warnf("Continuing the unfinished rollback, for which %s meant %s.", when, timefmt.Format(*j.Time, time.Local))
 		case moved:
 			return cli.Usagef("%s meant %s for an unfinished rollback, and now means %s, which may undo its work; give one of these times",
-				when, moment.Format(*j.Time, time.Local), moment.Format(*at.Time, time.Local))
+				when, timefmt.Format(*j.Time, time.Local), timefmt.Format(*at.Time, time.Local))
 		default:
 			if r.others = append(r.others, j); j.hasTree() {
 				r.app.Warnf("Warning: another rollback of %s is unfinished, and its values are in %s. Remove that directory, or finish it with: %s",
@@ -191,7 +191,7 @@ func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error
 func (r *rollback) writeWithJournal(ctx context.Context, s kvclient.Client, changes iter.Seq[kvclient.Change]) error {
 	j, exact := r.journal, strconv.FormatUint(cmp.Or(r.at.Number, r.wanted.Index), 10)
 	if r.at.Time != nil { // an index would revert expiring keys too
-		exact = moment.Format(*r.at.Time, time.Local)
+		exact = timefmt.Format(*r.at.Time, time.Local)
 	}
 	args := []string{r.root, exact}
 	if r.when != "" { // the command line repeats the flags

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/internal/coord"
-	"github.com/witan-kv/witan/internal/moment"
 	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/timefmt"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -88,7 +88,7 @@ func withArchiveHint(app *cli.App, err error) error {
 // explainCleared is for an error of kvclient.IsCompacted. If the cluster is younger than the time, nothing was
 // cleared, and only a restored cluster has an older state anywhere.
 func explainCleared(app *cli.App, err error) error {
-	if !strings.Contains(err.Error(), moment.TooYoung) {
+	if !strings.Contains(err.Error(), timefmt.TooYoung) {
 		return withArchiveHint(app, err)
 	}
 	if e, ok := errors.AsType[*client.Error](err); ok {

@@ -1,4 +1,4 @@
-package nested
+package flatten
 
 import (
 	"bytes"

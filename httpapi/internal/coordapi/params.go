@@ -1,4 +1,4 @@
-package uses
+package coordapi
 
 import (
 	"crypto/sha256"

@@ -1,5 +1,5 @@
-// Package moment reads times and durations as people type them, and prints times so that they can be typed again.
-package moment
+// Package timefmt reads times and durations as people type them, and prints times so that they can be typed again.
+package timefmt
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package moment
+package timefmt
 
 // Header has the moment in a response to atTime. A server that ignores the parameter does not send it.
 const Header = "X-Witan-Time"

@@ -1,7 +1,7 @@
-// Package nested reads documents of nested maps and lists as a stream, and names the key of each value in them.
+// Package flatten reads documents of nested maps and lists as a stream, and names the key of each value in them.
 // "witanctl load" and PUT /v2/settings share it, so that a document gives the same keys either way. Only JSON is
 // here, which keeps the parsers of the other formats out of the server.
-package nested
+package flatten
 
 import (
 	"encoding/base64"

@@ -1,4 +1,4 @@
-// Package uses serves locks, elections, barriers, queues and topics over HTTP.
+// Package coordapi serves locks, elections, barriers, queues and topics over HTTP.
 //
 // The rules are those of package coord, which package recipe runs too. A handler only reads its
 // request, runs a rule with the caller's permissions, and writes the result.
@@ -10,7 +10,7 @@
 //	lists.go             the pages of names, with counts
 //	metrics.go           the depth of queues and the lag of subscribers, for Prometheus
 //	stream.go            server-sent events
-package uses
+package coordapi
 
 import (
 	"context"
