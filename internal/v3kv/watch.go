@@ -27,7 +27,7 @@ type Watches interface {
 //
 // Close may be called at any time. The other methods are for one goroutine at a time. An error
 // other than the context's is final: a *CompactedError, ErrWatchEnded, or the store's. For an
-// exception, see largerev.Accept.
+// exception, see Accept.
 type Watcher interface {
 	// Revision returns the revision that was the present one when the watcher was created.
 	Revision() int64

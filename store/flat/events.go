@@ -35,7 +35,7 @@ const (
 // that the query needs. Finding that out may take a pass over the keys of the range.
 //
 // A negative q.MaxBytes counts as its absolute value, and also keeps large revisions out of memory: a page ends
-// before such a revision, or else has no events, a valid next, and a *largerev.RevisionError as its error.
+// before such a revision, or else has no events, a valid next, and a *v3kv.RevisionError as its error.
 func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err error) {
 	var p eventPage
 	if err := s.viewHistory(&p.view); err != nil {

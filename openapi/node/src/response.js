@@ -29,7 +29,7 @@ export class Response {
     this.body = body;
   }
 
-  /** A number is exact for indexes and tokens, because internal/origin keeps them far below 2^53. */
+  /** A number is exact for indexes and tokens, because the server keeps them far below 2^53. */
   get index() {
     return Number(this.headers["x-etcd-index"] ?? 0);
   }
