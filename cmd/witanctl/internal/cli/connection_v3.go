@@ -114,11 +114,7 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 	var once sync.Once
 	var unreachable error
 	reach := func(conn *grpc.ClientConn) error {
-		once.Do(func() {
-			if err := d.await(ctx, conn, endpoints); err != nil {
-				unreachable = notConnectedError{err}
-			}
-		})
+		once.Do(func() { unreachable = d.await(ctx, conn, endpoints) })
 		return unreachable
 	}
 	config := d.config
@@ -246,14 +242,6 @@ func (d *V3Dialer) Probe(ctx context.Context, endpoint, path string) (ProbeRespo
 type unreachableError struct{ error }
 
 func (e unreachableError) Unwrap() error { return e.error }
-
-// notConnectedError is why none of the endpoints of the v3 API was connected.
-type notConnectedError struct{ error }
-
-func (e notConnectedError) Unwrap() error { return e.error }
-
-// IsNotConnected reports whether DialV3 has failed before it could send a request.
-func IsNotConnected(err error) bool { return errors.As(err, new(notConnectedError)) }
 
 // URL adds the scheme that an endpoint without one has in v3: https if any flag asks for TLS.
 // As in etcd's client, such a flag also turns unix into unixs.
