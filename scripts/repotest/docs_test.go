@@ -156,14 +156,60 @@ func TestLinkedHeadingsExist(t *testing.T) {
 	}
 }
 
+// TestPagesInMessagesExist checks the pages and sections that messages, help texts and comments send users to.
+func TestPagesInMessagesExist(t *testing.T) {
+	const page = `(?:\bdocs|/usr/share/doc/witan)/(?P<page>[\w/-]+\.md)`
+	citations := []*regexp.Regexp{
+		regexp.MustCompile(page + `(?:#(?P<section>[\w-]+))?`),
+		regexp.MustCompile(`"(?P<section>[A-Z][\w' ]+)\\?" (?:in|of) ` + page),
+		regexp.MustCompile(page + `, \\?"(?P<section>[A-Z][\w' ]+)\\?"`),
+	}
+	sections := 0
+	for _, name := range files(t, ".go", ".sh", ".js", ".py", ".java", ".txt", ".yml", ".yaml", ".service") {
+		// Tests invent pages, and the samples of releases cite their own manuals.
+		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "scripts/releasetest/") {
+			continue
+		}
+		text := read(t, name)
+		if !strings.Contains(text, ".md") {
+			continue
+		}
+		for _, citation := range citations {
+			for _, m := range citation.FindAllStringSubmatch(text, -1) {
+				target := "docs/" + m[citation.SubexpIndex("page")]
+				section := m[citation.SubexpIndex("section")]
+				if !exists(target) {
+					t.Errorf("%s names %s, which does not exist", name, target)
+					continue
+				}
+				if section == "" {
+					continue
+				}
+				sections++
+				if !anchors(read(t, target))[anchor(section)] {
+					t.Errorf("%s names %q in %s, which has no such heading", name, section, target)
+				}
+			}
+		}
+	}
+	if sections < 30 {
+		t.Errorf("found only %d citations of sections", sections)
+	}
+}
+
 // anchors returns the fragments that GitHub makes of a page's headings.
 func anchors(page string) map[string]bool {
 	found := map[string]bool{}
-	punctuation := regexp.MustCompile(`[^\w -]`)
 	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		found[strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+		found[anchor(m[1])] = true
 	}
 	return found
+}
+
+var punctuation = regexp.MustCompile(`[^\w -]`)
+
+func anchor(heading string) string {
+	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }
 
 // witan reaches into private parts of these libraries, which any version may change.
