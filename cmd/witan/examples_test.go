@@ -33,6 +33,18 @@ func TestReadme(t *testing.T) {
 	typeIntoShell(t, all, real.Replace, []string{pathWithWitanctl(t), "WITANCTL_ENDPOINTS=" + p.url})
 }
 
+// TestKeysPage types the examples of the page on keys into one shell, beside a new member.
+func TestKeysPage(t *testing.T) {
+	t.Parallel()
+	witantest.Program(t, "curl")
+	all := examples(t, "../../docs/keys.md")
+	if len(all) < 20 {
+		t.Fatalf("found only %d examples", len(all))
+	}
+	p := startProcess(t, t.TempDir())
+	typeIntoShell(t, all, strings.NewReplacer().Replace, []string{"W=" + p.url})
+}
+
 // TestAPIPage runs the examples of the OpenAPI document, in order, against a new member.
 func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
 

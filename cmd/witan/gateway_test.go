@@ -344,7 +344,7 @@ func TestPagesThroughGateway(t *testing.T) {
 	poll.Until(t, "the gateway is ready", func() bool { _, ok := tryGet(t, g.url+"/readyz"); return ok })
 	const shownClient, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	shown := strings.NewReplacer(a.url, shownClient, f[3], shownPeer)
-	for _, all := range [][]example{tutorialRequests(t), examples(t, "../../docs/gateway.md")} {
+	for _, all := range [][]example{tutorialRequests(t), examples(t, "../../docs/proxy.md")} {
 		if len(all) < 3 {
 			t.Fatalf("found only %d examples", len(all))
 		}

@@ -45,7 +45,7 @@ func TestLogsPage(t *testing.T) {
 	}
 }
 
-// explainedLines returns the lines in the tables of the page.
+// explainedLines returns the lines in the tables of the page, and those that it lists as explaining themselves.
 func explainedLines(t *testing.T) map[string]bool {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join("../..", logsPage))
@@ -53,6 +53,9 @@ func explainedLines(t *testing.T) map[string]bool {
 		t.Fatal(err)
 	}
 	explained := make(map[string]bool)
+	for _, item := range regexp.MustCompile("(?m)^- `([^`]+)`$").FindAllStringSubmatch(string(page), -1) {
+		explained[item[1]] = true
+	}
 	for row := range strings.Lines(string(page)) {
 		text, rest, ok := strings.Cut(strings.TrimPrefix(row, "| `"), "` | ")
 		if !ok || !strings.HasPrefix(row, "| `") {

@@ -217,7 +217,7 @@ func (f *Findings) checkAccess(members []*Member, a access) {
 			f.checkGuest("every key of v2", guest.Permissions.KV.Read, guest.Permissions.KV.Write)
 		}
 	case !guest.Enabled:
-		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/without-key.md.")
+		f.add(Note, "authentication is off", "Every client may change everything. To enable it, see docs/auth.md.")
 	default:
 		keys := "every key of v2"
 		if len(a.guarded) > 0 && len(a.v3.Permissions.Read)+len(a.v3.Permissions.Write) > 0 {

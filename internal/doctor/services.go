@@ -32,7 +32,7 @@ func (f Findings) WithServices(l service.Listing) Findings {
 			entry = "v3 entry"
 		}
 		if s.API != "" && strings.TrimSuffix(s.Key, "/") == service.Dir {
-			advice = `To learn which keys are published as services, see "When one API is open" in docs/both-apis.md.`
+			advice = `To learn which keys are published as services, see "When one API is open" in docs/services.md.`
 		}
 		f.add(Warning, fmt.Sprintf("the %s %s is left out of the services: %s", entry, shell.Printable(s.Key), shell.Printable(s.Explanation())), advice)
 	}

@@ -1,5 +1,5 @@
 // Package loneauth words the state in which only one API has auth enabled, so that the keys of the other are
-// guarded by its users, or refused (docs/both-apis.md, "Users"). Responses, the log, doctor and the offline commands all give the same advice.
+// guarded by its users, or refused (docs/v2-or-v3.md, "Users"). Responses, the log, doctor and the offline commands all give the same advice.
 //
 // An API is named "v2" or "v3". Every argument api is the API without auth.
 package loneauth

@@ -28,7 +28,7 @@ type Table struct {
 	Since uint64 `json:"since,omitempty"`
 	// TokenKey signs tokens, so that they hold on every member. A backup does not have it.
 	TokenKey []byte `json:"tokenKey,omitempty"`
-	// Unified is the cluster's setting of that name (docs/both-apis.md, "Users"). It needs cluster version 3. It is in
+	// Unified is the cluster's setting of that name (docs/v2-or-v3.md, "Users"). It needs cluster version 3. It is in
 	// this table so that it is changed, leased, copied and seeded with the users. A backup has it in its header.
 	Unified bool `json:"unified,omitempty"`
 

@@ -94,7 +94,7 @@ func requestDeviations() []deviation {
 		why:   "a body or a misspelled parameter that would not be read is refused if the value, a ttl or a condition may be in it; etcd ignores it",
 		amend: amendUnread,
 	}, {
-		name: "two-lengths", where: "docs/differences.md",
+		name: "two-lengths", where: "docs/internals/v2-contract.md §8.1",
 		why:   "a request with both Content-Length and Transfer-Encoding is refused, since a proxy may go by the other one; etcd goes by the second",
 		amend: amendLengths,
 	}, {
@@ -270,19 +270,19 @@ func responseDeviations() []deviation {
 			return d.class == "header:Transfer-Encoding" && l.chunked && r.length > 2048
 		},
 	}, {
-		name: "long-body", where: "docs/differences.md",
+		name: "long-body", where: "docs/internals/v2-contract.md §8.1",
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.responses[right].body), `"http: POST too large"`)
 		},
 	}, {
-		name: "head", where: "docs/differences.md",
+		name: "head", where: "docs/internals/v2-contract.md §8.1",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].method == "HEAD" && x.responses[left].status == 405 && x.responses[right].status != 405
 		},
 	}, {
-		name: "index", where: "docs/differences.md",
+		name: "index", where: "docs/internals/v2-contract.md §8.1",
 		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].path() == "/" && x.responses[left].status == 404 && (x.responses[right].status == 200 || x.responses[right].status == 405)
@@ -294,7 +294,7 @@ func responseDeviations() []deviation {
 			return d.class == "body:cause" && errorCode(x.responses[left]) == 202 && strings.Contains(string(x.responses[right].body), "is too large")
 		},
 	}, {
-		name: "etag", where: "docs/differences.md",
+		name: "etag", where: "docs/internals/v2-contract.md §8.1",
 		why: "a read of a key has its modifiedIndex as ETag, for conditional requests, and is not to be cached while its ttl counts down",
 		explains: func(x *exchange, d difference) bool {
 			l, r := x.responses[left], x.responses[right]
@@ -302,7 +302,7 @@ func responseDeviations() []deviation {
 			return ours && l.header.Get("Etag") == "" && r.header.Get("Etag") != "" && r.status == 200
 		},
 	}, {
-		name: "unbuffered", where: "docs/differences.md",
+		name: "unbuffered", where: "docs/internals/v2-contract.md §8.1",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:X-Accel-Buffering" && x.responses[right].header.Get("X-Accel-Buffering") == "no"

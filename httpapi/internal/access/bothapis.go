@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/internal/v3auth"
 )
 
-// This file keeps one API from being a way round the other's auth (docs/both-apis.md, "Users").
+// This file keeps one API from being a way round the other's auth (docs/v2-or-v3.md, "Users").
 
 // The APIs, as Config.Unprotected and messages name them.
 const (

@@ -21,7 +21,7 @@ import (
 	"github.com/witan-kv/witan/internal/v3kv"
 )
 
-// This file serves /v2/auth/unified (docs/both-apis.md, "Users").
+// This file serves /v2/auth/unified (docs/v2-or-v3.md, "Users").
 
 // maxServiceKeys is how many v3 keys below /services/ a preview names.
 const maxServiceKeys = 1000

@@ -1,4 +1,4 @@
-// Package search decides which keys a search finds, for /v2/search and /v3/keys alike (docs/beyond-v2.md).
+// Package search decides which keys a search finds, for /v2/search and /v3/keys alike (docs/keys.md).
 package search
 
 import (

@@ -1,4 +1,4 @@
-// Package token issues and verifies the tokens that the v3 API gives for a password (docs/tokens.md).
+// Package token issues and verifies the tokens that the v3 API gives for a password (docs/auth.md#tokens).
 //
 // A token names a user and the version of the table at the login. It is signed, so every member can
 // verify it and nothing is stored. It ends when the user, its password or the enabling of auth is newer

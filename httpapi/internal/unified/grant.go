@@ -1,5 +1,5 @@
 // Package unified translates what a user may do with the keys of one API into what that allows in the other
-// (docs/both-apis.md, "Users"). A v2 key stands for the v3 key with the bytes of its cleaned path.
+// (docs/v2-or-v3.md, "Users"). A v2 key stands for the v3 key with the bytes of its cleaned path.
 //
 // Invariant: a translation covers no key that the original does not.
 package unified

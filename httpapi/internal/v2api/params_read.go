@@ -23,7 +23,7 @@ const (
 )
 
 // readOptions are the parameters of a GET or HEAD that etcd does not have
-// (docs/beyond-v2.md). A zero field means that the parameter was not given.
+// (docs/keys.md). A zero field means that the parameter was not given.
 type readOptions struct {
 	raw, base64      bool
 	keysOnly, hidden bool

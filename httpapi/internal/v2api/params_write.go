@@ -13,7 +13,7 @@ import (
 )
 
 // This file parses the write options that etcd does not have: a raw body, base64, and HTTP's
-// conditional headers (docs/beyond-v2.md).
+// conditional headers (docs/keys.md).
 
 // hasRawBody reports whether r is a PUT or POST whose body is the value and not a form.
 func hasRawBody(r *http.Request) bool {

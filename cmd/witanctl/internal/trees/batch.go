@@ -20,7 +20,7 @@ func batchCommand(app *cli.App) *cobra.Command {
 		Short: "Apply several operations atomically",
 		Long: `Apply the operations in FILE, or on standard input, as one atomic batch, and print
 the index, action and key of each change. The input has the same JSON format as
-the body of POST /v2/batch; see docs/beyond-v2.md. If the cluster spreads its keys
+the body of POST /v2/batch; see docs/keys.md. If the cluster spreads its keys
 over several Raft groups, use only one top-level directory per batch.`,
 		Example: `  witanctl batch release.json
   echo '{"ops": [{"op": "check", "key": "/app/owner", "prevValue": "alice"},

@@ -19,7 +19,7 @@ import (
 const (
 	inputKey = "/input/token"
 	python   = "/usr/bin/python3" // another on PATH may lack the system's packages
-	guide    = "docs/guides/locks-queues.md"
+	example  = "scripts/examples/locks-queues.sh"
 )
 
 var (
@@ -28,7 +28,7 @@ var (
 	//go:embed poller.py
 	pollerPy string
 
-	workerLoop = regexp.MustCompile("```sh\n([^`]*/claims\\?[^`]*)```")
+	workerLoop = regexp.MustCompile(`(?s)\nprogram worker <<'END'\n(.*?)\nEND\n`)
 )
 
 // program is a client of the cluster that is never restarted. It works if a new token shows in its result.
@@ -104,15 +104,15 @@ func (s *site) startScripts(ctx context.Context) error {
 	return errors.Join(run(echo("lua"), "luajit", watcherLua), run(s.grpcio, python, pollerPy))
 }
 
-// startWorker runs the queue worker from the text of the guide. Its work is to append the job to a file.
+// startWorker runs the queue worker that the guide tells users to copy. Its work is to append the job to a file.
 func (s *site) startWorker(ctx context.Context) error {
-	page, err := os.ReadFile(guide)
+	script, err := os.ReadFile(example)
 	if err := errors.Join(err, os.WriteFile(s.file("work"), []byte("#!/bin/sh\ncat >>jobs\n"), 0o700)); err != nil {
 		return err
 	}
-	loop := workerLoop.FindSubmatch(page)
+	loop := workerLoop.FindSubmatch(script)
 	if loop == nil {
-		return fmt.Errorf("%s has no block that matches %q", guide, workerLoop)
+		return fmt.Errorf("%s has no program that matches %q", example, workerLoop)
 	}
 	m, cmd := s.Cluster.Members[0], command(ctx, "bash", "-c", string(loop[1]))
 	cmd.Dir, cmd.Env = s.Config.Dir, append(cmd.Env, "url="+m.Client)
