@@ -23,7 +23,10 @@ var rewrite = flag.Bool("rewrite", false, "rewrite the expected output in the sc
 
 // TestMain puts this test binary on PATH as witanctl.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"witanctl": main})
+	testscript.Main(m, map[string]func(){"witanctl": func() {
+		useTestNameServer()
+		main()
+	}})
 }
 
 func TestScripts(t *testing.T) { runScripts(t, "script/*", "--groups", "4") }
