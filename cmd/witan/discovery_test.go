@@ -20,8 +20,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/internal/testutil/tlsserver"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -280,10 +282,56 @@ func TestDiscoverySRV(t *testing.T) {
 	}
 }
 
+// The SRV records of example.com name localhost, so that is the host for which the other member needs a
+// certificate (docs/without-key.md). The same holds for a host that a flag names.
+func TestCertificateNameOfFirstContact(t *testing.T) {
+	ca := tlstest.NewCA(t)
+	own := ca.Issue("own")
+	const asMember = "--name own --listen-peer-urls $OWN --initial-advertise-peer-urls $OWN "
+	for _, args := range []string{
+		asMember + "--discovery-srv example.com",
+		asMember + "--initial-cluster own=$OWN,other=$OTHER --initial-cluster-state existing",
+		"--proxy on --discovery-srv example.com",
+		"--proxy on --join $OTHER",
+	} {
+		for name, accepted := range map[string]bool{"localhost": true, "example.com": false} {
+			t.Run(args+" with "+name, func(t *testing.T) {
+				other := tlsserver.Start(t, ca.Issue("other", tlsserver.For(name)).Certificate, http.NotFound)
+				ownURL, otherURL := "https://localhost:"+strconv.Itoa(int(portOf(freeURL(t)))), other.URL("localhost")
+				line := strings.NewReplacer("$OWN", ownURL, "$OTHER", otherURL).Replace(args)
+				c, _, err := config.Parse(slices.Concat(strings.Fields(line), certFlags("peer-", ca, own), []string{
+					"--data-dir", t.TempDir(), "--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:2379",
+				}), nil)
+				if err := errors.Join(err, c.Validate(), c.ValidateStart()); err != nil {
+					t.Fatal(err)
+				}
+				s := testService(t, c)
+				var running sync.WaitGroup
+				if c.IsGateway() {
+					s.resolver = srvResolver(t, []string{otherURL})
+					running.Go(func() { t.Log("the gateway has stopped:", s.runGateway(t.Context())) })
+				} else {
+					s.resolver = srvResolver(t, []string{otherURL, ownURL})
+					running.Go(func() { // the other side is no member, so this waits until the test ends
+						_, err := s.openMember(t.Context())
+						t.Log("the member has stopped:", err)
+					})
+				}
+				t.Cleanup(running.Wait)
+				other.Expect(t, accepted)
+			})
+		}
+	}
+}
+
 // srvResolver returns a resolver whose only records are SRV records of example.com, for localhost
-// and the ports of peers.
+// and the ports of peers. All peers have the same scheme.
 func srvResolver(t *testing.T, peers []string) *net.Resolver {
 	t.Helper()
+	name := "_etcd-server._tcp.example.com."
+	if config.IsHTTPS(peers[0]) {
+		name = "_etcd-server-ssl._tcp.example.com."
+	}
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -301,7 +349,7 @@ func srvResolver(t *testing.T, peers []string) *net.Resolver {
 			}
 			q := m.Questions[0]
 			m.Response, m.Additionals = true, nil
-			if q.Name.String() != "_etcd-server._tcp.example.com." {
+			if q.Name.String() != name {
 				m.RCode = dnsmessage.RCodeNameError
 			} else {
 				for _, peer := range peers {
