@@ -48,10 +48,8 @@ func TestCertificateNameAfterSRVLookup(t *testing.T) {
 		{"v3 get k -d domain.test --cacert ca.crt --user root:secret", srvTarget, srvDomain},
 		{"v3 get k -d domain.test --cluster-key cluster.key", srvTarget, srvDomain},
 
-		// gRPC replaces the ServerName of a tls.Config by the endpoint's host, so it does not check the
-		// domain. These rows hold whichever of the two names is checked.
-		{"v3 get k -d domain.test --cacert ca.crt --insecure-discovery=false", srvDomain + " " + srvTarget, "other.test"},
-		{"v3 tree -D domain.test --ca-file ca.crt", srvDomain + " " + srvTarget, "other.test"},
+		{"v3 get k -d domain.test --cacert ca.crt --insecure-discovery=false", srvDomain, srvTarget},
+		{"v3 tree -D domain.test --ca-file ca.crt", srvDomain, srvTarget},
 
 		// srv_domain in confd.toml trusts DNS, as it does in confd.
 		{"template --confdir . --once", srvTarget, srvDomain},
@@ -59,15 +57,19 @@ func TestCertificateNameAfterSRVLookup(t *testing.T) {
 		for names, accepted := range map[string]bool{tt.accepted: true, tt.rejected: false} {
 			t.Run(tt.line+" with "+names, func(t *testing.T) {
 				server := tlsserver.Start(t, a.issue(t, tt.line, names), fakeMember(""))
-				a.run(t, tt.line, server)
+				out := a.run(t, tt.line, server)
 				server.Expect(t, accepted)
+				lacksDomain := !accepted && tt.accepted == srvDomain
+				if strings.Contains(out, "--insecure-discovery") != lacksDomain {
+					t.Error("the error must name --insecure-discovery if, and only if, the certificate lacks the domain")
+				}
 			})
 		}
 	}
 }
 
 // A member that witanctl finds in the member list needs a certificate for the host of its client URL. After
-// --discovery-srv, the v2 commands require the domain of every member.
+// --discovery-srv, it needs one for the domain instead, unless the user trusts DNS.
 func TestCertificateNameOfListedMember(t *testing.T) {
 	t.Parallel()
 	a := newAuthorities(t)
@@ -85,6 +87,7 @@ func TestCertificateNameOfListedMember(t *testing.T) {
 		{"cluster-health -D domain.test --ca-file ca.crt", srvDomain, srvDomain, listedHost},
 		{"get /k -D domain.test --ca-file ca.crt --insecure-discovery", srvTarget, listedHost, srvTarget},
 		{"v3 endpoint status --cluster -d domain.test --cacert ca.crt", srvTarget, listedHost, srvTarget},
+		{"v3 endpoint status --cluster -d domain.test --cacert ca.crt --insecure-discovery=false", srvDomain, srvDomain, listedHost},
 	} {
 		for names, accepted := range map[string]bool{tt.accepted: true, tt.rejected: false} {
 			t.Run(tt.line+" with "+names, func(t *testing.T) {
@@ -136,13 +139,14 @@ func (a authorities) issue(t *testing.T, line, hosts string) tls.Certificate {
 	return *cert
 }
 
-// run runs witanctl. Both $URL and the SRV records lead to first. The result is only logged, because most
-// commands fail at a fake member even if they trust it.
-func (a authorities) run(t *testing.T, line string, first *tlsserver.Server) {
+// run runs witanctl. Both $URL and the SRV records lead to first. It returns the output and ignores
+// the exit status, because most commands fail at a fake member even if they trust it.
+func (a authorities) run(t *testing.T, line string, first *tlsserver.Server) string {
 	cmd := exec.CommandContext(t.Context(), "witanctl", strings.Fields(strings.ReplaceAll(line, "$URL", first.URL(givenHost)))...)
 	cmd.Dir, cmd.Env = a.dir, append(testEnv(), nameServerVariable+"="+startNameServer(t, first.Port))
 	out, err := cmd.CombinedOutput()
 	t.Logf("%v\n%s", err, out)
+	return string(out)
 }
 
 // fakeMember lists one member with clientURL through both APIs, and declines requests for keys so that

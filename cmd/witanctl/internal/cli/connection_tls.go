@@ -76,7 +76,12 @@ func (t explainingTransport) RoundTrip(req *http.Request) (*http.Response, error
 			own = pair.Leaf
 		}
 	}
-	return nil, tlserror.AtClient(err, own)
+	err = tlserror.AtClient(err, own)
+	needsDomain := t.config != nil && t.config.ServerName != ""
+	if _, wrongName := errors.AsType[x509.HostnameError](err); wrongName && needsDomain {
+		err = fmt.Errorf("%w; add the domain of --discovery-srv to the certificate, or trust DNS with --insecure-discovery", err)
+	}
+	return nil, err
 }
 
 // AsGuest returns a Cluster whose probes have no user, even with a client certificate.

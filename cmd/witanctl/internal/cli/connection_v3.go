@@ -132,6 +132,10 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 		}, d.explainRepeats(len(endpoints)), skipLeaderless(len(endpoints))),
 		grpc.WithChainStreamInterceptor(ProbeWatches(d.app.Warnf)),
 	}
+	if config.TLS != nil && config.TLS.ServerName != "" {
+		// gRPC ignores ServerName, and would check the certificate against the host that DNS has named.
+		config.DialOptions = append(config.DialOptions, grpc.WithAuthority(config.TLS.ServerName))
+	}
 	c, err := interruptible(ctx, func() (*clientv3.Client, error) { return clientv3.New(config) })
 	if err != nil {
 		return nil, Failf(ExitConnection, "%w", err)

@@ -36,7 +36,7 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 	flags.VarP(&a.Output, "output", "o", "output format: simple, extended, json or table")
 	flags.StringSliceVarP(&c.Endpoints, "endpoints", "C", nil, "client `URLs` of members, separated by commas (default "+defaultEndpoints+")")
 	flags.StringVarP(&c.DiscoverySRV, "discovery-srv", "D", "", "find the endpoints in the SRV records of this `domain`")
-	flags.BoolVar(&c.InsecureDiscovery, "insecure-discovery", false, "also accept SRV records of endpoints without TLS")
+	flags.BoolVar(&c.InsecureDiscovery, "insecure-discovery", false, "trust SRV records: accept endpoints without TLS, and certificates that lack the domain")
 	flags.BoolVar(&c.NoSync, "no-sync", false, "use only the given endpoints, not those that the members advertise")
 	flags.StringVar(&c.CAFile, "ca-file", "", "trust the certificate authorities in this `file`")
 	flags.StringVar(&c.CertFile, "cert-file", "", "present the client certificate in this `file`")
