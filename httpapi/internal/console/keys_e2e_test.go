@@ -40,7 +40,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.eval(`document.querySelector(".key-list").focus()`, nil)
 		p.press("Home", "Enter")
 		p.keysListed("config", k.dirName("db"), "leader", "motd")
-		p.waitFor(`document.querySelector('.key-header [aria-current="true"]').title === "` + k.api + ` has keys"`)
+		p.switchSays(k.api + " has keys")
 		p.within(".key-values").see(`config {"debug":true,"workers":8} 26 B`, "motd Hello")
 		k.put("app/motd", "Welcome")
 		p.within(".key-values").see("motd Welcome")
@@ -212,6 +212,7 @@ func TestE2EKeysOfANarrowRole(t *testing.T) {
 	p.shot("keys-narrow")
 	p.click("/app")
 	p.keysListed("color")
+	p.switchSays("") // the mark is only for those who may read all keys
 	p.open("#/feed")
 	p.see("No changes yet")
 	send(t, "PUT", strings.Replace(m.URL, "//", "//root:secret@", 1)+"/v2/keys/app/size", "value=42")

@@ -24,17 +24,19 @@ import { openReadable } from "./source.js";
 
 /**
  * @param {import("./source.js").Observer["changed"]} changed
- * @param {() => void} emptied is called when the list loses its last row, or gets its first
+ * @param {(hasKeys: boolean | undefined) => void} reportKeys is told whether the API has keys, or undefined once the list no longer shows that
  * @param {AbortSignal} signal
  */
-export function createBrowser(changed, emptied, signal) {
+export function createBrowser(changed, reportKeys, signal) {
   /** @type {Place} */
   let place;
   /** @type {import("./source.js").Source} */
   let source;
   let sourceLife = new AbortController();
   let listable = false; // otherwise the rows are the places that the caller may read
-  let seeks = 0, wasEmpty = false;
+  let seeks = 0;
+  /** @type {boolean | undefined} what reportKeys was last told about the current API */
+  let reported;
 
   const list = createList(describe, signal);
   const search = searchForm(() => place, signal);
@@ -74,12 +76,26 @@ export function createBrowser(changed, emptied, signal) {
     };
   }
 
+  /**
+   * The list takes precedence over a separate request, whose answer could show a state between two changes
+   * that the list receives together. No later change of the rows would then correct that answer.
+   * @returns {boolean | undefined} whether the API has keys, if the rows show it
+   */
+  function apiHasKeys() {
+    const root = ROOT[place.api];
+    if (!mayBelow(place.api, "read", root)) return undefined;
+    if (source.entries.length > 0) return true;
+    const listsAllKeys = source.complete && place.dir === root && !place.search.q;
+    return listsAllKeys ? false : undefined;
+  }
+
   function draw() {
     const error = source.error();
     const isEmpty = source.entries.length === 0;
-    if (source.loaded && isEmpty !== wasEmpty) {
-      wasEmpty = isEmpty;
-      emptied();
+    const hasKeys = apiHasKeys();
+    if (source.loaded && hasKeys !== reported) {
+      reported = hasKeys;
+      reportKeys(hasKeys);
     }
     list.show(source);
     list.element.setAttribute("aria-busy", String(!source.loaded));
@@ -145,6 +161,7 @@ export function createBrowser(changed, emptied, signal) {
       place = next;
       const { api, dir, key } = next;
       const same = JSON.stringify({ ...old, key: undefined }) === JSON.stringify({ ...next, key: undefined });
+      if (old?.api !== api) reported = undefined;
       if (!same) open();
       list.refresh();
       if (key !== undefined && (!same || key !== old.key)) {

@@ -23,17 +23,28 @@ export function showApiSwitch(holder, view, current) {
 }
 
 /**
- * Asks once which API has keys, and shows it. An earlier answer that comes late is dropped.
+ * Asks once which API has keys, and shows it.
  * @param {HTMLElement} holder of the switch
  */
 export function markApisWithKeys(holder) {
-  const question = (holder.dataset.question = String(Number(holder.dataset.question ?? 0) + 1));
-  holder.querySelectorAll("a").forEach(async (link, i) => {
-    const api = APIS[i], found = await hasKeys(api);
-    if (question !== holder.dataset.question) return;
-    link.title = found === undefined ? "" : `${api} has ${found ? "keys" : "no keys"}`;
-    redraw(link, api, found ? h("span", { class: "api-dot", role: "img", "aria-label": "has keys" }) : found === false && h("small", {}, " empty"));
-  });
+  for (const api of APIS) markApi(holder, api);
+}
+
+/**
+ * Shows whether an API has keys. An earlier answer that comes late is dropped.
+ * @param {HTMLElement} holder of the switch
+ * @param {import("../../core/api.js").Api} api
+ * @param {boolean} [known] whether it has keys; without it, the server is asked
+ * @returns {Promise<void>}
+ */
+export async function markApi(holder, api, known) {
+  const link = holder.querySelectorAll("a")[APIS.indexOf(api)];
+  const question = String(Number(link.dataset.question ?? 0) + 1);
+  link.dataset.question = question;
+  const found = known ?? await hasKeys(api);
+  if (question !== link.dataset.question) return;
+  link.title = found === undefined ? "" : `${api} has ${found ? "keys" : "no keys"}`;
+  redraw(link, api, found ? h("span", { class: "api-dot", role: "img", "aria-label": "has keys" }) : found === false && h("small", {}, " empty"));
 }
 
 /**

@@ -7,7 +7,7 @@ import { mayBelow } from "../../core/session.js";
 import { empty } from "../../core/widgets.js";
 import { mountValue } from "../value/panel.js";
 import { createBrowser } from "./browser.js";
-import { jumpForm, markApisWithKeys, showApiSwitch } from "./controls.js";
+import { jumpForm, markApi, markApisWithKeys, showApiSwitch } from "./controls.js";
 import { divider } from "./divider.js";
 import { placeHref, placeOf, withApi } from "./place.js";
 import { mountTable } from "./table.js";
@@ -23,7 +23,7 @@ export function mount(root, params, signal) {
   let panelLife = new AbortController();
   let latest = params;
 
-  const browser = createBrowser(refreshPanel, () => markApisWithKeys(apis), signal);
+  const browser = createBrowser(refreshPanel, (hasKeys) => markApi(apis, place.api, hasKeys), signal);
   const apis = h("div");
   const back = h("a", { class: "button quiet key-back" }, icon("back"), "Back to the list");
   const detail = h("div", { class: "key-detail" });
