@@ -24,7 +24,7 @@ import { openReadable } from "./source.js";
 
 /**
  * @param {import("./source.js").Observer["changed"]} changed
- * @param {(hasKeys: boolean | undefined) => void} reportKeys is told whether the API has keys, or undefined once the list no longer shows that
+ * @param {(hasKeys: boolean | undefined) => void} reportKeys is called when the result of apiHasKeys changes
  * @param {AbortSignal} signal
  */
 export function createBrowser(changed, reportKeys, signal) {
@@ -76,17 +76,20 @@ export function createBrowser(changed, reportKeys, signal) {
     };
   }
 
+  /** @returns {boolean} whether the list is the complete top level, rather than a directory or a search */
+  function listsWholeRoot() {
+    return source.complete === true && place.dir === ROOT[place.api] && !place.search.q;
+  }
+
   /**
    * The list takes precedence over a separate request, whose answer could show a state between two changes
    * that the list receives together. No later change of the rows would then correct that answer.
-   * @returns {boolean | undefined} whether the API has keys, if the rows show it
+   * @returns {boolean | undefined} whether the API has keys, or undefined if the rows do not show that
    */
   function apiHasKeys() {
-    const root = ROOT[place.api];
-    if (!mayBelow(place.api, "read", root)) return undefined;
+    if (!mayBelow(place.api, "read", ROOT[place.api])) return undefined;
     if (source.entries.length > 0) return true;
-    const listsAllKeys = source.complete && place.dir === root && !place.search.q;
-    return listsAllKeys ? false : undefined;
+    return listsWholeRoot() ? false : undefined;
   }
 
   function draw() {
@@ -99,7 +102,7 @@ export function createBrowser(changed, reportKeys, signal) {
     }
     list.show(source);
     list.element.setAttribute("aria-busy", String(!source.loaded));
-    element.classList.toggle("bare", isEmpty && source.complete === true && place.dir === ROOT[place.api] && !place.search.q);
+    element.classList.toggle("bare", isEmpty && listsWholeRoot());
     redraw(problem, error !== undefined && notice("warn", messageOf(error)));
     redraw(instead, isEmpty && blank(place, source));
     redraw(summary, (source.loaded || place.search.q) && source.summary());
