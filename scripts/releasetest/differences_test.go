@@ -26,11 +26,6 @@ var usersInForce = decision{
 	"`/v2/auth` acts on the users in force",
 }
 
-var v2LinesInV2 = decision{
-	"0.9.0 sent lines that only v2 has to v3's users, so a v2 script could succeed and leave every v2 key open.",
-	"lines that only v2 accepts no longer follow the user root to v3",
-}
-
 // differences is the whole list. A row that no longer applies fails the test of its file.
 var differences = []difference{
 	{"b35bae42", "keyed.txt", 10, ` GET /v2/auth/enable: 200 {"enabled":true}`, usersInForce},
@@ -38,9 +33,6 @@ var differences = []difference{
 		`{"user":"root","roles":[{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}]}`, usersInForce},
 	{"b35bae42", "keyed.txt", 12, `root GET /v2/auth/roles: 200 {"roles":[{"role":"app","permissions":{"kv":{"read":["app/*"],"write":["app/*"]}}},` +
 		`{"role":"root","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}]}`, usersInForce},
-	{"e5b33601", "testdata/v3/playbook.txtar", 40, "unexpected command failure", v2LinesInV2},
-	{"e5b33601", "testdata/v3/playbook.txtar", 41, "unexpected command failure", v2LinesInV2},
-	{"e5b33601", "testdata/v3/playbook.txtar", 42, "unexpected command failure", v2LinesInV2},
 }
 
 func TestDifferencesAreExplained(t *testing.T) {

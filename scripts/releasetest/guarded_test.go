@@ -62,3 +62,14 @@ func TestRecordedEtcdFolderMayNotChange(t *testing.T) {
 		expectRefusal(t, m, "has appeared or changed")
 	})
 }
+
+// Unpacking gives the folder new times, so only the release's checksums can show that nothing was restored.
+func TestRecordedEtcdFolderMayLoseItsLog(t *testing.T) {
+	eachRelease(t, "checksums", func(t *testing.T, r release) {
+		m := newMember(t, witantest.Binary(t, "witan"), 1)
+		unpack(t, r.file("guarded.tar.zst"), m.DataDir)
+		must(t, os.RemoveAll(filepath.Join(m.DataDir, "member/wal")))
+		run(t, "touch", "-t", "200201010000", filepath.Join(m.DataDir, "identity.json"))
+		start(t, m)
+	})
+}
