@@ -52,6 +52,12 @@ func isOwnDir(collection, inName string) bool {
 // IsContender reports whether Join has chosen the name of a key.
 func IsContender(key string) bool { return ttlIn(nameOf(key)) > 0 }
 
+// IsLiveContender reports whether a node holds or awaits a lock, an election or a barrier. A command that deploys
+// settings must not remove it.
+func IsLiveContender(key string, isDir bool, ttl int64) bool {
+	return !isDir && ttl > 0 && IsContender(key)
+}
+
 // IsClaim reports whether a worker that follows the rules has written a key with this value.
 func IsClaim(key, value string) bool {
 	return strings.HasSuffix(key[:strings.LastIndexByte(key, '/')+1], "/"+claimsDir+"/") && ttlIn(value) > 0

@@ -33,7 +33,7 @@ func (p *settingsPut) removals(present []undo.Node, prune bool) settingsRemovals
 		switch {
 		case occupied[n.Key], !p.discards(n, prune, shrunk[n.Key]):
 			occupied[parentOf(n.Key)] = true
-		case isContender(n):
+		case coord.IsLiveContender(n.Key, n.Dir, n.TTL):
 			r.spared = append(r.spared, n.Key)
 			occupied[parentOf(n.Key)] = true
 		default:
@@ -63,5 +63,3 @@ func (p *settingsPut) discards(n undo.Node, prune, emptied bool) bool {
 	}
 	return utf8.ValidString(n.Key[len(p.document.prefix):]) && utf8.ValidString(n.Value)
 }
-
-func isContender(n undo.Node) bool { return !n.Dir && n.TTL > 0 && coord.IsContender(n.Key) }

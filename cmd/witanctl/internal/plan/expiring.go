@@ -58,13 +58,7 @@ func (p *Plan) leave(chosen func(key string) bool) (left int) {
 			stays[dir] = stays[dir] || c.Old != nil
 		}
 	}
-	var old treefile.Builder
-	for n := range p.old.All() {
-		if !stays[n.Key] {
-			old.Add(n)
-		}
-	}
-	p.old = old.Tree(p.old.Layout, p.old.Root)
+	p.keepOld(stays)
 	for i := range p.unchanged {
 		p.unchanged[i] = p.unchanged[i] || stays[p.wanted.At(i).Key]
 	}

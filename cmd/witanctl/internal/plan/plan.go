@@ -112,6 +112,17 @@ func Replace(current, wanted *treefile.Tree) *Plan {
 	return d.plan()
 }
 
+// keepOld takes nodes out of those that the plan replaces or removes.
+func (p *Plan) keepOld(stays map[string]bool) {
+	var old treefile.Builder
+	for n := range p.old.All() {
+		if !stays[n.Key] {
+			old.Add(n)
+		}
+	}
+	p.old = old.Tree(p.old.Layout, p.old.Root)
+}
+
 // ByKey yields the changes in the order of their keys, for showing them.
 func (p *Plan) ByKey() iter.Seq[kvclient.Change] {
 	return func(yield func(kvclient.Change) bool) {

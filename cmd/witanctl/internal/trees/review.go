@@ -25,6 +25,7 @@ type review struct {
 	leaveExpiring             bool
 	ownPast                   bool // the wanted tree is from this cluster's past
 	renumber                  bool // queues and topics may be changed so that they work
+	sparesContenders          bool // pruning leaves the keys of v2's locks and elections that are in use
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 
 	spared []string // directories whose queues and topics are left alone
@@ -149,6 +150,9 @@ func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefil
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first", err)
 	}
+	if err == nil && r.sparesContenders {
+		err = r.leaveContenders(p)
+	}
 	if err != nil || !r.ifUnchanged {
 		return p, err
 	}
@@ -158,4 +162,13 @@ func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefil
 		}
 	}
 	return p, nil
+}
+
+// leaveContenders spares and lists the keys that PUT /v2/settings spares.
+func (r *review) leaveContenders(p *plan.Plan) error {
+	spared, err := p.LeaveContenders()
+	for _, key := range spared {
+		r.app.Warnf("Left %s alone, because it belongs to a lock or an election that is in use.", cli.Printable(key))
+	}
+	return err
 }
