@@ -21,11 +21,11 @@ func FitsLayout(key string) bool {
 	if name == SweepName || strings.Contains(key, "/"+requestsDir+"/") {
 		return true
 	}
+	_, hasID := ParseID(name) // a message, a link, or a job of etcd's classic queue of in-order keys
 	switch owner.Collection {
 	case QueuesDir:
-		return isInQueueDir(key)
+		return hasID || isInQueueDir(key)
 	case TopicsDir:
-		_, hasID := ParseID(name) // a message or a link
 		return hasID || name == headName || name == skipName || strings.Contains(key, "/"+subscribersDir+"/")
 	case BarriersDir:
 		return IsContender(key) || name == PassedName || name == OpenName

@@ -5,9 +5,9 @@
 export const SPARED = ["/queues/", "/topics/"];
 
 const LAYOUT = [
-  /^\/(queues|topics)\/(.*\/)?(_sweep|_requests\/.+)$/s,
+  /^\/(queues|topics)\/(.*\/)?(\d{20}|_sweep|_requests\/.+)$/s,
   /^\/queues\/(.*\/)?(jobs|claims|tries|delayed|failed|failed\/_reasons)\/[^/]+$/s,
-  /^\/topics\/(.*\/)?(\d{20}|_last|_skip|_subscribers\/.+)$/s,
+  /^\/topics\/(.*\/)?(_last|_skip|_subscribers\/.+)$/s,
 ];
 
 /** @type {(key: string) => boolean} whether a key with a value is part of a queue or a topic */
