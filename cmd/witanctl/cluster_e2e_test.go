@@ -14,7 +14,9 @@ import (
 )
 
 func TestE2EMemberFailure(t *testing.T) {
-	runClusterScript(t, "failure", witantest.StartCluster(t, 3))
+	cluster := witantest.StartCluster(t, 3)
+	gateway := witantest.StartGateway(t, cluster[2])
+	runClusterScript(t, "failure", cluster, "URL2="+cluster[2].URL, "GATEWAY="+gateway.URL, "WITAN="+witantest.Binary(t, "witan"))
 }
 
 func TestE2EClearedHistory(t *testing.T) {
@@ -39,6 +41,21 @@ func TestE2ETLSAndUsers(t *testing.T) {
 		"--cert-file", server.File, "--key-file", server.KeyFile, "--trusted-ca-file", ca.File, "--client-cert-auth")
 	m.AwaitHealthy()
 	runClusterScript(t, "secure", witantest.Cluster{m}, "SECURE="+secure, "CA="+ca.File, "CERT="+root.File, "KEY="+root.KeyFile)
+}
+
+func TestE2EExpiredCertificates(t *testing.T) {
+	ca := tlstest.NewCA(t)
+	var cluster witantest.Cluster
+	vars := []string{"WITAN=" + witantest.Binary(t, "witan"), "CA=" + ca.File}
+	for name, cert := range map[string]tlstest.Cert{"VALID": ca.Issue("server"), "EXPIRED": ca.Issue("server", tlstest.Expired)} {
+		secure := "https://" + witantest.FreeAddr(t)
+		m := witantest.Start(t)
+		m.Restart("--listen-client-urls", m.URL+","+secure, "--cert-file", cert.File, "--key-file", cert.KeyFile, "--trusted-ca-file", ca.File)
+		m.AwaitHealthy()
+		cluster = append(cluster, m)
+		vars = append(vars, name+"_URL="+secure, name+"_CERT="+cert.File, name+"_KEY="+cert.KeyFile)
+	}
+	runClusterScript(t, "expired", cluster, vars...)
 }
 
 // runClusterScript runs a script of testdata/cluster, with one more command: crash N kills a member.

@@ -82,7 +82,7 @@ func (a *App) RetryingClient(ctx context.Context) (*client.Client, error) {
 		defer mu.Unlock()
 		if time.Since(warned) >= warnInterval {
 			warned = time.Now()
-			a.Warnf("Retrying: %v", err)
+			a.WarnOfFailure("Retrying: %v", err)
 		}
 	}
 	return client.New(config)

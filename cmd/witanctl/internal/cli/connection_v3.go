@@ -159,7 +159,7 @@ func (d *V3Dialer) explainRepeats(endpoints int) grpc.UnaryClientInterceptor {
 		if cause := trailer[apierror.CauseTrailer]; cause == nil {
 			inARow.Store(0)
 		} else if inARow.Add(1) > int64(endpoints) {
-			once.Do(func() { d.app.Warnf("Trying again: %s", shell.Printable(cause[0])) })
+			once.Do(func() { d.app.WarnOfFailure("Trying again: %s", shell.Printable(cause[0])) })
 		}
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 
+	"github.com/witan-kv/witan/internal/tlserror"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -120,6 +121,10 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 		line += "; " + hint
 	}
 	a.Warnf("%s", line)
+	hint := outageHint(Message(err))
+	if advisesItself := hint == QuorumHint && cmd.Name() == "doctor"; !advisesItself {
+		a.Hint(hint)
+	}
 	return exit.code
 }
 
@@ -132,6 +137,8 @@ func hintFor(cmd *cobra.Command, err error) string {
 	switch {
 	case V3Code(err) != codes.OK:
 		return hintForV3(err)
+	case tlserror.IsOutOfDate(err):
+		return "renew that certificate (docs/without-key.md#renew-and-revoke), or correct the clock of this machine or of the server"
 	case untrusted:
 		return "check --ca-file and the host name in --endpoints"
 	case notTLS:

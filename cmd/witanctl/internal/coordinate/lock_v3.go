@@ -143,7 +143,7 @@ func (h *holder) rejoining(contend func(context.Context) (*v3Lease, error)) func
 		if !errors.Is(err, errNotRenewed) {
 			return s, err
 		}
-		h.app.Warnf("Waiting again, with a new lease: %v.", err)
+		h.app.WarnOfFailure("Waiting again, with a new lease: %v.", err)
 		for errors.Is(err, errNotRenewed) || kvclient.IsTemporary(err) {
 			if !cli.Sleep(ctx, time.Second) {
 				return nil, ctx.Err()

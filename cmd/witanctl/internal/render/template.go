@@ -121,7 +121,7 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 		f := follower{
 			read:  t.sourceOf(space, r).read,
 			use:   func(ctx context.Context, s *snapshot) error { return t.update(ctx, r, s) },
-			warn:  func(err error) { t.app.Warnf("%s: %s; trying again", r.Dest, cli.Message(err)) },
+			warn:  func(err error) { t.app.WarnOfFailure("%s: %s; trying again", r.Dest, cli.Message(err)) },
 			delay: t.delay, interval: t.interval,
 		}
 		running.Go(func() { f.run(ctx) })

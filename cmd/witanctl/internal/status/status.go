@@ -72,6 +72,9 @@ belong to different clusters.`,
 			if slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State != doctor.StateReady }) {
 				err = cli.Failf(cli.ExitUnhealthy, "not all members are ready; 'witanctl doctor' says why")
 			}
+			if err != nil && !anyReady(members) {
+				return cli.WithHint(err, cli.QuorumHint)
+			}
 			return err
 		},
 	}

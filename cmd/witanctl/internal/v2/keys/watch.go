@@ -102,7 +102,7 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 			return false // it has never worked, so the endpoints are probably wrong
 		}
 		if time.Since(warned) >= warnInterval {
-			w.app.Warnf("Reconnecting: %v", err)
+			w.app.WarnOfFailure("Reconnecting: %v", err)
 			warned = time.Now()
 		}
 		return true

@@ -81,6 +81,7 @@ func reportHealth(ctx context.Context, app *cli.App, c *cli.Cluster, members []c
 	switch healthy {
 	case 0:
 		state = "unavailable"
+		defer app.Hint(cli.QuorumHint)
 	case len(members):
 		if err := doctor.Compare(ctx, c.Ask, c.GivenEndpoints()).Err(); err != nil {
 			app.Warnf("Error:  %v", err)

@@ -35,7 +35,7 @@ func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.Le
 			return nil
 		case kvclient.IsTemporary(err):
 			if !warned {
-				l.app.Warnf("Retrying: %s", cli.Message(err))
+				l.app.WarnOfFailure("Retrying: %s", cli.Message(err))
 			}
 			pause, warned = retryPause, true
 		default:
