@@ -13,6 +13,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -53,7 +54,8 @@ func Command() command.Command {
 		Summary: "check whether members or gateways are ready",
 		Usage:   []string{"[--endpoints URL,URL] [--wait DURATION]"},
 		Text: `The check succeeds only if all endpoints are healthy. Unless you pass --live, they must also
-belong to the same cluster.
+belong to the same cluster. A gateway is healthy even if its members are down, so use
+witanctl doctor to check the cluster behind it.
 
 Without --endpoints, the command checks the member on this machine. It reads the URL and the
 TLS files from the member's environment variables. For a member that uses https, it can also
@@ -110,9 +112,10 @@ func (o *options) run(ctx context.Context, call *command.Call) error {
 		})
 	}
 	results := make([]error, len(o.endpoints))
+	isGateway := make([]bool, len(o.endpoints))
 	var checks sync.WaitGroup
 	for i, endpoint := range o.endpoints {
-		checks.Go(func() { results[i] = o.check(ctx, client, endpoint, deadline) })
+		checks.Go(func() { isGateway[i], results[i] = o.check(ctx, client, endpoint, deadline) })
 	}
 	checks.Wait()
 	if !o.live {
@@ -125,6 +128,9 @@ func (o *options) run(ctx context.Context, call *command.Call) error {
 			status = command.StatusError(command.ExitFailed)
 		} else {
 			fmt.Fprintf(call.Stdout, "%s is healthy\n", o.endpoints[i])
+		}
+		if isGateway[i] {
+			fmt.Fprintf(call.Stderr, "Only the gateway at %s was checked, and not its members or their quorum; for those, run witanctl doctor.\n", o.endpoints[i])
 		}
 	}
 	return status
@@ -150,16 +156,16 @@ func isEndpoint(u *url.URL) bool {
 }
 
 // check asks an endpoint until it is healthy or the deadline has passed, and returns the last result.
-func (o *options) check(ctx context.Context, client *http.Client, endpoint string, deadline time.Time) (err error) {
-	path := "/readyz?include=disk"
+func (o *options) check(ctx context.Context, client *http.Client, endpoint string, deadline time.Time) (isGateway bool, err error) {
+	path := "/readyz?include=disk&verbose"
 	if o.live {
 		path = "/livez"
 	}
 	retry(ctx, deadline, func() bool {
-		err = askHealth(ctx, client, endpoint, path)
+		isGateway, err = askHealth(ctx, client, endpoint, path)
 		return err == nil
 	})
-	return err
+	return isGateway, err
 }
 
 // retry calls done until it returns true or the deadline has passed, and at least once.
@@ -215,18 +221,34 @@ func askEndpoint(ctx context.Context, client *http.Client, endpoint, path string
 	return healthResponse{doctor.Response{Status: resp.StatusCode, Header: resp.Header, Body: body}, req.URL.Path, resp.Status}, nil
 }
 
-// askHealth returns nil for status 200, and otherwise the server's reasons on one line.
-func askHealth(ctx context.Context, client *http.Client, endpoint, path string) error {
+// probeReport is the body of /livez and /readyz.
+type probeReport struct {
+	Reasons []string
+	Checks  []probeCheck // with ?verbose
+}
+
+type probeCheck struct{ Name string }
+
+// gatewayCheck is the check of /readyz that only a gateway has.
+var gatewayCheck = probeCheck{"members"}
+
+// askHealth returns no error for status 200, and otherwise the server's reasons on one line. It recognizes a gateway
+// only if that is healthy.
+func askHealth(ctx context.Context, client *http.Client, endpoint, path string) (isGateway bool, _ error) {
 	resp, err := askEndpoint(ctx, client, endpoint, path)
-	if err != nil || resp.Status == http.StatusOK {
-		return err
+	if err != nil {
+		return false, err
 	}
-	var response struct{ Reasons []string }
-	if json.Unmarshal(resp.Body, &response) != nil || len(response.Reasons) == 0 {
-		if line, _, _ := strings.Cut(string(resp.Body), "\n"); line != "" { // such as that the port speaks TLS
-			return fmt.Errorf("%s answers %s: %.100q", resp.path, resp.statusLine, line)
-		}
-		return fmt.Errorf("%s answers %s", resp.path, resp.statusLine)
+	var report probeReport
+	_ = json.Unmarshal(resp.Body, &report) // any other body has neither reasons nor checks
+	if resp.Status == http.StatusOK {
+		return slices.Contains(report.Checks, gatewayCheck), nil
 	}
-	return errors.New(strings.Join(response.Reasons, "; "))
+	if len(report.Reasons) > 0 {
+		return false, errors.New(strings.Join(report.Reasons, "; "))
+	}
+	if line, _, _ := strings.Cut(string(resp.Body), "\n"); line != "" { // such as that the port speaks TLS
+		return false, fmt.Errorf("%s answers %s: %.100q", resp.path, resp.statusLine, line)
+	}
+	return false, fmt.Errorf("%s answers %s", resp.path, resp.statusLine)
 }

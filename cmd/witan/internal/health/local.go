@@ -40,7 +40,8 @@ func (o *options) findLocal(ctx context.Context, client *http.Client, isLocal fu
 			}
 		}
 	}
-	return askHealth(ctx, client, o.endpoints[0], "/livez") == nil // the variable is for another cluster
+	_, err := askHealth(ctx, client, o.endpoints[0], "/livez")
+	return err == nil // the variable is for another cluster
 }
 
 // isLocal reports whether an endpoint is a socket or an address of this machine.

@@ -85,6 +85,9 @@ func (o *options) useClientVariables(env []string) {
 // explain adds the certificate to an error of TLS, and what to do if ours was rejected.
 func (o *options) explain(err error) error {
 	err = tlserror.AtClient(err, o.own)
+	if tlserror.IsOutOfDate(err) {
+		return fmt.Errorf("%w; renew that certificate, or correct the clock of this machine or of the server", err)
+	}
 	if rejection, ok := errors.AsType[*tlserror.RefusedError](err); ok && rejection.Remote {
 		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", rejection)
 	}
