@@ -138,7 +138,8 @@ func explainListenError(err error, address string) error {
 			"To start without that, or behind NAT, set --listen-client-urls and --listen-peer-urls to one of the machine's own addresses, or to 0.0.0.0 for all of them", address, op)
 	}
 	return fmt.Errorf("%w; this machine does not have that address. Listen on one of its own addresses, or on 0.0.0.0 for all of them. "+
-		"Behind NAT or in a container, the outer address belongs only in --advertise-client-urls and --initial-advertise-peer-urls", err)
+		"Behind NAT or in a container, the outer address belongs only in --advertise-client-urls and --initial-advertise-peer-urls. "+
+		"If the machine's address has changed, keep the data directory, and see docs/members.md#move-a-member", err)
 }
 
 func listenOn(ctx context.Context, p cluster.Port) (net.Listener, error) {

@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/location"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 // The ports of --address and --join.
@@ -62,9 +66,25 @@ func (c *Config) CheckOwnAddress() error {
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: ip})
 	if err != nil {
 		return fmt.Errorf("--address: %s is not an address of this machine (%w); behind NAT, add "+
-			"--listen-client-urls https://0.0.0.0:2379 --listen-peer-urls https://0.0.0.0:2380", ip, errors.Unwrap(err))
+			"--listen-client-urls https://0.0.0.0:2379 --listen-peer-urls https://0.0.0.0:2380. "+
+			"If the machine's address has changed, %s", ip, errors.Unwrap(err), c.adviceForNewAddress())
 	}
 	return l.Close()
+}
+
+func (c *Config) adviceForNewAddress() string {
+	const advice = "set --address to the new one"
+	if !location.HasData(c.DataDir) {
+		return advice
+	}
+	return fmt.Sprintf("%s, and keep this member's data with --data-dir %s (docs/members.md#move-a-member)", advice, shell.Quote(c.AbsDataDir()))
+}
+
+// DataDirFollowsAddress reports whether DataDir is a default that is named after --address. With another address, the
+// member would then miss its data and start empty.
+func (c *Config) DataDirFollowsAddress() bool {
+	isDefault := !c.IsSet("data-dir") || c.sources["data-dir"] == fromVolume
+	return isDefault && c.derived("name") && filepath.Base(c.DataDir) == defaultDataDir(c.Name)
 }
 
 // derived reports whether --address has given a setting its value.

@@ -44,12 +44,15 @@ func passwordIn(text string) (password string) {
 }
 
 const initReport = `Start this member:
-  witan %[2]s
+  witan %s
 Start each other member, with a copy of the key:
-  witan --cluster-key %[1]s --address ITS_ADDRESS --join %[3]s
+  witan %s
 Use the cluster:
-  . %[4]s; witanctl status
+  . %s; witanctl status
 `
+
+// othersDataDir replaces the default data directory of the other members, whose addresses init does not know.
+const othersDataDir = "witan-data"
 
 const keyOnlyReport = `No cluster was created. Use the key with witan init --from, with witan restore, or for a cluster that exists.
 In the last two cases, give root the password of root.env once the members run:
@@ -136,14 +139,31 @@ func initNew(c *config.Config, call *command.Call, args []string, keyOnly bool) 
 	if err := foundCluster(c, call, password); err != nil {
 		return errors.Join(err, removeFiles(files))
 	}
+	if c.DataDirFollowsAddress() {
+		args = slices.Concat(args, []string{"--data-dir", c.DataDir})
+	}
+	fmt.Fprint(call.Stdout, wrote)
+	fmt.Fprintf(call.Stdout, initReport, commandLine(args), commandLine(othersArgs(c, call.Env)), shell.Quote(envPath))
+	return nil
+}
+
+// othersArgs returns the arguments that start another member. They name a data directory only in place of one that
+// is named after the address, because the flag would override the directory of an image or a package.
+func othersArgs(c *config.Config, env []string) []string {
+	join := strings.TrimSuffix(strings.TrimPrefix(c.AdvertisePeer[0], "https://"), ":2380")
+	args := []string{"--cluster-key", c.ClusterKey, "--address", "ITS_ADDRESS", "--join", join}
+	if other, _, err := config.Parse(args, env); err == nil && other.DataDirFollowsAddress() {
+		args = append(args, "--data-dir", filepath.Join(filepath.Dir(other.DataDir), othersDataDir))
+	}
+	return args
+}
+
+func commandLine(args []string) string {
 	words := make([]string, len(args))
 	for i, arg := range args {
 		words[i] = shell.Quote(arg)
 	}
-	join := strings.TrimSuffix(strings.TrimPrefix(c.AdvertisePeer[0], "https://"), ":2380")
-	fmt.Fprint(call.Stdout, wrote)
-	fmt.Fprintf(call.Stdout, initReport, shell.Quote(c.ClusterKey), strings.Join(words, " "), shell.Quote(join), shell.Quote(envPath))
-	return nil
+	return strings.Join(words, " ")
 }
 
 // initFrom founds the cluster with existing files, for a container from which no file can be copied.

@@ -17,7 +17,8 @@ const rotationBegun = `%s now has generation %d, and still trusts the previous k
 2. Check that all members have the same new key: witanctl doctor
 3. Repeat each witan cert in an empty directory, and install the new certificates on gateways and clients.
 4. Give %s to clients and gateways as their ca.crt.
-5. Run: witan rotate-key --cluster-key %[1]s --finish
+5. Restart long-running clients, because they read ca.crt and their certificates only once.
+6. Run: witan rotate-key --cluster-key %[1]s --finish
 `
 
 const rotationFinished = `%s now trusts only generation %d, and so does %s.
