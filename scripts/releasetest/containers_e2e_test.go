@@ -30,6 +30,7 @@ type setUp struct {
 	servesOn string // the releases from 0.8.0 on with which it works
 	kept     bool   // with this build, the next container has the data
 	message  string // a part of this build's log
+	absent   string // a text that must not be in that log
 	stops    bool   // this build does not serve, because data could be lost or open
 }
 
@@ -37,6 +38,10 @@ const (
 	backupFile  = "cp $backup saved"
 	etcdsFolder = "mkdir -p member/snap member/wal; touch member/snap/db; chmod 700 member"
 	notUsed     = "is not used, because the data directory is"
+
+	bitnamiConf = "/opt/bitnami/etcd/conf"
+	certAuth    = "printf 'client-transport-security:\\n  client-cert-auth: true\\n' >etcd.yaml"
+	confAdvice  = "set ETCD_CONFIG_FILE=" + bitnamiConf + "/etcd.yaml"
 )
 
 var setUps = []setUp{
@@ -49,6 +54,14 @@ var setUps = []setUp{
 	{name: "Bitnami with etcd's data", mount: "/bitnami/etcd/data", files: "chmod 777 .;" + etcdsFolder, servesOn: "0.8.0", stops: true, message: "holds data of etcd"},
 	{name: "Bitnami with an unreadable directory", mount: "/bitnami/etcd", files: "mkdir -m 700 data", servesOn: "0.8.0", stops: true, message: "cannot read /bitnami/etcd/data"},
 	{name: "Bitnami, read-only", mount: "/bitnami/etcd/data:ro", files: etcdsFolder, servesOn: "0.8.0 0.9.0"},
+	{name: "Bitnami's configuration", mount: bitnamiConf + ":ro", files: certAuth, servesOn: "0.8.0 0.9.0", message: confAdvice},
+	{name: "Bitnami's configuration and a data directory", mount: bitnamiConf + ":ro", files: certAuth + "; chmod 600 etcd.yaml",
+		args: "--data-dir /var/lib/witan/other", servesOn: "0.8.0 0.9.0", message: confAdvice},
+	{name: "Bitnami's configuration beside another", mount: bitnamiConf + ":ro", files: certAuth + "; echo 'name: a' >own.yaml",
+		args: "--config-file " + bitnamiConf + "/own.yaml", servesOn: "0.8.0 0.9.0", message: confAdvice},
+	{name: "Bitnami's configuration in use", mount: bitnamiConf + ":ro", files: "echo 'name: a' >etcd.yaml",
+		env: "ETCD_CONFIG_FILE=" + bitnamiConf + "/../conf/etcd.yaml", servesOn: "0.8.0 0.9.0", absent: confAdvice},
+	{name: "Bitnami's configuration is missing", mount: bitnamiConf + ":ro", files: "mkdir etcd.yaml", servesOn: "0.8.0 0.9.0", absent: confAdvice},
 
 	{name: "a project's folder", mount: "/workspace", files: "touch README", user: "0", args: "--data-dir /etcd-data", servesOn: "0.8.0", message: "/workspace " + notUsed},
 	{name: "Nomad", mount: "/local", files: "chmod 777 .", servesOn: "0.8.0", message: "/local " + notUsed},
@@ -146,6 +159,9 @@ func TestE2EContainerSetUps(t *testing.T) {
 			c := newContainer(t, s)
 			if serves := c.create(current); serves == s.stops || !strings.Contains(c.process.Log(), s.message) {
 				t.Fatalf("it serves: %v; want %v, and %q in the log", serves, !s.stops, s.message)
+			}
+			if s.absent != "" && strings.Contains(c.process.Log(), s.absent) {
+				t.Errorf("the log has %q", s.absent)
 			}
 			c.root = t.TempDir()
 			if s.kept && !c.hasKey(current) {

@@ -26,6 +26,9 @@ func ParseStart(args, env []string, dropped int) (c Config, warnings []string, e
 	p.dropped = dropped
 	warnings, err = p.parse(&c, args, env)
 	warnings = append(warnings, p.notices...)
+	if InImage(env) {
+		warnings = append(warnings, c.unusedFileWarnings(bitnamiConfigFile)...)
+	}
 	if err != nil || c.Help || c.Version || c.Proxy != "off" {
 		return c, warnings, err
 	}
