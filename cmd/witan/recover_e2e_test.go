@@ -72,7 +72,7 @@ func TestE2ERecover(t *testing.T) {
 	}
 
 	wantSubcommand(t, []string{"verify", a}, exitOK, "v2 users read: 1", "guard the keys of the v3 API too")
-	wantSubcommand(t, []string{"recover", "--apply", a}, exitOK, "the only member", "v2 users kept: 1", "guard the keys of the v3 API too")
+	wantSubcommand(t, []string{"recover", "--apply", a}, exitOK, "the only member", "witanctl member add", "v2 users kept: 1", "guard the keys of the v3 API too")
 	alone := startProcess(t, a, append(settings[0], "--groups", "2")...)
 	mustSetKey(t, alone, "/k/alone")
 	for _, path := range []string{"/v2/keys/k/early", "/v2/keys/k/late", "/v2/history/k/late"} {

@@ -35,7 +35,7 @@ func (f *form) checkUnreadBody(r *http.Request, body string) {
 		f.checkUnreadText(r.Method, body, "the body of a DELETE")
 	case f.lacksValue(r, body):
 		f.fail(apierror.V2InvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
-			"send value=... with Content-Type: %s, or in the query", r.Header.Get(reply.HeaderContentType), formType))
+			"send value=... with Content-Type: %s, or in the query; to store the body as it is, put raw=true in the query", r.Header.Get(reply.HeaderContentType), formType))
 	default:
 		f.checkUnreadText(r.Method, body, "a body that is not a form")
 	}

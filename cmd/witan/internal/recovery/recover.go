@@ -75,6 +75,7 @@ func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool
 	}
 	fmt.Fprintln(stdout, "Start it as usual. Then add members, each with an empty data directory.")
 	fmt.Fprintln(stdout, "With --cluster-key they add themselves, if their --join names this member.")
+	fmt.Fprintln(stdout, "Without a cluster key, add one at a time with witanctl member add NAME PEER-URL, and start it with the variables that this prints.")
 	fmt.Fprintln(stdout, "Move the old directories of the other members aside and keep them: they may hold keys that this member lacks.")
 	return nil
 }
