@@ -236,18 +236,33 @@ func TestWatchLimitLeavesRoomForRenewals(t *testing.T) {
 	})
 }
 
-// A write of another client may be on its way.
-func TestRejectedWatchLeavesAGatewayConnected(t *testing.T) {
+// A write that is on its way would fail if its connection were closed.
+func TestRejectedWatchLeavesWritersConnected(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		config := withHeap(fullHeap)
-		c := apitest.DialGRPC(t, apitest.Serve(t, apitest.V3Node(t), config))
+		address := apitest.Serve(t, apitest.V3Node(t), config)
 		config.Admission.Memory.Add(fullHeap - fullHeap/16)
-		_, err := leakWatches(metadata.AppendToOutgoingContext(t.Context(), "via", "2 witan-gateway"), c, "k", 1)
-		apitest.ExpectStatus(t, "a watch", err, "Unavailable this server has "+noMemory)
-		time.Sleep(time.Second)
-		if state := c.GetState(); state != connectivity.Ready {
-			t.Errorf("the connection is %v", state)
+		expectAfterRejection := func(ctx context.Context, c *apitest.GRPCClient, client string, want connectivity.State) {
+			t.Helper()
+			_, err := leakWatches(ctx, c, "k", 1)
+			apitest.ExpectStatus(t, "a watch of "+client, err, "Unavailable this server has "+noMemory)
+			time.Sleep(time.Second)
+			if state := c.GetState(); state != want {
+				t.Errorf("the connection of %s is %v, want %v", client, state, want)
+			}
 		}
+		viaGateway := metadata.AppendToOutgoingContext(t.Context(), "via", "2 witan-gateway")
+		expectAfterRejection(viaGateway, apitest.DialGRPC(t, address), "a gateway", connectivity.Ready)
+
+		writer := apitest.DialGRPC(t, address)
+		apitest.ExpectStatus(t, "a put", writer.PutKey(1), "OK")
+		expectAfterRejection(t.Context(), writer, "a writer", connectivity.Ready)
+
+		reader := apitest.DialGRPC(t, address)
+		apitest.ExpectStatus(t, "a get", reader.GetKey(), "OK")
+		_, err := healthpb.NewHealthClient(reader).Check(t.Context(), &healthpb.HealthCheckRequest{})
+		apitest.ExpectStatus(t, "a health check", err, "OK")
+		expectAfterRejection(t.Context(), reader, "a reader", connectivity.Idle)
 	})
 }

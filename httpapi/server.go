@@ -239,7 +239,7 @@ func newServer(c Config) *Server {
 	c.Admission.Memory.LimitKeepAlive(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: s.http, Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
-		Pauses: s.pauses,
+		Pauses: s.pauses, Heap: c.Admission.Memory,
 	})
 	return s
 }

@@ -146,7 +146,7 @@ func Open(c Config) *Gateway {
 	c.Admission.Memory.LimitKeepAlive(g.http)
 	g.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: g.http, Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
-		Pauses: g.pauses,
+		Pauses: g.pauses, Heap: c.Admission.Memory, Gateway: true,
 	})
 	g.members = newMemberPoller(g)
 	g.work.Go(func() { g.healthLoop(g.closing) })

@@ -103,6 +103,17 @@ func (g *Guard) Add(bytes int) {
 	g.full.Store(g.clients > g.guaranteed() && g.rest+g.clients > g.limit)
 }
 
+// Free estimates how far the heap may still grow. A nil Guard knows of no free memory.
+func (g *Guard) Free() int {
+	if g == nil {
+		return 0
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sampleLocked()
+	return max(g.limit-g.rest-g.clients, 0)
+}
+
 // guaranteed returns what clients may hold in any case. A compaction or a large response can fill the heap for a
 // moment, and rejecting a few clients would not help then.
 func (g *Guard) guaranteed() int { return g.limit / 6 }

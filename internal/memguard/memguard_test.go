@@ -54,6 +54,16 @@ func TestGuard(t *testing.T) {
 	}
 }
 
+func TestFree(t *testing.T) {
+	g := New(100*mib, func() Sample { return Sample{Cycle: 1, Bytes: 20 * mib} }, zerolog.Nop())
+	for _, step := range []struct{ add, want int }{{0, 80}, {30, 50}, {60, 0}, {-90, 80}} {
+		g.Add(step.add * mib)
+		if got := g.Free(); got != step.want*mib {
+			t.Errorf("after adding %d MiB, %d bytes are free, want %d MiB", step.add, got, step.want)
+		}
+	}
+}
+
 func TestReadRuntimeIgnoresGarbage(t *testing.T) {
 	held := make([]byte, 64*mib)
 	runtime.GC()

@@ -38,6 +38,8 @@ type Call struct {
 	largest  int   // of the messages that have needed a turn; owned by the sender
 	reserved *turn // for the next message; owned by the sender
 
+	sending *[]byte // the buffer that the sender holds, if it is counted in conn.unsent; owned by the sender
+
 	sent    atomic.Int64 // bytes of messages
 	aborted atomic.Pointer[error]
 }

@@ -68,6 +68,10 @@ func (s *Server) admit(c *Call) (err error) {
 	if clientconn.Grants(c.Route) {
 		defer clientconn.Probe(c.conn)()
 	}
+	isHealthCheck := c.Route.Starting == route.Served
+	if c.Route.Effect != route.Reads && !isHealthCheck {
+		c.conn.writes.Store(true)
+	}
 	if c.Route.Exempt {
 		defer s.exempt.Add(-1)
 		if s.exempt.Add(1) > maxExempt {
@@ -87,7 +91,7 @@ func (s *Server) admit(c *Call) (err error) {
 			return err
 		}
 	}
-	if c.Route.Starting == route.Served {
+	if isHealthCheck {
 		return s.checks.Serve(c)
 	}
 	return s.config.Handler(c)

@@ -35,6 +35,7 @@ type conn struct {
 
 	turns  clientconn.Turns // its streams are the calls that are being served
 	active atomic.Bool      // bytes have moved since checkIdle last ran
+	writes atomic.Bool      // it has carried a call that may write
 
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
@@ -125,10 +126,11 @@ func (c *conn) checkIdle() {
 const dismissDelay = 50 * time.Millisecond
 
 // dismiss soon closes the connection, unless it has a call then. It cannot send GOAWAY as checkIdle does: grpc-go
-// may be in the middle of a frame.
+// may be in the middle of a frame. So a write that is on its way would fail with an unknown outcome, and the connection
+// of a client that is known to write stays open.
 func (c *conn) dismiss() {
 	time.AfterFunc(dismissDelay, func() {
-		if c.turns.Streams.Load() == 0 {
+		if c.turns.Streams.Load() == 0 && !c.writes.Load() {
 			_ = c.Close()
 		}
 	})

@@ -19,8 +19,12 @@ import (
 // dynamic thresholds, as clients do in package admission: a lane may hold laneFactor times what is still free. A lone
 // lane therefore gets most of the window, and yet another lane finds room at once.
 //
+// A stream's first message does not show whether it is slow, so a dozen slow streams can fill the lane of the prompt
+// ones. A prompt stream that finds its lane full therefore borrows its turn from the free heap, outside the window. Streams
+// that lag never borrow, so slow readers use that memory once, and then leave it to the others.
+//
 // Invariants:
-//   - The turns exceed the window only by those that a lane gets because it has no other, or only overdue ones.
+//   - The lanes exceed the window only by the turn that a lane gets because it has no other, or only overdue ones.
 //   - A stream that does not lag has at most one turn in the lanes of such streams.
 //   - No message in a lane's queue fits.
 //
@@ -37,22 +41,28 @@ const (
 	// laneFactor gives a lone lane four fifths of the window.
 	laneFactor = 4
 
+	// freePerBorrowed is how much of the heap must be free for each borrowed byte. The rest is left to the garbage
+	// collector, which would otherwise run so often that it delays small events.
+	freePerBorrowed = 4
+
 	// promptTurn is the longest turn after which a stream does not count as lagging.
 	promptTurn = 250 * time.Millisecond
 )
 
 // pacer gives out the turns of a server. It is safe for concurrent use.
 type pacer struct {
-	window int
+	window   int
+	freeHeap func() int // in bytes
 
-	mu      sync.Mutex // no other lock is taken under it
-	lanes   map[laneKey]*lane
-	used    int // the weight of all turns that have begun and not ended
-	waiting int // turns in the queues
+	mu       sync.Mutex // only the lock of freeHeap is taken under it
+	lanes    map[laneKey]*lane
+	borrowed lane // the turns outside the window; its queue stays empty
+	used     int  // the weight of the turns in the window
+	waiting  int  // turns in the queues
 }
 
-func newPacer(windowBytes int) *pacer {
-	return &pacer{window: windowBytes, lanes: map[laneKey]*lane{}}
+func newPacer(windowBytes int, freeHeap func() int) *pacer {
+	return &pacer{window: windowBytes, freeHeap: freeHeap, lanes: map[laneKey]*lane{}}
 }
 
 type laneKey struct {
@@ -61,7 +71,7 @@ type laneKey struct {
 }
 
 type lane struct {
-	used   int       // its part of pacer.used
+	used   int       // the weight of its turns that have begun and not ended
 	recent int       // its turns that are not overdue
 	queue  list.List // of *turn
 
@@ -108,7 +118,7 @@ type turn struct {
 func (p *pacer) await(ctx context.Context, u *unsent, s *pacedStream, size int) (*turn, error) {
 	t := &turn{unsent: u, pacer: p, stream: s, weight: p.weigh(size)}
 	p.mu.Lock()
-	if l := p.laneLocked(t); p.fitsLocked(l, t) { // then its queue is empty, because all of a lane's turns weigh the same
+	if l := p.roomLocked(t, size); l != nil {
 		p.beginLocked(l, t)
 		p.mu.Unlock()
 		return t, nil
@@ -140,6 +150,18 @@ func (p *pacer) laneLocked(t *turn) *lane {
 	return l
 }
 
+// roomLocked returns the lane in which the turn of a new message can begin at once, or nil.
+func (p *pacer) roomLocked(t *turn, size int) *lane {
+	if l := p.laneLocked(t); p.fitsLocked(l, t) { // then its queue is empty, because all of a lane's turns weigh the same
+		return l
+	}
+	isHuge := size > t.weight // its weight understates its memory
+	if t.stream.lags() || isHuge || (p.borrowed.used+t.weight)*freePerBorrowed > p.freeHeap() {
+		return nil
+	}
+	return &p.borrowed
+}
+
 // fitsLocked reports whether t may begin in l. Every lane can have one recent turn, so that none stands still.
 func (p *pacer) fitsLocked(l *lane, t *turn) bool {
 	free := p.window - p.used - t.weight
@@ -166,8 +188,17 @@ func (p *pacer) beginLocked(l *lane, t *turn) {
 	t.began = time.Now()
 	t.stream.turns++
 	l.recent++
-	l.used += t.weight
-	p.used += t.weight
+	p.countLocked(t, t.weight)
+}
+
+// countLocked adds to the weight that t's lane holds of the window, or has borrowed.
+func (p *pacer) countLocked(t *turn, weight int) {
+	t.lane.used += weight
+	if t.lane == &p.borrowed {
+		t.unsent.borrowed.Add(int64(weight))
+	} else {
+		p.used += weight
+	}
 }
 
 // dispatchLocked begins the waiting turns that fit.
@@ -194,7 +225,7 @@ func (t *turn) Get(size int) *[]byte { return t.unsent.get(size, true) }
 
 // Put implements mem.BufferPool.
 func (t *turn) Put(b *[]byte) {
-	t.unsent.Put(b)
+	defer t.unsent.Put(b) // last, because it takes into account what the connection has borrowed
 	p := t.pacer
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -225,8 +256,7 @@ func (p *pacer) endLocked(t *turn) {
 	if !t.overdue {
 		t.lane.recent--
 	}
-	t.lane.used -= t.weight
-	p.used -= t.weight
+	p.countLocked(t, -t.weight)
 
 	s := t.stream
 	s.turns--
@@ -250,18 +280,22 @@ func (p *pacer) abandon(u *unsent, s *pacedStream) {
 	p.dispatchLocked()
 }
 
-// markOverdue marks the turns of a connection that have lasted for timeout. They may belong to unread streams of a
-// gateway. Nothing frees those short of closing a connection that other clients need, so their lane moves on without them.
-func (p *pacer) markOverdue(u *unsent, timeout time.Duration) {
+// markOverdue marks the turns of a connection that have lasted for timeout, and reports whether it has any. They may
+// belong to unread streams of a gateway. A member can free those only by closing a connection that other clients need, so
+// their lane moves on without them.
+func (p *pacer) markOverdue(u *unsent, timeout time.Duration) (found bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for e := u.turns.Front(); e != nil; e = e.Next() {
-		if t := e.Value.(*turn); !t.overdue && time.Since(t.began) >= timeout {
+		t := e.Value.(*turn)
+		if !t.overdue && time.Since(t.began) >= timeout {
 			t.overdue = true
 			t.lane.recent--
 		}
+		found = found || t.overdue
 	}
 	p.dispatchLocked()
+	return found
 }
 
 // blockers returns those of the stalled connections that keep messages waiting, in their own lane or by what they take from

@@ -2,6 +2,8 @@ package grpcserver
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -33,7 +35,7 @@ type pacedServer struct {
 
 func newPacedServer(t *testing.T) *pacedServer {
 	s := &pacedServer{t: t}
-	zeros := make(mem.SliceBuffer, 3<<20)
+	zeros := make(mem.SliceBuffer, 5<<20)
 	s.Server = newTestServerWithin(t, pacedMemory, func(c *Call) error {
 		for {
 			var request Message
@@ -128,6 +130,11 @@ func (s *pacedServer) expectEmptyWindow() {
 	defer s.pacer.mu.Unlock()
 	if s.pacer.used != 0 || s.pacer.waiting != 0 {
 		s.t.Errorf("%d bytes of the window are used, and %d messages wait", s.pacer.used, s.pacer.waiting)
+	}
+	for _, l := range append(slices.Collect(maps.Values(s.pacer.lanes)), &s.pacer.borrowed) {
+		if l.used != 0 || l.recent != 0 {
+			s.t.Errorf("a lane still counts %d bytes and %d recent turns", l.used, l.recent)
+		}
 	}
 }
 
@@ -317,6 +324,20 @@ func TestUnreadStreamsOfAGateway(t *testing.T) {
 		healthy.expectWithin(0, 5<<10)
 		healthy.expectWithin(s.config.Limits.WriteTimeout+stallCheck, size)
 		healthy.expectWithin(0, size, size)
+	})
+}
+
+// A lane that miscounts its recent turns either stands still or exceeds the window.
+func TestOverdueTurnsAreCountedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newPacedServer(t)
+		c := s.connect(0)
+		c.ask(large)
+		time.Sleep(s.config.Limits.WriteTimeout + 5*stallCheck)
+		if !c.read() {
+			t.Fatal("the stream broke")
+		}
+		s.expectEmptyWindow()
 	})
 }
 

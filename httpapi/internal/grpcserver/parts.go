@@ -52,7 +52,7 @@ func (c *Call) encodePart(prefix []byte, part proto.Message) error {
 	if err != nil {
 		return err
 	}
-	defer data.Free()
+	defer c.free(data)
 	return c.writePart(prefix, data)
 }
 
@@ -72,6 +72,7 @@ func (c *Call) writePart(prefix []byte, data mem.Buffer) error {
 		if err != nil { // the stream or its connection has ended
 			return status.Error(codes.Canceled, err.Error())
 		}
+		c.writeOffIfReset()
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (c *Call) Relay(from io.Reader, size int) (readErr, sendErr error) {
 		if _, readErr = io.ReadFull(from, b); readErr == nil {
 			sendErr = c.writePart(prefix, piece)
 		}
-		piece.Free()
+		c.free(piece)
 	}
 	return readErr, sendErr
 }

@@ -53,10 +53,24 @@ func (c *Call) SendMsg(m any) error {
 	if err != nil {
 		return err
 	}
-	defer data.Free()
+	defer c.free(data)
 	c.sent.Add(int64(len(c.prefix) + data.Len()))
 	c.out.Data = mem.BufferSlice{data} // grpc-go keeps the slice until it is written
-	return c.ServerStream.SendMsg(&c.out)
+	if err := c.ServerStream.SendMsg(&c.out); err != nil {
+		return err
+	}
+	c.writeOffIfReset()
+	return nil
+}
+
+// writeOffIfReset is called when grpc-go has accepted bytes of the sender's buffer. If a reset has overtaken them, it drops
+// them without returning the buffer (docs/internals/libraries.md §7). Abort ends the context too, but its status queues
+// behind the bytes, which therefore still take memory.
+func (c *Call) writeOffIfReset() {
+	isReset := c.ServerStream.Context().Err() != nil && c.aborted.Load() == nil
+	if isReset && c.sending != nil {
+		c.conn.unsent.writeOff(c.sending)
+	}
 }
 
 // AwaitMemory waits while the budget is exhausted and the client has much to read already. That ends
@@ -98,7 +112,7 @@ func (c *Call) encode(m any) (mem.Buffer, error) {
 		return nil, err
 	}
 	if _, err := (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b[:0], message); err != nil {
-		buffer.Free()
+		c.free(buffer)
 		return nil, status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
 	}
 	return buffer, nil
@@ -116,6 +130,12 @@ func (c *Call) buffer(size int) (mem.Buffer, []byte, error) {
 		b := make([]byte, size)
 		return mem.SliceBuffer(b), b, nil
 	}
-	b := pool.Get(size)
-	return mem.NewBuffer(b, pool), *b, nil
+	c.sending = pool.Get(size)
+	return mem.NewBuffer(c.sending, pool), *c.sending, nil
+}
+
+// free drops the sender's reference to the result of buffer.
+func (c *Call) free(buffer mem.Buffer) {
+	c.sending = nil
+	buffer.Free()
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/memqueue"
 	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/memguard"
 )
 
 const (
@@ -61,7 +62,7 @@ const (
 // Handler serves a call. Its error is a gRPC status or a *rejection.Error.
 type Handler func(*Call) error
 
-// Config configures a Server. All fields but BodyGrace are required.
+// Config configures a Server. The fields from BodyGrace on are optional.
 type Config struct {
 	HTTP1    *http.Server // serves the other requests on the port; New wraps its handler
 	Handler  Handler
@@ -73,6 +74,8 @@ type Config struct {
 
 	Limits    httpserver.Limits // from Limits.WithDefaults
 	BodyGrace time.Duration     // see httpserver.Receiver
+	Heap      *memguard.Guard   // tells the pacer how much memory is free
+	Gateway   bool              // the responses come from members
 }
 
 // Server serves the gRPC connections of a process. It is safe for concurrent use.
@@ -118,7 +121,7 @@ func New(c Config) *Server {
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]func(){}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.readBytes, s.writeBytes = bufferSizes(c.Memory)
-	s.pacer = newPacer(int(c.Memory.Limit() / 2))
+	s.pacer = newPacer(int(c.Memory.Limit()/2), c.Heap.Free)
 	s.stalls = newStalls(&s.config, s.pacer)
 	s.HoldHandshakes(0)
 	s.endHold()

@@ -19,6 +19,10 @@ const (
 // stalls closes the connections that do not read. A client may stop reading a stream for as long as it likes, as with
 // etcd, until its memory is needed. Then its whole connection is closed, because grpc-go cannot drop what it has queued
 // for a single stream.
+//
+// A client that stops reading at a gateway also leaves its next responses with the member. The member could free them only
+// by closing the gateway's connection, which other clients need. So the gateway closes its own client after the write
+// timeout, and the member gives a gateway that much more time.
 type stalls struct {
 	config *Config
 	pacer  *pacer
@@ -49,17 +53,22 @@ func (s *stalls) forget(u *unsent) {
 	delete(s.watched, u)
 }
 
-// check closes the stalled connections that exhaust the budget or block the pacer.
+// check closes the stalled connections that exhaust the budget, block the pacer, or hold memory of a member behind a gateway.
 func (s *stalls) check() {
 	defer s.reschedule()
 	var stalled []*unsent
 	for _, u := range s.list() {
 		duration := u.measureStall()
-		s.pacer.markOverdue(u, s.config.Limits.WriteTimeout)
+		hasOverdueTurn := s.pacer.markOverdue(u, s.config.Limits.WriteTimeout)
 		// A quiet gateway looks stalled as soon as its slow clients pause, and its other clients need the connection.
 		shared := u.conn.turns.Relayed.Load()
+		if shared {
+			duration -= s.config.Limits.WriteTimeout
+		}
+		timedOut := duration >= u.conn.turns.SocketTimeout(s.config.Limits.WriteTimeout)
+		burdensMember := s.config.Gateway && hasOverdueTurn && timedOut
 		switch {
-		case u.bytes.Load() > allowance && s.budgetIsNeeded(duration):
+		case u.bytes.Load() > allowance && (burdensMember || s.budgetIsNeeded(duration)):
 			s.close(u)
 		case duration >= stallPatience && !shared:
 			stalled = append(stalled, u)

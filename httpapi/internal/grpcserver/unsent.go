@@ -29,12 +29,13 @@ var buffers = mem.NewTieredBufferPool(4<<10, 8<<10, 16<<10, 32<<10, 64<<10, 128<
 // unsent counts the responses that grpc-go holds for one connection. It is the pool of their buffers, directly or
 // through a [turn], so it learns when each has been written or dropped.
 type unsent struct {
-	conn  *conn
-	bytes atomic.Int64 // changed under mu
-	turns list.List    // of *turn; guarded by pacer.mu
+	conn     *conn
+	bytes    atomic.Int64 // changed under mu
+	borrowed atomic.Int64 // the weight of its borrowed turns, for which the free heap pays instead of the budget
+	turns    list.List    // of *turn; guarded by pacer.mu
 
 	mu       sync.Mutex
-	share    budget.Share // holds what is above the allowance
+	share    budget.Share // holds what is above the allowance, and not borrowed
 	watching bool         // the server's stalls has it
 	written  int64        // to the socket, at the last check
 	movedAt  time.Time    // when the connection was last seen to make progress
@@ -59,9 +60,16 @@ func (u *unsent) get(size int, paced bool) *[]byte {
 // Put implements mem.BufferPool.
 func (u *unsent) Put(b *[]byte) {
 	u.add(-cap(*b), false)
-	if cap(*b) <= maxPooled {
+	if *b != nil && cap(*b) <= maxPooled {
 		buffers.Put(b)
 	}
+}
+
+// writeOff stops counting a buffer that grpc-go may never return. If it does, Put finds b empty, so no byte is released
+// twice. The caller must hold a reference to the buffer, so that Put cannot run yet.
+func (u *unsent) writeOff(b *[]byte) {
+	u.add(-cap(*b), false)
+	*b = nil // grpc-go reads the bytes through a slice of its own
 }
 
 // add counts n more bytes. A connection is checked for stalls once it holds what others may need: a turn, or a part of
@@ -72,7 +80,8 @@ func (u *unsent) add(n int, paced bool) {
 	if u.closed {
 		return
 	}
-	aboveAllowance := max(int(u.bytes.Add(int64(n)))-allowance, 0)
+	bytes := u.bytes.Add(int64(n))
+	aboveAllowance := max(int(bytes-u.borrowed.Load())-allowance, 0)
 	switch more := aboveAllowance - u.share.Held(); {
 	case more < 0:
 		u.share.Return(-more)

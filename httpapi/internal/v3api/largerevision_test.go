@@ -63,6 +63,40 @@ func TestLargeRevisionOverGRPC(t *testing.T) {
 	})
 }
 
+// Two paused watchers occupy the slots for reading large revisions. Those that wait for a slot must not keep the turns
+// that they have reserved, or no other event of that size could be sent.
+func TestWaitForALargeRevisionHoldsNoTurn(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		const deletion = `key:"a" range_end:"b" prev_kv:true start_revision:12`
+		value := strings.Repeat("v", 100_000)
+		m := startWatchedMember(t, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20}})
+		m.deleteLargeRange()
+		m.set(value, "c")
+		healthy := m.openWatches(m.connect())
+		healthy.create(`key:"d"`)
+		healthy.expect("0@13 created")
+		for range 2 {
+			m.openWatches(m.connect()).create(deletion)
+		}
+		time.Sleep(100 * time.Millisecond)
+
+		began := time.Now()
+		for range 30 {
+			waiting := m.openWatches(m.connect())
+			waiting.create(`key:"c" start_revision:13`) // its next turn is reserved for an event of this size
+			waiting.expect("0@13 created", "0@13 PUT c=vvv")
+			waiting.create(deletion)
+			waiting.expect("1@13 created")
+		}
+		m.set(value, "d")
+		healthy.expect("0@14 PUT d=vvv")
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("the events took %v", took)
+		}
+	})
+}
+
 func TestLargeRevisionAsJSON(t *testing.T) {
 	t.Parallel()
 	for _, budget := range []int64{1 << 20, 1 << 30} { // the line goes in parts, or whole
