@@ -16,6 +16,7 @@ import (
 const (
 	sharedLinkRate = 40_000_000 / 8 // bytes per second, for all watchers together
 	slowLinkRate   = 200_000        // the same, for each slow watcher
+	trickleRate    = 30_000         // the same, where they are few
 
 	// slowWindow is the flow-control window of a watcher behind a narrow link. With a larger one, the buffers of
 	// loopback would take what a real link leaves with the server.
@@ -25,8 +26,11 @@ const (
 	bystanderBytes    = 5000
 	bystanderInterval = 10 * time.Millisecond
 
+	// manySlowDuration is a third of the time for which measureManySlow keeps up its load.
+	manySlowDuration = 15 * time.Second
+
 	v3Large = "/registry/large"
-	v3Small = "/registry/small"
+	v3Own   = "/registry/own" // of the healthy client
 )
 
 // slowWatcherWorkloads returns the rows of watchers that receive large values over narrow links.
@@ -39,6 +43,12 @@ func slowWatcherWorkloads() []workload {
 		{name: "slow-bystander", label: "p99 of a healthy client's event, beside {watchers} that slowly read values of {size}, in 256 MiB",
 			parameters: parameters{members: 1, watchers: 100, valueSize: 500 << 10},
 			prepare:    limited, measure: measureBystander, unit: inMilliseconds},
+		{name: "slow-few", label: "a healthy client's event of {size}, beside {watchers} that read another at 30 KB/s, in 256 MiB",
+			parameters: parameters{members: 1, watchers: 16, valueSize: 600 << 10},
+			prepare:    limited, measure: measureLargeBystander, unit: inMilliseconds},
+		{name: "slow-many", label: "peak memory while {watchers} read values of {size} at 200 KB/s each, in 256 MiB",
+			parameters: parameters{members: 1, watchers: 200, valueSize: 500 << 10},
+			prepare:    limited, measure: measureManySlow, once: true, unit: inBytes},
 	}
 }
 
@@ -87,7 +97,7 @@ func measureBystander(ctx context.Context, t *target, u turn) (sample, error) {
 		return sample{}, err
 	}
 	defer healthy.close()
-	own, err := watchKey(ctx, healthy[0], v3Small)
+	own, err := watchKey(ctx, healthy[0], v3Own)
 	if err != nil {
 		return sample{}, err
 	}
@@ -111,6 +121,54 @@ func measureBystander(ctx context.Context, t *target, u turn) (sample, error) {
 	return sample{Cost: latency.quantile(0.99).Seconds()}, err
 }
 
+// measureManySlow measures the server's peak memory under the load of measureBystander. That lasts until the watchers
+// that had to wait for their first value lag too.
+func measureManySlow(ctx context.Context, t *target, u turn) (sample, error) {
+	u.duration = max(u.duration, manySlowDuration)
+	if _, err := measureBystander(ctx, t, u); err != nil {
+		return sample{}, err
+	}
+	return measurePeakMemory(ctx, t, turn{})
+}
+
+// measureLargeBystander measures the time from a put to its event, while slow watchers of another key receive their first
+// value of the same size.
+func measureLargeBystander(ctx context.Context, t *target, u turn) (sample, error) {
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	streams, watchers, err := watchOverLinks(ctx, t, u.watchers, func() *narrowLink { return &narrowLink{rate: trickleRate} })
+	if err != nil {
+		return sample{}, err
+	}
+	defer watchers.close()
+	healthy, err := dialV3(t.addrs(), 1)
+	if err != nil {
+		return sample{}, err
+	}
+	defer healthy.close()
+	own, err := watchKey(ctx, healthy[0], v3Own)
+	if err != nil {
+		return sample{}, err
+	}
+	for _, stream := range streams {
+		readers.Go(func() { _, _ = stream.Recv() }) // the connection is closed before the value has arrived
+	}
+
+	kv, value := pb.NewKVClient(healthy[0]), values()[:u.valueSize]
+	if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte(v3Large), Value: value}); err != nil {
+		return sample{}, err
+	}
+	if err := pause(ctx, time.Second); err != nil {
+		return sample{}, err
+	}
+	sent := time.Now()
+	if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte(v3Own), Value: value}); err != nil {
+		return sample{}, err
+	}
+	err = expectValue(own, value)
+	return sample{Cost: time.Since(sent).Seconds()}, err
+}
+
 func putEverySecond(ctx context.Context, kv pb.KVClient, value []byte) error {
 	for {
 		if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte(v3Large), Value: value}); err != nil {
@@ -122,13 +180,13 @@ func putEverySecond(ctx context.Context, kv pb.KVClient, value []byte) error {
 	}
 }
 
-// timeEvents writes v3Small until the given time, and waits for each event. An event that is late also counts for the
+// timeEvents writes v3Own until the given time, and waits for each event. An event that is late also counts for the
 // puts that it has held up.
 func timeEvents(ctx context.Context, kv pb.KVClient, stream pb.Watch_WatchClient, until time.Time) (*histogram, error) {
 	latency, value := newHistogram(), values()[:bystanderBytes]
 	for latency.TotalCount() == 0 || time.Now().Before(until) {
 		sent := time.Now()
-		if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte(v3Small), Value: value}); err != nil {
+		if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte(v3Own), Value: value}); err != nil {
 			return latency, err
 		}
 		if err := expectValue(stream, value); err != nil {
