@@ -65,7 +65,7 @@ func (s *stalls) check() {
 		if shared {
 			duration -= s.config.Limits.WriteTimeout
 		}
-		timedOut := duration >= u.conn.turns.SocketTimeout(s.config.Limits.WriteTimeout)
+		timedOut := duration >= s.config.Limits.WriteTimeout
 		burdensMember := s.config.Gateway && hasOverdueTurn && timedOut
 		switch {
 		case u.bytes.Load() > allowance && (burdensMember || s.budgetIsNeeded(duration)):

@@ -73,9 +73,12 @@ func TestWaitForALargeRevisionHoldsNoTurn(t *testing.T) {
 		m := startWatchedMember(t, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20}})
 		m.deleteLargeRange()
 		m.set(value, "c")
+		for range 1100 { // a watch lags only if it is far behind
+			m.set("", "other")
+		}
 		healthy := m.openWatches(m.connect())
 		healthy.create(`key:"d"`)
-		healthy.expect("0@13 created")
+		healthy.expect("0@1113 created")
 		for range 2 {
 			m.openWatches(m.connect()).create(deletion)
 		}
@@ -85,12 +88,12 @@ func TestWaitForALargeRevisionHoldsNoTurn(t *testing.T) {
 		for range 30 {
 			waiting := m.openWatches(m.connect())
 			waiting.create(`key:"c" start_revision:13`) // its next turn is reserved for an event of this size
-			waiting.expect("0@13 created", "0@13 PUT c=vvv")
+			waiting.expect("0@1113 created", "0@13 PUT c=vvv")
 			waiting.create(deletion)
-			waiting.expect("1@13 created")
+			waiting.expect("1@1113 created")
 		}
 		m.set(value, "d")
-		healthy.expect("0@14 PUT d=vvv")
+		healthy.expect("0@1114 PUT d=vvv")
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("the events took %v", took)
 		}
