@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
@@ -37,13 +38,14 @@ func TestDocsPage(t *testing.T) {
 	if policy := resp.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'self';") {
 		t.Errorf("policy %q", policy)
 	}
-	files := regexp.MustCompile(`"([^"]+\.(?:js|css))"`).FindAllStringSubmatch(page, -1)
-	if len(files) != 3 {
+	_, style := apitest.Request(t, address, "GET", "/docs/page.css", "")
+	files := regexp.MustCompile(`"([^"]+\.(?:js|css))"`).FindAllStringSubmatch(page+style, -1)
+	if len(files) != 6 {
 		t.Fatalf("the page loads %v", files)
 	}
 	for _, file := range files {
 		resp, plain := apitest.Request(t, address, "GET", "/docs/"+file[1], "")
-		if resp.StatusCode != http.StatusOK || !strings.Contains(strings.ToLower(plain), "swagger") {
+		if resp.StatusCode != http.StatusOK || !utf8.ValidString(plain) || !strings.Contains(plain, "{") {
 			t.Errorf("%s: %s, %d bytes", file[1], resp.Status, len(plain))
 		}
 		resp, packed := apitest.Request(t, address, "GET", "/docs/"+file[1], "", "Accept-Encoding: gzip, br")

@@ -136,15 +136,28 @@ func TestE2EDocsPage(t *testing.T) {
 	site := httptest.NewServer(mux)
 	t.Cleanup(site.Close)
 	startBrowser(t, chromium, site.URL+"/witan/docs")
-	witantest.Eventually(t, "the page reports", func() bool { return report.String() != "" })
-	const want = `/example-message Hello world stays
+	const want = `setKey,getKey,deleteKey to putRoot,deleteRoot
+key,value,ttl,dir
+key,wait,waitIndex,recursive
+unknown: []
+light: Inter in rgb(27, 35, 33) on rgb(245, 246, 244)
+dark: Inter in rgb(230, 235, 233) on rgb(17, 21, 23)
+/shop/color blue & 绿 stays
+/shop/color blue & 绿 stays
+/shop/color red stays
+/example-message Hello world stays
 /example-jobs/N job1 stays
 /example-message typed expires
 /example-message a=b&c expires
 /example-message a=b&c expires
 Hello world
 `
-	if got := report.String(); got != want {
-		t.Errorf("got\n%swant\n%s", got, want)
+	var sofar string
+	for line := range strings.Lines(want) { // each step has its own time limit
+		witantest.Eventually(t, "the page reports "+line, func() bool { return len(report.String()) > len(sofar) })
+		sofar += line
+		if got := report.String(); !strings.HasPrefix(got, sofar) {
+			t.Fatalf("got\n%swant\n%s", got, want)
+		}
 	}
 }

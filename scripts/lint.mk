@@ -35,9 +35,11 @@ govulncheck: bin/tools/govulncheck ## look for known vulnerabilities in the prog
 
 # Debian's ESLint finds its own modules only through NODE_PATH, and its default format needs more packages.
 .PHONY: console
-console: ## check the types and the style of the console's JavaScript, with tsc and ESLint
+console: ## check the types and the style of the JavaScript of the console and of /docs, with tsc and ESLint
 	tsc -p httpapi/internal/console
+	tsc -p httpapi/apidocs
 	cd httpapi/internal/console && NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c eslintrc.js -f unix ui
+	NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c httpapi/internal/console/eslintrc.js -f unix httpapi/apidocs
 
 .PHONY: imports
 imports: ## check which package imports which, and what comments and pages cite

@@ -16,13 +16,15 @@ import (
 	"time"
 
 	"github.com/swaggest/swgui/v5/static"
+
+	"github.com/witan-kv/witan/httpapi/internal/console"
 )
 
 // policy lets the page talk to this server only. Swagger UI sets style attributes.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-//go:embed index.html start.js
+//go:embed index.html order.js start.js page.css
 var own embed.FS
 
 // files maps the last segment of a URL to the embedded file.
@@ -32,6 +34,9 @@ var files = map[string]struct {
 }{
 	"":                     {own, "index.html", "text/html; charset=utf-8"},
 	"start.js":             {own, "start.js", "text/javascript; charset=utf-8"},
+	"order.js":             {own, "order.js", "text/javascript; charset=utf-8"},
+	"page.css":             {own, "page.css", "text/css; charset=utf-8"},
+	"console.css":          {console.Files, "ui/style/base.css", "text/css; charset=utf-8"}, // /ui may be turned off
 	"swagger-ui-bundle.js": {static.FS, "swagger-ui-bundle.js.gz", "text/javascript; charset=utf-8"},
 	"swagger-ui.css":       {static.FS, "swagger-ui.css.gz", "text/css; charset=utf-8"},
 }

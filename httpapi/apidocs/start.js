@@ -3,16 +3,20 @@ const base = new URL("..", location.href).href;
 const formType = "application/x-www-form-urlencoded";
 
 /**
- * @typedef {{$ref?: string, name?: string, example?: unknown}} Parameter
+ * @typedef {{$ref?: string, name: string, required?: boolean, description?: string, example?: unknown}} Parameter
  * @typedef {{parameters?: Parameter[], requestBody?: {$ref?: string}}} Operation
- * @typedef {{schema: {properties: Record<string, object>}, example: Record<string, unknown>}} Form
+ * @typedef {Partial<Record<typeof METHODS[number] | "head", Operation>> & {parameters?: Parameter[]}} PathItem
+ * @typedef {{content: Record<string, {example: Record<string, unknown>} | undefined>}} RequestBody
  * @typedef {object} Spec The parts of the OpenAPI document that the page changes.
  * @property {{description: string}} info
  * @property {{url: string}[]} servers
- * @property {Record<string, Record<string, Operation>>} paths
- * @property {{parameters: Record<string, Parameter>, requestBodies: Record<string, {content: Record<string, Form>}>}} components
- * @typedef {{url: string, headers: Record<string, string>, body?: unknown}} SwaggerRequest
+ * @property {Record<string, PathItem>} paths
+ * @property {{parameters: Record<string, Parameter>, requestBodies: Record<string, RequestBody>}} components
+ * @typedef {{url: string, method: string, headers: Record<string, string>, body?: unknown}} SwaggerRequest
+ * @typedef {{createElement: (type: unknown, props: object | null, ...children: unknown[]) => unknown, Fragment: unknown}} React
  */
+
+const METHODS = /** @type {const} */ (["get", "put", "post", "patch", "delete"]);
 
 /**
  * Adapts the document for reading and trying in a browser.
@@ -24,51 +28,118 @@ function adapt(spec) {
   // The page opens on the example; the conventions and the table of errors are one click away.
   spec.info.description = spec.info.description.replace(/^## (.+)([^]*)/m, "<details><summary>$1 and error codes</summary>$2\n</details>")
     .replaceAll("http://127.0.0.1:2379/", base);
-  // Every GET has a HEAD; listing them would double the page.
-  for (const item of Object.values(spec.paths)) delete item.head;
-  // A form takes precedence over the query, so each parameter gets one field: the value in the form, all others in the query.
-  for (const body of Object.values(spec.components.requestBodies)) {
-    const form = body.content[formType];
-    if (form) form.schema.properties = { value: { type: "string", example: form.example.value } };
-  }
-  for (const operation of Object.values(spec.paths).flatMap(Object.values)) {
-    if (operation.requestBody) operation.parameters = operation.parameters?.filter((p) => p.$ref !== "#/components/parameters/value");
-  }
   // The key of a POST is a directory, and the example of a PUT is not.
-  spec.paths["/v2/keys/{key}"].post.parameters?.unshift({ ...spec.components.parameters.key, example: "example-jobs" });
+  spec.paths["/v2/keys/{key}"].post?.parameters?.unshift({ ...spec.components.parameters.key, example: "example-jobs" });
+  for (const item of Object.values(spec.paths)) {
+    delete item.head; // every GET has a HEAD; listing them would double the page
+    for (const operation of METHODS.flatMap((method) => item[method] ?? [])) {
+      arrangeFields(spec, operation, item.parameters ?? []);
+      replaceForm(spec, operation);
+    }
+    delete item.parameters;
+  }
   return spec;
 }
 
+/** @type {(ref: string) => string} the name of the component to which a reference points */
+const componentName = (ref) => ref.slice(ref.lastIndexOf("/") + 1);
+
 /**
- * Sends the field "value" as the query asks: as the whole body with raw=true, and not at all with refresh=true.
+ * Gives an operation its own copy of all parameters, with the most used first. Swagger UI would show those of the path last.
+ * @param {Spec} spec
+ * @param {Operation} operation
+ * @param {Parameter[]} ofPath
+ */
+function arrangeFields(spec, operation, ofPath) {
+  /** @type {(p: Parameter) => Parameter} */
+  const resolve = (p) => ({ ...(p.$ref ? spec.components.parameters[componentName(p.$ref)] : p) });
+  const own = (operation.parameters ?? []).map(resolve);
+  const inherited = ofPath.map(resolve).filter((p) => !own.some((override) => override.required && override.name === p.name));
+  operation.parameters = [...inherited, ...own].sort(compareFields);
+}
+
+/**
+ * Removes the form of a v2 write, which repeats the query's parameters below all of them. fitBody puts the value back.
+ * @param {Spec} spec
+ * @param {Operation} operation
+ */
+function replaceForm(spec, operation) {
+  const ref = operation.requestBody?.$ref;
+  const form = ref && spec.components.requestBodies[componentName(ref)].content[formType];
+  const value = operation.parameters?.find((p) => p.name === "value");
+  if (!form || !value) return;
+  delete operation.requestBody;
+  value.example = form.example.value;
+  value.description = `The value to write. This page sends it in a body of the type \`${formType}\`, which can also hold the other parameters of etcd.`;
+}
+
+/**
+ * Moves the value of a v2 write into the body: as a form, as the whole body with raw=true, and not at all with refresh=true.
  * @param {SwaggerRequest} request
  * @returns {SwaggerRequest}
  */
 function fitBody(request) {
-  if (request.headers["Content-Type"] !== formType || typeof request.body !== "string") return request;
-  const query = new URL(request.url).searchParams;
-  if (query.get("refresh") === "true") request.body = "";
-  else if (query.get("raw") === "true") request.body = new URLSearchParams(request.body).get("value") ?? "";
+  const url = new URL(request.url);
+  const query = url.searchParams;
+  const value = query.get("value");
+  if (value === null || !url.href.startsWith(base + "v2/keys")) return request;
+  query.delete("value");
+  request.url = url.href;
+  if (query.get("refresh") === "true") return request;
+  request.headers["Content-Type"] = formType;
+  request.body = query.get("raw") === "true" ? value : new URLSearchParams({ value }).toString();
   return request;
 }
 
+/** A plugin for Swagger UI that puts a checkbox above the button Execute. page.css hides the rare fields until it is checked. */
+const allFieldsSwitch = {
+  wrapComponents: {
+    /** @type {(execute: unknown, system: {React: React}) => (props: object) => unknown} */
+    execute: (execute, { React }) => (props) => {
+      const checkbox = React.createElement("input", { type: "checkbox" });
+      const label = React.createElement("label", { className: "all-fields" }, checkbox, "Show all parameters");
+      return React.createElement(React.Fragment, null, label, React.createElement(execute, props));
+    },
+  },
+};
+
+/** Applies the theme that the user has chosen in the console. Without a choice, the system decides. */
+function applyTheme() {
+  try {
+    // eslint-disable-next-line no-restricted-syntax
+    document.documentElement.dataset.theme = localStorage.getItem("witan-theme") ?? "";
+  } catch {
+    // The browser forbids storage.
+  }
+}
+
+/** @type {(id: string) => HTMLElement} */
+const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
 /** @returns {Promise<void>} */
 async function start() {
+  applyTheme();
   const response = await fetch(base + "openapi.json");
   if (!response.ok) throw new Error(await response.text());
-  SwaggerUIBundle({
+  /** @type {(operation: {getIn: (path: string[]) => string}) => string} */
+  const idOf = (operation) => operation.getIn(["operation", "operationId"]);
+  Reflect.get(window, "SwaggerUIBundle")({
     dom_id: "#api",
     spec: adapt(await response.json()),
+    plugins: [allFieldsSwitch],
+    /** @type {(a: Parameters<typeof idOf>[0], b: typeof a) => number} */
+    operationsSorter: (a, b) => compareOperations(idOf(a), idOf(b)),
     requestInterceptor: fitBody,
     docExpansion: "none",
     defaultModelsExpandDepth: 0,
     deepLinking: true,
+    syntaxHighlight: false, // its colours are fixed, and fit only one theme
     tryItOutEnabled: true,
     validatorUrl: null,
   });
-  document.getElementById("console").hidden = !(await fetch(base + "ui/", { method: "HEAD" })).ok;
+  element("console").hidden = !(await fetch(base + "ui/", { method: "HEAD" })).ok;
 }
 
 start().catch((error) => {
-  document.getElementById("api").textContent = `The API description could not be loaded: ${error.message}`;
+  element("api").textContent = `The API description could not be loaded: ${error.message}`;
 });

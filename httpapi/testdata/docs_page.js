@@ -14,6 +14,17 @@ async function until(find) {
   }
 }
 
+/** Opens an operation, and returns its element. */
+async function openOperation(operation) {
+  const block = await until(() => document.querySelector(`.opblock[id$="-${operation}"]`));
+  if (!block.classList.contains("is-open")) block.querySelector(".opblock-summary-control").click();
+  await until(() => block.querySelector("button.execute"));
+  return block;
+}
+
+/** Returns the names of the fields that a user sees. */
+const shownFields = (block) => [...block.querySelectorAll("[data-param-name]")].filter((row) => row.checkVisibility()).map((row) => row.dataset.paramName);
+
 /**
  * Opens an operation, fills in parameters, and sends the request.
  * @param {string} operation
@@ -21,13 +32,13 @@ async function until(find) {
  * @returns {Promise<string>} the body of the response
  */
 async function execute(operation, fields) {
-  const block = await until(() => document.querySelector(`.opblock[id$="-${operation}"]`));
-  if (!block.classList.contains("is-open")) block.querySelector(".opblock-summary-control").click();
-  const button = await until(() => block.querySelector("button.execute"));
+  const block = await openOperation(operation);
+  const button = block.querySelector("button.execute");
   for (const [name, text] of Object.entries(fields)) {
     const selector = `[data-param-name="${name}"], [data-property-name="${name}"]`;
     const row = await until(() => block.querySelector(selector));
     if (block.querySelectorAll(selector).length > 1) return `${name} has two fields`;
+    if (!row.checkVisibility()) return `${name} is hidden`;
     const field = row.querySelector("input, select");
     Object.getOwnPropertyDescriptor(Object.getPrototypeOf(field), "value").set.call(field, text);
     field.dispatchEvent(new Event("change", { bubbles: true }));
@@ -40,22 +51,60 @@ async function execute(operation, fields) {
   return until(() => answer() !== before && answer());
 }
 
-async function run() {
-  (await until(() => document.getElementById("operations-tag-keys"))).click(); // sections begin closed
-  const answers = [
-    await execute("setKey", {}),
-    await execute("createInOrder", {}),
-    await execute("setKey", { value: "typed", ttl: "1000" }),
-    await execute("setKey", { value: "a=b&c", raw: "true" }),
-    await execute("setKey", { raw: "false", refresh: "true" }),
-  ];
-  document.querySelector('[data-tag="flat keys"]').click();
-  await execute("putFlatKey", {});
-  answers.push(await execute("getFlatKey", {})); // the page adds the defaults of a search
-  return answers.map((text) => {
-    const { node } = text.startsWith("{") ? JSON.parse(text) : {};
-    return node ? [node.key.replace(/\d+$/, "N"), node.value, node.ttl ? "expires" : "stays"].join(" ") : text;
-  });
+/** Lists the operations that order.js names, and that the document lacks. */
+async function unknownNames() {
+  const text = await (await fetch(base + "openapi.json")).text();
+  return "unknown: " + JSON.stringify([...EVERYDAY, ...COMPATIBILITY].filter((id) => !text.includes(`"operationId":"${id}"`)));
 }
 
-run().catch((error) => [String(error)]).then((lines) => fetch("/report", { method: "POST", body: lines.join("\n") + "\n" }));
+/** Describes the page in a theme that the console has stored. */
+function colours(theme) {
+  localStorage.setItem("witan-theme", theme);
+  applyTheme();
+  const { color, fontFamily } = getComputedStyle(document.querySelector(".info .title"));
+  return `${theme}: ${fontFamily.split(",")[0]} in ${color} on ${getComputedStyle(document.body).backgroundColor}`;
+}
+
+/** Reports a line of text, or the node in a response. */
+async function report(text) {
+  const { node } = text.startsWith("{") ? JSON.parse(text) : {};
+  const line = node ? [node.key.replace(/\d+$/, "N"), node.value, node.ttl ? "expires" : "stays"].join(" ") : text;
+  await fetch("/report", { method: "POST", body: line + "\n" });
+}
+
+/** A new user's first requests, with only the fields that are shown at first. */
+async function writeReadAndWait() {
+  const key = "shop/color";
+  await report(await execute("setKey", { key, value: "blue & 绿" }));
+  await report(await execute("getKey", { key }));
+  let change;
+  execute("getKey", { wait: "true" }).then((answer) => (change = answer));
+  while (!change) await execute("setKey", { value: "red" }); // a write may overtake the request that waits
+  await report(change);
+}
+
+async function run() {
+  (await until(() => document.getElementById("operations-tag-keys"))).click(); // sections begin closed
+  const setKey = await openOperation("setKey");
+  const operations = [...document.querySelectorAll(".opblock")].map((block) => block.id.split("-").at(-1));
+  await report(`${operations.slice(0, 3)} to ${operations.slice(-2)}`);
+  await report(shownFields(setKey).join());
+  await report(shownFields(await openOperation("getKey")).join());
+  await report(await unknownNames());
+  await report(colours("light"));
+  await report(colours("dark"));
+  await writeReadAndWait();
+
+  await report(await execute("setKey", { key: "example-message", value: "Hello world" }));
+  await report(await execute("createInOrder", {}));
+  await report(await execute("setKey", { value: "typed", ttl: "1000" }));
+  setKey.querySelector(".all-fields").click();
+  await report(await execute("setKey", { value: "a=b&c", raw: "true" }));
+  await report(await execute("setKey", { raw: "false", refresh: "true" }));
+
+  document.querySelector('[data-tag="flat keys"]').click();
+  await execute("putFlatKey", {});
+  await report(await execute("getFlatKey", {})); // the page adds the defaults of a search
+}
+
+run().catch((error) => report(String(error)));

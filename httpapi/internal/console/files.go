@@ -11,8 +11,10 @@ import (
 	"sync"
 )
 
+// Files has the directory ui.
+//
 //go:embed ui
-var embedded embed.FS
+var Files embed.FS
 
 // contentTypes maps the extensions in ui to media types. Package mime would ask the machine, whose
 // tables may name a type that browsers reject for a module.
@@ -34,7 +36,7 @@ type file struct {
 var files = sync.OnceValue(func() map[string]func() file {
 	all := map[string]func() file{}
 	// Reading embedded files cannot fail.
-	_ = fs.WalkDir(embedded, "ui", func(name string, entry fs.DirEntry, _ error) error {
+	_ = fs.WalkDir(Files, "ui", func(name string, entry fs.DirEntry, _ error) error {
 		if !entry.IsDir() {
 			all[strings.TrimPrefix(name, "ui/")] = sync.OnceValue(func() file { return prepare(name) })
 		}
@@ -45,7 +47,7 @@ var files = sync.OnceValue(func() map[string]func() file {
 
 func prepare(name string) file {
 	// Neither embedded files nor buffers fail.
-	plain, _ := embedded.ReadFile(name)
+	plain, _ := Files.ReadFile(name)
 	var packed bytes.Buffer
 	zip := gzip.NewWriter(&packed)
 	_, _ = zip.Write(plain)

@@ -18,7 +18,7 @@ func TestEveryFileIsServed(t *testing.T) {
 		return w
 	}
 	for name := range files() {
-		want, err := embedded.ReadFile("ui/" + name)
+		want, err := Files.ReadFile("ui/" + name)
 		if err != nil || contentTypes[path.Ext(name)] == "" {
 			t.Errorf("%s has no media type, or cannot be read: %v", name, err)
 		}
