@@ -32,7 +32,7 @@ const LostQuorumAdvice = "start the missing members, each from the data director
 
 // movedAdvice is what to do when too few members can be reached for a change of their peer URLs.
 const movedAdvice = "if most members have lost their old addresses for good, stop all members, and run witan recover on their data directories, " +
-	"which names the steps without a quorum"
+	"which names the steps without a quorum; with a cluster key, first list the new addresses in --join on every member, which needs no recovery"
 
 // InitialMembersAdvice tells the operator what to do when initial members have different settings.
 const InitialMembersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
