@@ -62,7 +62,7 @@ func TestCertificateNameOfListedMember(t *testing.T) {
 		if last := o.endpoints[len(o.endpoints)-1]; last != listedURL {
 			t.Fatalf("the local member is %s, want %s", last, listedURL)
 		}
-		_ = o.check(t.Context(), client, listedURL, time.Now()) // it fails either way, because the server is no member
+		_, _ = o.check(t.Context(), client, listedURL, time.Now()) // it fails either way, because the server is no member
 		listed.Expect(t, accepted)
 	}
 }
