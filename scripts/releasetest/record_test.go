@@ -85,6 +85,9 @@ func TestRecord(t *testing.T) {
 	if r.has("guarded") {
 		recordGuarded(t, r, witan)
 	}
+	if r.has("libraries") {
+		recordLibraryCaches(t, r, witan)
+	}
 }
 
 func save(t *testing.T, file, content string) {
