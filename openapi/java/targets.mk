@@ -19,7 +19,8 @@ bin/java/compiled: $(JAVA_SOURCES) $(JAVA_DRIVER) openapi/java/src/main/java/io/
 
 .PHONY: lint-java
 lint-java:
-	$(JAVAC) -Xlint:all -Xdoclint:syntax,reference -Werror -cp $(GSON) -d bin/java/lint $(JAVA_SOURCES) $(JAVA_DRIVER)
+	$(JAVAC) -Xlint:all -Xdoclint:all,-missing -Werror -cp $(GSON) -d bin/java/lint \
+		$(JAVA_SOURCES) $(JAVA_DRIVER) openapi/java/examples/*.java
 
 # The fixed date and the sorted list of files make the jar reproducible.
 .PHONY: package-java

@@ -11,11 +11,14 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
@@ -26,7 +29,12 @@ public final class Driver {
     private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
-    // Both are by the ID of a command.
+    /** It does not depend on -Xss, so that threads_test.go can starve the library alone of threads. */
+    private static final long STACK_SIZE = 1 << 20;
+
+    // All are by the ID of a command.
+    private static final Set<Integer> STOPPED = ConcurrentHashMap.newKeySet();
+    private static final Map<Integer, Semaphore> PERMITS = new ConcurrentHashMap<>();
     private static final Map<Integer, Object> HELD = new ConcurrentHashMap<>();
     private static final Map<Integer, Thread> RUNNING = new ConcurrentHashMap<>();
 
@@ -44,7 +52,7 @@ public final class Driver {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             Driver driver = new Driver(JsonParser.parseString(line).getAsJsonObject());
-            Thread thread = new Thread(driver::run);
+            Thread thread = new Thread(null, driver::run, "command", STACK_SIZE);
             thread.setDaemon(true);
             RUNNING.put(driver.id, thread);
             thread.start();
@@ -55,7 +63,13 @@ public final class Driver {
         try {
             emit(false, execute());
         } catch (Exception | AssertionError e) {
-            emitError(id, e);
+            if (has("causes")) {
+                emit(false, causes(e));
+            } else if (has("status") && e instanceof WitanException error) {
+                emit(false, kind(error) + " " + error.status());
+            } else {
+                emitError(id, e);
+            }
         } finally {
             RUNNING.remove(id);
         }
@@ -65,7 +79,7 @@ public final class Driver {
         return switch (text("op")) {
             case "open" -> nothing(this::open);
             case "close" -> close();
-            case "get" -> show(client.get(text("key")));
+            case "get" -> show(client.get(text("key"), readOptions()));
             case "set" -> set().modifiedIndex();
             case "delete" -> nothing(() -> client.delete(text("key"), writeOptions()));
             case "list" -> list();
@@ -76,23 +90,27 @@ public final class Driver {
             case "register" -> nothing(this::register);
             case "deregister", "release" -> nothing(held("of", AutoCloseable.class)::close);
             case "pick" -> pick();
-            case "lock" -> keep(client.lock(text("name"), leaseOptions())).token();
+            case "lock" -> keep(lock()).token();
+            case "with_lock" -> nothing(this::withLock);
             case "campaign" -> keep(election().campaign(text("value"), leaseOptions())).token();
             case "leader" -> election().leader().map(Leader::value).orElse(null);
             case "observe" -> stream(election().observe(), leader -> leader.map(Leader::value).orElse(null));
             case "lost" -> held("of", Lease.class).isLost();
             case "await_lost" -> awaitLost();
             case "barrier" -> nothing(this::barrier);
-            case "push" -> has("data") ? queue().push(data(), Duration.ZERO, MINUTE) : queue().push(text("value"));
+            case "push" -> push();
             case "claim" -> claim();
             case "finish" -> nothing(held("of", Job.class)::finish);
+            case "retry" -> nothing(() -> held("of", Job.class).retry(duration("delay", Duration.ZERO)));
             case "fail" -> nothing(() -> held("of", Job.class).fail(text("reason")));
-            case "work" -> nothing(() -> queue().work(leaseOptions(), this::handle));
-            case "publish" -> has("data") ? topic().publish(data(), Duration.ofHours(1), MINUTE) : topic().publish(text("value"));
+            case "work" -> nothing(this::work);
+            case "stop" -> nothing(() -> STOPPED.add(integer("of")));
+            case "proceed" -> nothing(permits(integer("of"))::release);
+            case "publish" -> publish();
             case "subscribe" -> subscribe();
             case "repeat" -> repeat();
             case "memory" -> memory();
-            // Only java_test.go sends the commands below.
+            // Only Java has the commands below.
             case "interrupt" -> nothing(RUNNING.get(integer("of"))::interrupt);
             case "check" -> nothing(() -> ApiChecks.run(client, text("name"), text("endpoint")));
             default -> throw new IllegalArgumentException("unknown command " + text("op"));
@@ -106,7 +124,7 @@ public final class Driver {
                 new Semaphore(0).acquireUninterruptibly();
             }
             if (has("failing")) {
-                throw new IllegalStateException("the error callback fails");
+                fail(text("failing").equals("fatal"), "the error callback fails");
             }
         });
         if (has("endpoints")) {
@@ -143,7 +161,7 @@ public final class Driver {
     }
 
     private List<String> list() {
-        Listing listing = has("recursive") ? client.list(text("key"), ReadOption.RECURSIVE) : client.list(text("key"));
+        Listing listing = client.list(text("key"), readOptions());
         return listing.nodes().stream().map(node -> node.key() + (node.isDirectory() ? "/" : "=" + node.value())).toList();
     }
 
@@ -163,6 +181,7 @@ public final class Driver {
             case "set" -> Op.set(text("key"), text("value"), writeOptions());
             case "create" -> Op.set(text("key"), text("value"), writeOptions().prevExist(false));
             case "delete" -> Op.delete(text("key"), writeOptions());
+            case "check" -> Op.check(text("key"), writeOptions());
             default -> throw new IllegalArgumentException("unknown operation " + text("op"));
         };
     }
@@ -177,15 +196,44 @@ public final class Driver {
 
     private Object settings() {
         SettingsOptions options = new SettingsOptions().onChange(current -> {
-            emit(true, current.snapshot());
+            emit(true, show(current));
             if (has("failing")) {
-                throw new IllegalStateException("the callback fails");
+                fail(text("failing").equals("fatal"), "the callback fails");
             }
         });
         if (has("cache")) {
             options = options.cache(Path.of(text("cache")));
         }
-        return keep(has("file") ? client.settingsFile(text("key"), options) : client.settings(text("key"), options)).snapshot();
+        if (has("parse")) {
+            options = options.parse(Driver::parseLines);
+        }
+        return show(keep(has("file") ? client.settingsFile(text("key"), options) : client.settings(text("key"), options)));
+    }
+
+    /** A tiny format with YAML's difficulties: dates, numbers as names, and errors that quote the text. */
+    private static Object parseLines(String text) throws IOException {
+        Map<Object, Object> values = new HashMap<>();
+        for (String line : text.split("\n")) {
+            if (line.isEmpty() || line.startsWith("#")) {
+                continue;
+            }
+            if (line.equals("!list")) {
+                return List.of();
+            }
+            String[] parts = line.split("=", 2);
+            if (parts.length < 2) {
+                throw new IOException("cannot parse " + line);
+            }
+            values.put(parseScalar(parts[0]), parseScalar(parts[1]));
+        }
+        return values;
+    }
+
+    private static Object parseScalar(String text) {
+        if (text.matches("\\d{4}-\\d\\d-\\d\\d")) {
+            return Date.from(Instant.parse(text + "T00:00:00Z"));
+        }
+        return text.matches("\\d+") ? Integer.valueOf(text) : text;
     }
 
     private Object setting(Settings settings) {
@@ -207,6 +255,11 @@ public final class Driver {
         if (has("ttl")) {
             options = options.ttl(duration("ttl"));
         }
+        if (has("meta")) {
+            Map<String, String> meta = new HashMap<>();
+            command.getAsJsonObject("meta").asMap().forEach((name, value) -> meta.put(name, value.getAsString()));
+            options = options.meta(meta);
+        }
         keep(client.register(text("name"), text("address"), options));
     }
 
@@ -216,6 +269,21 @@ public final class Driver {
             counts.merge(client.service(text("name"), texts("tags")).pick().address(), 1, Integer::sum);
         }
         return counts;
+    }
+
+    private Lease lock() {
+        return has("value") ? client.lock(text("name"), text("value"), leaseOptions()) : client.lock(text("name"), leaseOptions());
+    }
+
+    private void withLock() throws InterruptedException {
+        try (Lease lease = lock()) {
+            keep(lease);
+            emit(true, "holding");
+            permits(id).acquire();
+            if (has("failing")) {
+                throw new IllegalStateException("the block fails");
+            }
+        }
     }
 
     private boolean awaitLost() {
@@ -236,11 +304,50 @@ public final class Driver {
         return has("bytes") ? base64(job.data()) : job.value();
     }
 
-    private void handle(Job job) {
-        emit(true, job.value() + " " + job.attempt());
-        if (job.value().equals("bad")) {
-            throw new IllegalStateException("the handler fails");
+    private String push() {
+        if (has("data") || has("delay") || has("timeout")) {
+            return queue().push(data(), duration("delay", Duration.ZERO), duration("timeout", MINUTE));
         }
+        return queue().push(text("value"));
+    }
+
+    private String publish() {
+        if (has("data") || has("keep") || has("timeout")) {
+            return topic().publish(data(), duration("keep", Duration.ofDays(1)), duration("timeout", MINUTE));
+        }
+        return topic().publish(text("value"));
+    }
+
+    private void work() {
+        if (has("stoppable")) {
+            queue().work(leaseOptions(), () -> STOPPED.contains(id), this::handle);
+        } else {
+            queue().work(leaseOptions(), this::handle);
+        }
+    }
+
+    private void handle(Job job) throws InterruptedException {
+        if (has("settle")) {
+            job.finish();
+        }
+        emit(true, job.value() + " " + job.attempt());
+        if (has("hold")) {
+            permits(id).acquire();
+        }
+        if (job.value().equals("bad") || job.value().equals("fatal")) {
+            fail(job.value().equals("fatal"), "the handler fails");
+        }
+    }
+
+    private static void fail(boolean overflowsStack, String message) {
+        if (overflowsStack) {
+            fail(true, message);
+        }
+        throw new IllegalStateException(message);
+    }
+
+    private static Semaphore permits(int id) {
+        return PERMITS.computeIfAbsent(id, unused -> new Semaphore(0));
     }
 
     private Object subscribe() {
@@ -267,9 +374,29 @@ public final class Driver {
     private <T> Object stream(Feed<T> feed, Function<T, Object> show) {
         keep(feed);
         emit(true, "started");
-        while (true) {
-            emit(true, show.apply(has("timeout") ? feed.next(duration("timeout")) : feed.next()));
+        for (int failures = 0; failures < 2; ) {
+            try {
+                emit(true, show.apply(has("timeout") ? feed.next(duration("timeout")) : feed.next()));
+            } catch (WitanException e) {
+                if (!has("resume")) {
+                    throw e;
+                }
+                emit(true, "!" + kind(e));
+                failures += e instanceof WaitTimeoutException ? 0 : 1;
+            }
         }
+        return null;
+    }
+
+    private ReadOption[] readOptions() {
+        List<ReadOption> options = new ArrayList<>();
+        if (has("recursive")) {
+            options.add(ReadOption.RECURSIVE);
+        }
+        if (has("quorum") && !command.get("quorum").getAsBoolean()) {
+            options.add(ReadOption.STALE);
+        }
+        return options.toArray(ReadOption[]::new);
     }
 
     private WriteOptions writeOptions() {
@@ -328,8 +455,16 @@ public final class Driver {
         return Duration.ofMillis(Math.round(command.get(name).getAsDouble() * 1000));
     }
 
+    private Duration duration(String name, Duration fallback) {
+        return has(name) ? duration(name) : fallback;
+    }
+
     private byte[] data() {
-        return Base64.getDecoder().decode(text("data"));
+        return has("data") ? Base64.getDecoder().decode(text("data")) : text("value").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Object show(Settings settings) {
+        return has("parse") ? settings.snapshot().size() : settings.snapshot();
     }
 
     private String show(Node node) {
@@ -354,7 +489,19 @@ public final class Driver {
     }
 
     private static void emitError(int id, Throwable error) {
-        String kind = error instanceof WitanException ? error.getClass().getSimpleName().replace("Exception", "") : "Other";
-        OUT.println(GSON.toJson(Map.of("id", id, "error", kind, "message", error.toString())));
+        String message = error + " " + String.join(" ", causes(error));
+        OUT.println(GSON.toJson(Map.of("id", id, "error", kind(error), "message", message.strip())));
+    }
+
+    private static String kind(Throwable error) {
+        return error instanceof WitanException ? error.getClass().getSimpleName().replace("Exception", "") : "Other";
+    }
+
+    private static List<String> causes(Throwable error) {
+        List<String> causes = new ArrayList<>();
+        for (Throwable cause = error.getCause(); cause != null; cause = cause.getCause()) {
+            causes.add(cause.getClass().getSimpleName() + ": " + cause.getMessage());
+        }
+        return causes;
     }
 }

@@ -4,7 +4,13 @@ package io.github.witan_kv.witan;
 public final class CertificateException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    CertificateException(String message) {
+    /** Creates the exception, for example in a test. */
+    public CertificateException(String message) {
         super(message);
+    }
+
+    /** Creates the exception with its cause, which may be null. */
+    public CertificateException(String message, Throwable cause) {
+        super(message, cause);
     }
 }

@@ -30,7 +30,11 @@ public final class ClientBuilder {
         return this;
     }
 
-    /** Authenticates with a password. */
+    /**
+     * Authenticates with a password.
+     *
+     * @throws IllegalArgumentException if the username is empty
+     */
     public ClientBuilder credentials(String username, String password) {
         if (username.isEmpty()) {
             throw new IllegalArgumentException("a password needs a username");
@@ -58,19 +62,33 @@ public final class ClientBuilder {
         return this;
     }
 
-    /** Sets how long one endpoint may take for an ordinary request. The default is 10 seconds. */
+    /**
+     * Sets how long one endpoint may take for an ordinary request. The default is 10 seconds. It does not limit a wait,
+     * which has a timeout of its own.
+     *
+     * @throws IllegalArgumentException unless the duration is positive
+     */
     public ClientBuilder timeout(Duration duration) {
         timeout = Time.positive(duration, "the timeout");
         return this;
     }
 
-    /** Receives the errors of background work, which are otherwise logged. It runs on any thread, and must not block. */
+    /**
+     * Receives the errors of background work, and those of your handlers and callbacks, which are otherwise logged. An
+     * Error arrives as the cause of an ExecutionException. The callback runs on any thread, and must not block.
+     */
     public ClientBuilder onError(Consumer<Exception> callback) {
         onError = Objects.requireNonNull(callback, "callback");
         return this;
     }
 
-    /** Creates the client. It sends no request. */
+    /**
+     * Creates the client. It sends no request.
+     *
+     * @throws IllegalArgumentException if an endpoint is malformed, or if there are both an SSLContext and PEM files
+     * @throws CertificateException if a PEM file cannot be loaded
+     * @throws IllegalStateException if the system property jdk.httpclient.enableAllMethodRetry is set
+     */
     public Client build() {
         if (sslContext != null && (caFile != null || certFile != null)) {
             throw new IllegalArgumentException("pass either an SSLContext or PEM files");

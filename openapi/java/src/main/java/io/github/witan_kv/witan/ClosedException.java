@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class ClosedException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    ClosedException(String message) {
+    /** Creates the exception, for example in a test. */
+    public ClosedException(String message) {
         super(message);
     }
 }

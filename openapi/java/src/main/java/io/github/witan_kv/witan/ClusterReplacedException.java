@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class ClusterReplacedException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    ClusterReplacedException(String message) {
+    /** Creates the exception, for example in a test. */
+    public ClusterReplacedException(String message) {
         super(message);
     }
 }

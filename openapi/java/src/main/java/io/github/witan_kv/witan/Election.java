@@ -14,22 +14,42 @@ public final class Election {
         key = "/elections/" + name + "/";
     }
 
-    /** Waits until the caller leads, with a value such as its address. Closing the lease resigns. */
+    /**
+     * Waits until the caller leads, with a value such as its address. Closing the lease resigns.
+     *
+     * @throws UnavailableException if no thread can be started for the renewals
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Lease campaign(String value) {
         return campaign(value, new LeaseOptions());
     }
 
-    /** Like {@link #campaign(String)}, with a TTL or a timeout. */
+    /**
+     * Like {@link #campaign(String)}, with a TTL or a timeout.
+     *
+     * @throws WaitTimeoutException after the timeout. Its status is 409 if another candidate leads, and 0 if the
+     *     cluster has given no answer
+     * @throws UnavailableException if no thread can be started for the renewals
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Lease campaign(String value, LeaseOptions options) {
         return Lease.acquire(session, new Request("POST", path).withBody(Wire.bytes(value)), options);
     }
 
-    /** Returns the present leader. */
+    /**
+     * Returns the present leader.
+     *
+     * @throws UnavailableException if no endpoint can serve the request
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Optional<Leader> leader() {
         return leaderIn(session.send(new Request("GET", path)));
     }
 
-    /** Returns the present leader, and then each change. It may skip a leader that led only briefly. */
+    /**
+     * Returns the present leader, and then each change. It may skip a leader that led only briefly. This call sends no
+     * request, so all errors come from the {@link Feed}.
+     */
     public Feed<Optional<Leader>> observe() {
         Poller poller = new Poller(session, key, new Scope());
         return new Feed<>(poller, new Observer(poller));

@@ -25,17 +25,28 @@ public final class Feed<T> implements Iterable<T>, AutoCloseable {
         this.source = source;
     }
 
-    /** Waits for the next item. */
+    /**
+     * Waits for the next item. It reports an outage, and outlasts it.
+     *
+     * @throws HistoryClearedException if a watch has missed changes. Every later call throws it too
+     * @throws ClusterReplacedException if the cluster was wiped or restored. Every later call throws it too
+     * @throws ClosedException if the feed or the client is closed
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public T next() {
         return nextBefore(Time.NEVER);
     }
 
-    /** Waits for the next item, or throws WaitTimeoutException. */
+    /**
+     * Like {@link #next()}, with the same errors, and with a timeout.
+     *
+     * @throws WaitTimeoutException after the timeout. The next call continues without a gap
+     */
     public T next(Duration timeout) {
         return nextBefore(Math.max(Time.deadlineAfter(timeout), Time.now()));
     }
 
-    /** Returns an iterator that always has a next item, and calls {@link #next()} for it. */
+    /** Returns an iterator that always has a next item. It calls {@link #next()}, and throws its errors. */
     @Override
     public Iterator<T> iterator() {
         return new Iterator<>() {

@@ -4,11 +4,13 @@ package io.github.witan_kv.witan;
 public final class HistoryClearedException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    HistoryClearedException(String message) {
+    /** Creates the exception, for example in a test. */
+    public HistoryClearedException(String message) {
         super(message);
     }
 
-    HistoryClearedException(String message, int status, int code, int op) {
+    /** Creates the exception of a response, with its {@link #status}, {@link #code} and {@link #op}. */
+    public HistoryClearedException(String message, int status, int code, int op) {
         super(message, status, code, op);
     }
 }

@@ -38,7 +38,11 @@ public final class InstanceOptions {
         return new InstanceOptions(weight, tags, Map.copyOf(facts), ttl);
     }
 
-    /** Sets how long the instance stays listed after a crash. */
+    /**
+     * Sets how long the instance stays listed after a crash.
+     *
+     * @throws IllegalArgumentException unless the duration is positive
+     */
     public InstanceOptions ttl(Duration duration) {
         return new InstanceOptions(weight, tags, meta, Time.positive(duration, "the TTL"));
     }

@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class InvalidNameException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    InvalidNameException(String message) {
+    /** Creates the exception, for example in a test. */
+    public InvalidNameException(String message) {
         super(message);
     }
 }

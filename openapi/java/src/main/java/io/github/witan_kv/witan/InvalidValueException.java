@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class InvalidValueException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    InvalidValueException(String message) {
+    /** Creates the exception, for example in a test. */
+    public InvalidValueException(String message) {
         super(message);
     }
 }

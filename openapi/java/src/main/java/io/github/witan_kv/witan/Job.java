@@ -29,37 +29,65 @@ public final class Job extends Lease {
         return grant.fields().itemData();
     }
 
-    /** Returns the value as text, or throws InvalidValueException if it is not UTF-8. */
+    /**
+     * Returns the value as text.
+     *
+     * @throws InvalidValueException if it is not UTF-8
+     */
     public String value() {
         return Wire.text(data(), "the job " + id());
     }
 
-    /** Removes the job from the queue. Like retry and fail, it throws LeaseLostException if the job is lost. */
+    /**
+     * Removes the job from the queue. During an outage, it retries for up to the TTL, or until the client is closed or
+     * the thread is interrupted.
+     *
+     * @throws LeaseLostException if the job is lost, or was settled before
+     * @throws UnavailableException if no attempt has reached the cluster, so that the job will run again
+     * @throws OutcomeUnknownException if the write may have been applied
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public void finish() {
-        settle(grant.settleRequest());
+        finish(session.scope);
     }
 
-    /** Returns the job to the queue after a delay, or moves it to the failed jobs after its last attempt. */
+    /**
+     * Returns the job to the queue after a delay, or moves it to the failed jobs after its last attempt. It retries
+     * like {@link #finish()}, and has the same errors.
+     */
     public void retry(Duration delay) {
-        settle(grant.settleRequest().with("retry", Wire.duration(Math.max(Time.seconds(delay), 0))));
+        retry(Time.seconds(delay), session.scope);
     }
 
-    /** Moves the job to the failed jobs. */
+    /** Moves the job to the failed jobs. It retries like {@link #finish()}, and has the same errors. */
     public void fail(String reason) {
         ByteBuffer start = ByteBuffer.allocate(MAX_REASON_BYTES);
         StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(reason), start, true); // it stops after a whole character
         Object text = start.position() == 0 ? "failed" : Arrays.copyOf(start.array(), start.position());
-        settle(grant.settleRequest().with("fail", text));
+        settle(grant.settleRequest().with("fail", text), session.scope);
     }
 
-    private void settle(Request request) {
+    void finish(Scope repetitions) {
+        settle(grant.settleRequest(), repetitions);
+    }
+
+    void retry(double delay, Scope repetitions) {
+        settle(grant.settleRequest().with("retry", Wire.duration(Math.max(delay, 0))), repetitions);
+    }
+
+    private void settle(Request request, Scope repetitions) {
         boolean wasLost = isLost();
         if (!end() || wasLost) {
             throw lostError();
         }
         double deadline = Time.now() + Math.min(grant.ttl(), JobQueue.MAX_REPEAT_TIME);
-        // Closing the client must not cancel the first attempt, or a job that is done would run again.
-        Response response = Scope.despiteInterrupt(() -> session.sendOnce(request, new Scope(), grant.attemptLimit(session), deadline));
+        double limit = grant.attemptLimit(session);
+        Response response;
+        try { // nothing may cancel the first attempt, or a job that is done would run again
+            response = session.send(request, Scope.cleanup(), limit, deadline);
+        } catch (UnavailableException | OutcomeUnknownException e) {
+            response = session.repeat(request, e, repetitions, limit, deadline);
+        }
         if (response.status() == 404) {
             throw lostError();
         }

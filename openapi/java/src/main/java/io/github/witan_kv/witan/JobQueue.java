@@ -3,6 +3,7 @@ package io.github.witan_kv.witan;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** A queue, which hands each job to one worker at a time. It need not be created first. */
 public final class JobQueue {
@@ -31,7 +32,13 @@ public final class JobQueue {
     /** Adds a job or a message exactly once, and returns its ID. */
     static String append(Session session, Request request, Duration timeout) {
         double deadline = Time.now() + Math.min(Time.positive(timeout, "the timeout"), MAX_REPEAT_TIME);
-        Response response = session.sendOnce(request.withNewIdempotencyKey(), session.scope, session.timeout, deadline);
+        Request once = request.withNewIdempotencyKey();
+        Response response;
+        try {
+            response = session.send(once, session.scope, session.timeout, deadline);
+        } catch (OutcomeUnknownException e) {
+            response = session.repeat(once, e, session.scope, session.timeout, deadline);
+        }
         if (response.repeated() && response.status() >= 300) { // this says nothing about the first copy
             throw new OutcomeUnknownException("the write may or may not have been applied: " + response.error().getMessage());
         }
@@ -46,54 +53,123 @@ public final class JobQueue {
         return new JobQueue(session, path, tries);
     }
 
-    /** Adds a job, and returns its ID. If a response is lost, it retries for up to a minute without a duplicate. */
+    /**
+     * Adds a job, and returns its ID. If a response is lost, it retries for up to a minute without a duplicate.
+     *
+     * @throws UnavailableException at once if no endpoint can serve the request. Nothing was added
+     * @throws OutcomeUnknownException if no retry has succeeded
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public String push(String value) {
         return push(Wire.bytes(value), Duration.ZERO, APPEND_TIMEOUT);
     }
 
-    /** Adds a job that becomes ready after a delay, and retries for up to timeout. */
+    /**
+     * Like {@link #push(String)}, with the same errors. The job becomes ready after a delay, and the retries last for
+     * up to timeout.
+     *
+     * @throws IllegalArgumentException unless the timeout is positive
+     */
     public String push(byte[] data, Duration delay, Duration timeout) {
         String encodedDelay = delay.isZero() ? null : Wire.duration(Time.seconds(delay));
         return append(session, new Request("POST", path + "/jobs").with("delay", encodedDelay).withBody(data), timeout);
     }
 
-    /** Waits for a job. Call its finish, retry or fail. */
+    /**
+     * Waits for a job. Call its finish, retry or fail.
+     *
+     * <p>An interrupt ends the wait at once. If a job is granted at that moment, it uses up an attempt without running.
+     * {@link #work(Handler)} avoids that.
+     *
+     * @throws UnavailableException if no thread can be started for the renewals
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Job claim() {
         return claim(new LeaseOptions());
     }
 
-    /** Like {@link #claim()}, with a TTL or a timeout. */
+    /**
+     * Like {@link #claim()}, with a TTL or a timeout.
+     *
+     * @throws WaitTimeoutException after the timeout. Its status is 204 if the queue is empty, and 0 if the cluster has
+     *     given no answer
+     * @throws UnavailableException if no thread can be started for the renewals
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Job claim(LeaseOptions options) {
-        Request request = new Request("POST", path + "/claims").with("maxTries", maxTries);
-        Job job = new Job(session, Grant.acquire(session, request, options));
+        Job job = new Job(session, Grant.acquire(session, claimRequest(), options));
         job.start();
         return job;
     }
 
     /**
      * Calls handler for one job after another, and returns when the client is closed. A job is finished when handler
-     * returns. If handler throws, that is reported, and the job returns with a delay that doubles from one second.
+     * returns. Whatever handler throws is reported, even an Error, and the job returns with a delay that doubles from
+     * one second.
+     *
+     * <p>An interrupt ends the worker. If it comes between two jobs, a job that is already granted runs first. If it
+     * reaches handler, the job returns to the queue once handler has ended.
+     *
+     * @throws WaitInterruptedException after an interrupt
+     * @throws AuthException if the user may not claim jobs
+     * @throws CertificateException if no endpoint's certificate is accepted
+     * @throws WitanException if the server rejects the claim for another reason
      */
     public void work(Handler handler) {
         work(new LeaseOptions(), handler);
     }
 
-    /** Like {@link #work(Handler)}. The timeout limits the wait for each job. */
+    /**
+     * Like {@link #work(Handler)}, with the same errors. The timeout limits the wait for each job.
+     *
+     * @throws WaitTimeoutException after the timeout. Its status is 204 if the queue is empty, and 0 if the cluster has
+     *     given no answer
+     */
     public void work(LeaseOptions options, Handler handler) {
+        work(options, () -> false, handler);
+    }
+
+    /**
+     * Like {@link #work(LeaseOptions, Handler)}, with the same errors, but it also returns once stop is true. The
+     * running job is finished first, and so is a job that the cluster has already granted.
+     *
+     * <p>The worker calls stop on this thread, before each job and once a second while it waits. During an outage, it
+     * can take several seconds for each endpoint to notice the stop.
+     */
+    public void work(LeaseOptions options, BooleanSupplier stop, Handler handler) {
         Objects.requireNonNull(handler, "handler");
-        while (true) {
-            Job job;
-            try {
-                job = claim(options);
-            } catch (ClosedException e) {
-                return;
+        BooleanSupplier shouldStop = () -> stop.getAsBoolean() || session.scope.shouldStop();
+        try {
+            while (!shouldStop.getAsBoolean()) {
+                Grant grant = Grant.acquireUnless(shouldStop, session, claimRequest(), options);
+                if (grant != null) {
+                    process(new Job(session, grant), handler);
+                }
             }
-            try {
-                run(handler, job);
-            } catch (WitanException e) {
-                session.report(e);
-            } finally {
-                job.abandon(); // after an interrupt or an Error
+            session.scope.check();
+        } catch (ClosedException e) {
+            // This is how a worker without a stop ends.
+        }
+    }
+
+    private Request claimRequest() {
+        return new Request("POST", path + "/claims").with("maxTries", maxTries);
+    }
+
+    private void process(Job job, Handler handler) {
+        boolean wasInterrupted = Thread.interrupted(); // during the claim, so it stops the worker, but not this job
+        try {
+            job.start();
+            job.markInUse();
+            run(handler, job);
+        } catch (ClosedException e) {
+            // The client was closed before the handler began.
+        } catch (WitanException e) {
+            session.report(e);
+        } finally {
+            job.abandon(); // after an interrupt
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
             }
         }
     }
@@ -103,9 +179,9 @@ public final class JobQueue {
         try {
             handler.handle(job);
         } catch (InterruptedException | WaitInterruptedException e) {
-            Thread.currentThread().interrupt(); // the next claim throws
+            Thread.currentThread().interrupt(); // it ends the worker
             return;
-        } catch (Exception e) {
+        } catch (Throwable e) { // an Error too, or one job that overflows the stack would end each worker in turn
             session.report(e);
             hasFailed = true;
         }
@@ -115,10 +191,11 @@ public final class JobQueue {
         if (job.hasEnded()) { // the handler has settled the job, or the client has closed
             return;
         }
+        Scope untilClose = session.scope.uninterruptible();
         if (hasFailed) {
-            job.retry(Duration.ofSeconds((long) Math.min(Math.pow(2, job.attempt() - 1), MAX_RETRY_DELAY)));
+            job.retry(Math.min(Math.pow(2, job.attempt() - 1), MAX_RETRY_DELAY), untilClose);
         } else {
-            job.finish();
+            job.finish(untilClose);
         }
     }
 }

@@ -4,7 +4,11 @@ import java.util.Arrays;
 
 /** The leader of an election, with its fencing token. */
 public record Leader(long token, byte[] data) {
-    /** Returns the value as text, or throws InvalidValueException if it is not UTF-8. */
+    /**
+     * Returns the value as text.
+     *
+     * @throws InvalidValueException if it is not UTF-8
+     */
     public String value() {
         return Wire.text(data, "the leader");
     }

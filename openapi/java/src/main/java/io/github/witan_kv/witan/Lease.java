@@ -12,15 +12,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public sealed class Lease implements AutoCloseable permits Job {
     final Session session;
     final Grant grant;
-    private final Scope scope; // cancelled when the lease is lost or has ended
+    private final Scope scope = new Scope(); // cancelled when the lease is lost or has ended
     private final AtomicBoolean ended = new AtomicBoolean();
-    private final Runnable releaseAtClose = this::abandon;
+    private final Runnable releaseAtClose = this::releaseAtClose;
     private volatile double renewed; // when the last successful renewal was sent
+    private volatile boolean isInUse;
 
     Lease(Session session, Grant grant) {
         this.session = session;
         this.grant = grant;
-        scope = new Scope(session.scope);
         renewed = grant.sent();
     }
 
@@ -48,18 +48,27 @@ public sealed class Lease implements AutoCloseable permits Job {
         return scope.isCancelled();
     }
 
-    /** Waits until the lease is lost or closed. */
+    /**
+     * Waits until the lease is lost or closed.
+     *
+     * @throws WaitInterruptedException if the thread is interrupted
+     */
     public void awaitLost() {
         awaitLostUntil(Time.NEVER);
     }
 
-    /** Waits until the lease is lost or closed, and returns false if the timeout passes first. */
+    /**
+     * Waits until the lease is lost or closed, and returns false if the timeout passes first.
+     *
+     * @throws WaitInterruptedException if the thread is interrupted
+     */
     public boolean awaitLost(Duration timeout) {
         return awaitLostUntil(Time.deadlineAfter(timeout));
     }
 
     /**
-     * Gives the lease up. A second call does nothing.
+     * Gives the lease up. A second call does nothing. If the release fails, that is reported, and the lease expires by
+     * its TTL.
      *
      * @throws LeaseLostException if the lease was lost before
      */
@@ -77,7 +86,17 @@ public sealed class Lease implements AutoCloseable permits Job {
 
     void start() {
         session.hold(releaseAtClose);
-        session.spawn(this::keepAlive);
+        try {
+            session.spawn(this::keepAlive);
+        } catch (UnavailableException noThread) {
+            abandon();
+            throw noThread;
+        }
+    }
+
+    /** Says that a handler relies on the lease, so that closing the client is a mistake worth a report. */
+    void markInUse() {
+        isInUse = true;
     }
 
     void abandon() {
@@ -102,6 +121,18 @@ public sealed class Lease implements AutoCloseable permits Job {
         return new LeaseLostException("the lease " + grant.fields().text("key") + " was lost");
     }
 
+    private void releaseAtClose() {
+        boolean wasLost = isLost();
+        if (!end()) {
+            return;
+        }
+        session.release(grant.releaseRequest());
+        if (isInUse && !wasLost) {
+            String key = grant.fields().text("key");
+            session.report(new LeaseLostException("the client was closed while the lease " + key + " was in use"));
+        }
+    }
+
     private double remaining() {
         return renewed + Grant.LOST_AFTER * grant.ttl() - Time.now();
     }
@@ -120,7 +151,7 @@ public sealed class Lease implements AutoCloseable permits Job {
     private void keepAlive() {
         renewUntilLost();
         scope.cancel();
-        if (!hasEnded() && !session.scope.isCancelled()) {
+        if (!hasEnded()) {
             session.report(lostError());
         }
     }

@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class LeaseLostException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    LeaseLostException(String message) {
+    /** Creates the exception, for example in a test. */
+    public LeaseLostException(String message) {
         super(message);
     }
 }

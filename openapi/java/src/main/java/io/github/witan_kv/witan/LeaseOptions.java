@@ -17,12 +17,19 @@ public final class LeaseOptions {
         this.timeout = timeout;
     }
 
-    /** Sets how long the lease outlives a holder that has crashed. */
+    /**
+     * Sets how long the lease outlives a holder that has crashed.
+     *
+     * @throws IllegalArgumentException unless the duration is positive
+     */
     public LeaseOptions ttl(Duration duration) {
         return new LeaseOptions(Time.positive(duration, "the TTL"), timeout);
     }
 
-    /** Limits the wait. With zero, the call does not wait in line. */
+    /**
+     * Limits the wait. With zero, the call does not wait in line. If members do not respond, it takes longer, because
+     * each endpoint gets its turn.
+     */
     public LeaseOptions timeout(Duration duration) {
         return new LeaseOptions(ttl, Math.max(Time.seconds(duration), 0));
     }

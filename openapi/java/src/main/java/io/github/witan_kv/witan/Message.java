@@ -4,7 +4,11 @@ import java.util.Arrays;
 
 /** A message of a topic. */
 public record Message(String id, byte[] data) {
-    /** Returns the value as text, or throws InvalidValueException if it is not UTF-8. */
+    /**
+     * Returns the value as text.
+     *
+     * @throws InvalidValueException if it is not UTF-8
+     */
     public String value() {
         return Wire.text(data, "the message " + id);
     }

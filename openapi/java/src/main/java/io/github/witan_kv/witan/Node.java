@@ -7,7 +7,11 @@ import java.util.Optional;
 
 /** A key or a directory. readIndex is the index at which it was read, after which you can watch it. */
 public record Node(String key, byte[] data, boolean isDirectory, Optional<Duration> ttl, long createdIndex, long modifiedIndex, long readIndex) {
-    /** Returns the value as text, or throws InvalidValueException if it is not UTF-8. */
+    /**
+     * Returns the value as text.
+     *
+     * @throws InvalidValueException if it is not UTF-8
+     */
     public String value() {
         return Wire.text(data, key);
     }

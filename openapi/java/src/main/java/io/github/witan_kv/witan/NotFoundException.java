@@ -4,11 +4,13 @@ package io.github.witan_kv.witan;
 public final class NotFoundException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    NotFoundException(String message) {
+    /** Creates the exception, for example in a test. */
+    public NotFoundException(String message) {
         super(message);
     }
 
-    NotFoundException(String message, int status, int code, int op) {
+    /** Creates the exception of a response, with its {@link #status}, {@link #code} and {@link #op}. */
+    public NotFoundException(String message, int status, int code, int op) {
         super(message, status, code, op);
     }
 }

@@ -12,17 +12,31 @@ public final class Op {
         this.json = json;
     }
 
-    /** Writes a key. */
+    /**
+     * Writes a key.
+     *
+     * @throws InvalidNameException if the server would change the key
+     */
     public static Op set(String key, String value) {
         return set(key, value, new WriteOptions());
     }
 
-    /** Writes a key with a TTL or a condition. */
+    /**
+     * Writes a key with a TTL or a condition.
+     *
+     * @throws InvalidNameException if the server would change the key
+     * @throws IllegalArgumentException if an option does not apply to set
+     */
     public static Op set(String key, String value, WriteOptions options) {
         return set(key, Wire.bytes(value), options);
     }
 
-    /** Writes bytes. */
+    /**
+     * Writes bytes.
+     *
+     * @throws InvalidNameException if the server would change the key
+     * @throws IllegalArgumentException if an option does not apply to set
+     */
     public static Op set(String key, byte[] data, WriteOptions options) {
         Map<String, Object> parameters = options.ofSet();
         parameters.put("value", Objects.requireNonNull(data, "data"));
@@ -36,17 +50,31 @@ public final class Op {
         return of(mustExist == null ? "set" : "update", key, parameters);
     }
 
-    /** Deletes a key. */
+    /**
+     * Deletes a key.
+     *
+     * @throws InvalidNameException if the server would change the key
+     */
     public static Op delete(String key) {
         return delete(key, new WriteOptions());
     }
 
-    /** Deletes a directory, or a key with a condition. */
+    /**
+     * Deletes a directory, or a key with a condition.
+     *
+     * @throws InvalidNameException if the server would change the key
+     * @throws IllegalArgumentException if an option does not apply to delete
+     */
     public static Op delete(String key, WriteOptions options) {
         return of(options.compares() ? "compareAndDelete" : "delete", key, options.ofDelete());
     }
 
-    /** Makes the batch fail unless the conditions are met. */
+    /**
+     * Makes the batch fail unless the conditions are met.
+     *
+     * @throws InvalidNameException if the server would change the key
+     * @throws IllegalArgumentException if an option does not apply to check
+     */
     public static Op check(String key, WriteOptions conditions) {
         return of("check", key, conditions.ofCheck());
     }

@@ -68,7 +68,7 @@ final class Poller {
             try {
                 step.run();
                 failedSteps = 0;
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 Thread.interrupted(); // a callback may have set the status, and only the scope ends a follower
                 scope.check();
                 session.report(e);

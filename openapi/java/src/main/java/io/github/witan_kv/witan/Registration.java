@@ -24,13 +24,21 @@ public final class Registration implements AutoCloseable {
                 .asRepeatable();
         String warning = session.send(request).json().text("warning");
         session.hold(releaseAtClose);
-        session.spawn(this::keepAlive);
+        try {
+            session.spawn(this::keepAlive);
+        } catch (UnavailableException noThread) {
+            close();
+            throw noThread;
+        }
         if (!warning.isEmpty()) {
             session.report(new WitanException(warning));
         }
     }
 
-    /** Removes the instance. A second call does nothing. */
+    /**
+     * Removes the instance. A second call does nothing. If the request fails, that is reported, and the instance
+     * expires by its TTL.
+     */
     @Override
     public void close() {
         if (!closed.compareAndSet(false, true)) {

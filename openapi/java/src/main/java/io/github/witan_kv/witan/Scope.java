@@ -4,40 +4,51 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /** A group of blocking calls that can be cancelled together, including those of its child scopes. */
 final class Scope {
-    private final CountDownLatch cancelled = new CountDownLatch(1);
-    private final Set<Runnable> aborts = ConcurrentHashMap.newKeySet();
-    private final Runnable cancelWithParent = this::cancel;
+    /** A wait that can be repeated after an interrupt. */
+    interface Wait<T, E extends Exception> {
+        T run() throws InterruptedException, E;
+    }
+
+    private final CountDownLatch cancelled;
+    private final Set<Runnable> aborts;
+    private final Runnable cancelWithParent;
     private final Scope parent;
+    private final boolean isInterruptible;
 
     Scope() {
-        parent = null;
+        this(null);
     }
 
     Scope(Scope parent) {
         this.parent = parent;
-        parent.add(cancelWithParent);
-    }
-
-    /** Restores the interrupt status, which catching InterruptedException has cleared. */
-    static WaitInterruptedException interrupted() {
-        Thread.currentThread().interrupt();
-        return new WaitInterruptedException("the thread was interrupted");
-    }
-
-    /** Runs a cleanup, which an earlier interrupt must not skip. */
-    static <T> T despiteInterrupt(Supplier<T> cleanup) {
-        boolean wasInterrupted = Thread.interrupted();
-        try {
-            return cleanup.get();
-        } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+        cancelled = new CountDownLatch(1);
+        aborts = ConcurrentHashMap.newKeySet();
+        cancelWithParent = this::cancel;
+        isInterruptible = true;
+        if (parent != null) {
+            parent.add(cancelWithParent);
         }
+    }
+
+    private Scope(Scope same, boolean isInterruptible) {
+        this.isInterruptible = isInterruptible;
+        parent = same.parent;
+        cancelled = same.cancelled;
+        aborts = same.aborts;
+        cancelWithParent = same.cancelWithParent;
+    }
+
+    /** Returns a scope for a cleanup, which neither close nor an interrupt may cut short. */
+    static Scope cleanup() {
+        return new Scope().uninterruptible();
+    }
+
+    /** Returns a view of this scope whose calls go on after an interrupt, and leave the thread's status set. */
+    Scope uninterruptible() {
+        return new Scope(this, false);
     }
 
     boolean isCancelled() {
@@ -45,25 +56,43 @@ final class Scope {
     }
 
     boolean shouldStop() {
-        return isCancelled() || Thread.currentThread().isInterrupted();
+        return isCancelled() || isInterrupted();
     }
 
     void check() {
         if (isCancelled()) {
             throw new ClosedException("the client or the feed is closed");
         }
-        if (Thread.currentThread().isInterrupted()) {
+        if (isInterrupted()) {
             throw interrupted();
+        }
+    }
+
+    /** Runs a wait, and restores the interrupt status, which InterruptedException has cleared. */
+    <T, E extends Exception> T block(Wait<T, E> wait) throws E {
+        boolean wasInterrupted = false;
+        try {
+            while (true) {
+                try {
+                    return wait.run();
+                } catch (InterruptedException e) {
+                    wasInterrupted = true;
+                    if (isInterruptible) {
+                        throw interrupted();
+                    }
+                }
+            }
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
     /** Pauses, and reports whether the scope is cancelled. */
     boolean await(double seconds) {
-        try {
-            return cancelled.await(Time.nanos(seconds), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            throw interrupted();
-        }
+        double deadline = Time.now() + seconds;
+        return block(() -> cancelled.await(Time.nanosUntil(deadline), TimeUnit.NANOSECONDS));
     }
 
     void sleep(double seconds) {
@@ -90,5 +119,13 @@ final class Scope {
             parent.remove(cancelWithParent);
         }
         aborts.forEach(Runnable::run);
+    }
+
+    private boolean isInterrupted() {
+        return isInterruptible && Thread.currentThread().isInterrupted();
+    }
+
+    private static WaitInterruptedException interrupted() {
+        return new WaitInterruptedException("the thread was interrupted");
     }
 }

@@ -19,8 +19,14 @@ public final class Service {
             filtered = filtered.with("tag", tag);
         }
         request = filtered;
-        poller = new Poller(session, "/services/" + name + "/", session.scope);
-        read();
+        poller = new Poller(session, "/services/" + name + "/", new Scope(session.scope));
+        try {
+            read();
+            session.spawn(() -> poller.follow(this::read));
+        } catch (RuntimeException e) {
+            stop();
+            throw e;
+        }
     }
 
     /** Returns all instances, including those that are draining. */
@@ -28,7 +34,11 @@ public final class Service {
         return instances;
     }
 
-    /** Returns a random instance, in proportion to the weights, or throws NotFoundException. It sends no request. */
+    /**
+     * Returns a random instance, in proportion to the weights. It sends no request.
+     *
+     * @throws NotFoundException if no instance accepts traffic
+     */
     public Instance pick() {
         List<Instance> current = instances;
         long total = current.stream().mapToLong(Instance::weight).sum();
@@ -42,8 +52,8 @@ public final class Service {
         throw new NotFoundException("the service " + name + " has no instance that accepts traffic");
     }
 
-    void follow() {
-        poller.follow(this::read);
+    void stop() {
+        poller.scope.cancel();
     }
 
     private void read() {

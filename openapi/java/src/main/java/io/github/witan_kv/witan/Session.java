@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
@@ -15,11 +17,11 @@ final class Session {
     /** The limit for one attempt to release something. What is not released expires by its TTL. */
     private static final double RELEASE_TIMEOUT = 2;
 
-    final Scope scope = new Scope(); // of everything but the releases, which must outlast it
+    final Scope scope = new Scope(); // of everything but what is held, which close ends by its release
     final double timeout;
     final Transport transport;
+    final List<Endpoint> endpoints;
     private final Workers workers = new Workers();
-    private final List<Endpoint> endpoints;
     private final AtomicInteger preferred = new AtomicInteger();
     private final Consumer<Exception> onError;
     private final Set<Runnable> releases = ConcurrentHashMap.newKeySet();
@@ -44,11 +46,11 @@ final class Session {
         return failure instanceof UnavailableException || failure instanceof OutcomeUnknownException || failure instanceof CertificateException;
     }
 
-    /** Passes on an error that has no caller to throw it to. */
-    void report(Exception error) {
+    /** Passes on an error that has no caller to throw it to. onError takes no Error, so that is wrapped. */
+    void report(Throwable error) {
         try {
-            onError.accept(error);
-        } catch (Exception | Error e) { // it must not end the renewals
+            onError.accept(error instanceof Exception exception ? exception : new ExecutionException(error));
+        } catch (Throwable e) { // it must not end the renewals
             LOG.log(System.Logger.Level.ERROR, "onError has failed", e);
         }
     }
@@ -103,41 +105,42 @@ final class Session {
             }
         }
         String causes = failures.isEmpty() ? "the time is up" : String.join("; ", failures.stream().map(Throwable::getMessage).toList());
+        WitanException last = failures.isEmpty() ? null : failures.get(failures.size() - 1);
         if (isUncertain) {
-            throw new OutcomeUnknownException("the write may or may not have been applied: " + causes);
+            throw new OutcomeUnknownException("the write may or may not have been applied: " + causes, last);
         }
         within.check();
         if (failures.stream().anyMatch(CertificateException.class::isInstance)) {
-            throw new CertificateException(causes);
+            throw new CertificateException(causes, last);
         }
-        throw new UnavailableException("no endpoint can serve the request: " + causes);
+        throw new UnavailableException("no endpoint can serve the request: " + causes, last);
     }
 
-    /** Sends a write with an idempotency key. If its outcome is unknown, it is repeated until the deadline. */
-    Response sendOnce(Request request, Scope firstAttempt, double limit, double deadline) {
-        OutcomeUnknownException unknown;
-        try {
-            return send(request, firstAttempt, limit, deadline);
-        } catch (OutcomeUnknownException e) {
-            unknown = e;
-        }
+    /** Repeats a write with an idempotency key until the deadline. first is Unavailable or OutcomeUnknown. */
+    Response repeat(Request request, WitanException first, Scope within, double limit, double deadline) {
+        WitanException failure = first;
         for (int failures = 1; Time.now() < deadline; failures++) {
+            boolean isUncertain = failure instanceof OutcomeUnknownException;
             try {
-                scope.sleep(Math.min(Time.backoff(failures), deadline - Time.now()));
-                return send(request, scope, limit, deadline).asRepeated();
+                double pause = Math.min(Time.backoff(failures), limit / 2);
+                within.sleep(Math.min(pause, deadline - Time.now()));
+                Response response = send(request, within, limit, deadline);
+                return isUncertain ? response.asRepeated() : response;
+            } catch (OutcomeUnknownException e) {
+                failure = e;
+            } catch (UnavailableException e) {
+                // It says nothing about the earlier copies.
             } catch (WitanException e) {
-                if (!(e instanceof UnavailableException || e instanceof OutcomeUnknownException)) {
-                    break;
-                }
+                throw isUncertain || within.shouldStop() ? failure : e;
             }
         }
-        throw unknown;
+        throw failure;
     }
 
     /** Sends a DELETE, also while the client closes, and reports a failure. It returns true if the subject was gone before. */
     boolean release(Request request) {
         try {
-            Response response = Scope.despiteInterrupt(() -> send(request, new Scope(), Math.min(timeout, RELEASE_TIMEOUT), Time.NEVER));
+            Response response = send(request, Scope.cleanup(), Math.min(timeout, RELEASE_TIMEOUT), Time.NEVER);
             if (response.status() == 404) {
                 return !response.repeated();
             }
@@ -148,14 +151,14 @@ final class Session {
         return false;
     }
 
-    /** Runs a task that ends when its scope is cancelled. */
+    /** Starts a task that ends when its scope is cancelled. Without a thread for it, it throws UnavailableException. */
     void spawn(Runnable task) {
-        workers.execute(() -> {
+        workers.start(() -> {
             try {
                 task.run();
             } catch (ClosedException e) {
                 // This is how a task ends.
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 report(e);
             }
         });
@@ -176,8 +179,27 @@ final class Session {
 
     void close() {
         scope.cancel();
-        releases.forEach(Runnable::run);
+        releaseAll();
         transport.close();
         workers.drain(Time.now() + timeout); // a callback may block
+    }
+
+    /** The releases run together, because each may have to wait for every endpoint. */
+    private void releaseAll() {
+        List<Runnable> all = List.copyOf(releases);
+        CountDownLatch pending = new CountDownLatch(all.size());
+        for (Runnable release : all) {
+            workers.startOrRun(() -> {
+                try {
+                    release.run();
+                } finally {
+                    pending.countDown();
+                }
+            });
+        }
+        Scope.cleanup().block(() -> {
+            pending.await();
+            return null;
+        });
     }
 }

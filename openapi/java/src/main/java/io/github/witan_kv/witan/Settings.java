@@ -3,21 +3,21 @@ package io.github.witan_kv.witan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
  * The last good version of some settings. The getters send no request.
  *
- * <p>A name is a path such as db/host. A getter throws InvalidValueException for a value of another type, and
- * NotFoundException for a missing one, unless you give a fallback.
+ * <p>A name is a path such as db/host, without a leading slash. In a file, a missing name with such a slash is reported
+ * once.
  */
 public final class Settings implements AutoCloseable {
     private static final Pattern INTEGER = Pattern.compile("[-+]?[0-9]+");
@@ -25,8 +25,8 @@ public final class Settings implements AutoCloseable {
     private static final Pattern POSITION = Pattern.compile("0|[1-9][0-9]{0,8}");
     private static final Map<String, Boolean> BOOLEANS = Map.of("true", true, "false", false);
 
-    /** body is null before the settings exist. */
-    private record Version(byte[] body, Map<String, Object> values) {}
+    /** Names can come from requests, so only this many mistakes are remembered and reported. */
+    private static final int MAX_REPORTED_NAMES = 1000;
 
     private final Session session;
     private final String key;
@@ -34,7 +34,8 @@ public final class Settings implements AutoCloseable {
     private final SettingsOptions options;
     private final Poller poller;
     private final SettingsSource source;
-    private volatile Version current = new Version(null, Map.of());
+    private final Set<String> reportedNames = new HashSet<>(); // guarded by itself
+    private volatile Map<String, Object> values = Map.of(); // replaced, never modified
     private byte[] fetched; // the last body, even if it is broken
 
     Settings(Session session, String key, boolean isFile, SettingsOptions options) {
@@ -42,63 +43,109 @@ public final class Settings implements AutoCloseable {
         this.key = key.isEmpty() ? "/" : key;
         this.isFile = isFile;
         this.options = Objects.requireNonNull(options, "options");
+        if (!isFile && options.parser != null) {
+            throw new IllegalArgumentException("parse applies to settingsFile, and not to a directory");
+        }
         poller = new Poller(session, isFile ? key : key + "/", new Scope(session.scope));
-        source = isFile ? new SettingsSource.File(poller) : new SettingsSource.Directory(poller, this.key);
+        source = isFile ? new SettingsSource.File(poller, options.parser) : new SettingsSource.Directory(poller, this.key);
         try {
             start();
+            session.spawn(() -> poller.follow(this::step));
         } catch (RuntimeException e) {
             close();
             throw e;
         }
-        session.spawn(() -> poller.follow(this::step));
     }
 
     /**
      * Returns a copy of all values of one version, whereas two calls of a getter may see different versions. A
-     * directory has a String for each key, or a ByteBuffer if it is not text. A file has String, Long, Double, Boolean,
-     * List, Map and null.
+     * directory has a String for each key, or a ByteBuffer if it is not text. A JSON file has String, Long, Double,
+     * Boolean, List, Map and null. A parser's other values, such as dates, keep their types.
      */
     public Map<String, Object> snapshot() {
-        byte[] body = current.body();
-        return body == null ? new LinkedHashMap<>() : source.parse(body);
+        return SettingsValues.copy(values);
     }
 
-    /** Returns a text. */
+    /**
+     * Returns a text.
+     *
+     * @throws NotFoundException if the setting is missing
+     * @throws InvalidValueException if the setting is not text
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public String getString(String name) {
         return findString(name).orElseThrow(() -> missing(name));
     }
 
-    /** Returns a text, or fallback if the setting is missing. */
+    /**
+     * Returns a text, or fallback if the setting is missing.
+     *
+     * @throws InvalidValueException if the setting is not text
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public String getString(String name, String fallback) {
         return findString(name).orElse(fallback);
     }
 
-    /** Returns an integer. */
+    /**
+     * Returns an integer.
+     *
+     * @throws NotFoundException if the setting is missing
+     * @throws InvalidValueException if the setting is not a 64-bit integer
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public long getLong(String name) {
         return findLong(name).orElseThrow(() -> missing(name));
     }
 
-    /** Returns an integer, or fallback if the setting is missing. */
+    /**
+     * Returns an integer, or fallback if the setting is missing.
+     *
+     * @throws InvalidValueException if the setting is not a 64-bit integer
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public long getLong(String name, long fallback) {
         return findLong(name).orElse(fallback);
     }
 
-    /** Returns a number. */
+    /**
+     * Returns a number.
+     *
+     * @throws NotFoundException if the setting is missing
+     * @throws InvalidValueException if the setting is not a number
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public double getDouble(String name) {
         return findDouble(name).orElseThrow(() -> missing(name));
     }
 
-    /** Returns a number, or fallback if the setting is missing. */
+    /**
+     * Returns a number, or fallback if the setting is missing.
+     *
+     * @throws InvalidValueException if the setting is not a number
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public double getDouble(String name, double fallback) {
         return findDouble(name).orElse(fallback);
     }
 
-    /** Returns true or false. */
+    /**
+     * Returns true or false.
+     *
+     * @throws NotFoundException if the setting is missing
+     * @throws InvalidValueException if the setting is not true or false
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public boolean getBoolean(String name) {
         return findBoolean(name).orElseThrow(() -> missing(name));
     }
 
-    /** Returns true or false, or fallback if the setting is missing. */
+    /**
+     * Returns true or false, or fallback if the setting is missing.
+     *
+     * @throws InvalidValueException if the setting is not true or false
+     * @throws InvalidNameException if a name in a directory begins with a slash
+     */
     public boolean getBoolean(String name, boolean fallback) {
         return findBoolean(name).orElse(fallback);
     }
@@ -138,8 +185,9 @@ public final class Settings implements AutoCloseable {
         if (!isFile && name.startsWith("/")) { // the fallback would hide the mistake
             throw new InvalidNameException("the name '" + name + "' must be relative to " + key + ", without a leading slash");
         }
-        Object value = lookUp(current.values(), name);
+        Object value = lookUp(values, name);
         if (value == null) {
+            reportLeadingSlash(name);
             return Optional.empty();
         }
         if (!isFile && value instanceof String text) {
@@ -149,6 +197,20 @@ public final class Settings implements AutoCloseable {
             throw new InvalidValueException("the setting " + name + " in " + key + " is not " + expected);
         }
         return Optional.of(type.cast(value));
+    }
+
+    /** A file may have such a name, so it is a likely mistake only if it is missing. */
+    private void reportLeadingSlash(String name) {
+        if (!name.startsWith("/")) {
+            return;
+        }
+        synchronized (reportedNames) {
+            if (reportedNames.size() >= MAX_REPORTED_NAMES || !reportedNames.add(name)) {
+                return;
+            }
+        }
+        String advice = "a name is a path such as db/host, without a leading slash";
+        session.report(new InvalidNameException(missing(name).getMessage() + "; " + advice));
     }
 
     /** Finds a name such as db/hosts/0, or returns null. */
@@ -192,7 +254,7 @@ public final class Settings implements AutoCloseable {
         }
         try {
             SettingsCache cache = SettingsCache.load(options.cache, source.path());
-            current = new Version(cache.body(), source.parse(cache.body()));
+            values = parse(cache.body());
             if (keepPosition) { // so that an older state is noticed
                 poller.cluster = cache.cluster();
                 poller.index = cache.index();
@@ -210,16 +272,22 @@ public final class Settings implements AutoCloseable {
         if (Arrays.equals(body, fetched)) {
             return;
         }
-        Version previous = current;
+        Map<String, Object> previous = values;
         try {
             accept(body);
-            if (!current.values().equals(previous.values())) {
+            if (!values.equals(previous)) {
                 options.onChange.accept(this);
             }
-        } catch (Exception e) { // not a reason to pause before the next poll
+        } catch (Throwable e) { // not a reason to pause before the next poll
             session.report(e);
-        } catch (Error e) { // such as a failed assertion, after which the settings must still stay current
-            session.report(new ExecutionException(e));
+        }
+    }
+
+    private Map<String, Object> parse(byte[] body) {
+        try {
+            return source.parse(body);
+        } catch (IllegalArgumentException e) {
+            throw new InvalidValueException("the settings " + key + " are not valid: " + e.getMessage());
         }
     }
 
@@ -228,11 +296,7 @@ public final class Settings implements AutoCloseable {
         if (body == null) {
             throw new NotFoundException("the settings " + key + " do not exist");
         }
-        try {
-            current = new Version(body, source.parse(body));
-        } catch (IllegalArgumentException e) {
-            throw new InvalidValueException("the settings " + key + " are not valid: " + e.getMessage());
-        }
+        values = parse(body);
         if (options.cache != null) {
             try {
                 new SettingsCache(source.path(), poller.cluster, poller.index, body).save(options.cache);

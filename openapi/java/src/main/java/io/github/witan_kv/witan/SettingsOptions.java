@@ -6,26 +6,51 @@ import java.util.function.Consumer;
 
 /** Immutable options of settings. Each method returns a changed copy. */
 public final class SettingsOptions {
-    final Path cache;
-    final Consumer<Settings> onChange;
-
-    /** Creates the defaults: no cache and no callback. */
-    public SettingsOptions() {
-        this(null, settings -> {});
+    /** Reads the text of a settings file. */
+    @FunctionalInterface
+    public interface Parser {
+        /**
+         * Returns a Map, whose values may be further maps and lists.
+         *
+         * @throws Exception if the text is not valid. It becomes an InvalidValueException that names only its type,
+         *     because its message may quote a password
+         */
+        Object parse(String text) throws Exception;
     }
 
-    private SettingsOptions(Path cache, Consumer<Settings> onChange) {
+    final Path cache;
+    final Consumer<Settings> onChange;
+    final Parser parser;
+
+    /** Creates the defaults: no cache, no callback, and JSON for a file. */
+    public SettingsOptions() {
+        this(null, settings -> {}, null);
+    }
+
+    private SettingsOptions(Path cache, Consumer<Settings> onChange, Parser parser) {
         this.cache = cache;
         this.onChange = onChange;
+        this.parser = parser;
     }
 
     /** Keeps the settings in a file, so that your program can start while the cluster is down. */
     public SettingsOptions cache(Path file) {
-        return new SettingsOptions(file.toAbsolutePath(), onChange);
+        return new SettingsOptions(file.toAbsolutePath(), onChange, parser);
     }
 
-    /** Has callback called after each change, on a thread of the client. The next change waits until it returns. */
+    /**
+     * Has callback called after each change, but not for the first version. It runs on a thread of the client, and the
+     * next change waits until it returns. Whatever it throws goes to {@link ClientBuilder#onError}.
+     */
     public SettingsOptions onChange(Consumer<Settings> callback) {
-        return new SettingsOptions(cache, Objects.requireNonNull(callback, "callback"));
+        return new SettingsOptions(cache, Objects.requireNonNull(callback, "callback"), parser);
+    }
+
+    /**
+     * Reads a settings file in another format than JSON, as in {@code parse(text -> new Yaml().load(text))}. The parser
+     * receives text without a byte order mark, once for each version. The cache keeps the file as it is.
+     */
+    public SettingsOptions parse(Parser parser) {
+        return new SettingsOptions(cache, onChange, Objects.requireNonNull(parser, "parser"));
     }
 }

@@ -2,6 +2,8 @@ package io.github.witan_kv.witan;
 
 import com.google.gson.JsonObject;
 import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -62,13 +64,15 @@ sealed interface SettingsSource {
         }
     }
 
-    /** A JSON object in one key. */
+    /** A file in one key. */
     final class File implements SettingsSource {
         private final Poller poller;
+        private final SettingsOptions.Parser parser; // null for JSON
         private boolean isCurrent;
 
-        File(Poller poller) {
+        File(Poller poller, SettingsOptions.Parser parser) {
             this.poller = poller;
+            this.parser = parser;
         }
 
         @Override
@@ -94,7 +98,32 @@ sealed interface SettingsSource {
 
         @Override
         public Map<String, Object> parse(byte[] body) {
-            return StrictJson.parseObject(body);
+            String text = decode(body);
+            if (parser == null) {
+                return StrictJson.parseObject(text);
+            }
+            Object result;
+            try {
+                result = parser.parse(text);
+            } catch (Throwable e) { // its text may quote a password, so it is not even kept as the cause
+                throw new IllegalArgumentException("the parser has failed with " + e.getClass().getSimpleName());
+            }
+            if (!(result instanceof Map<?, ?> mapping)) {
+                throw new IllegalArgumentException("the parser must return a mapping");
+            }
+            return SettingsValues.copy(mapping);
+        }
+
+        /** Accepts UTF-16 with a byte order mark, as PowerShell saves it, and removes the mark of either encoding. */
+        private static String decode(byte[] body) {
+            int mark = body.length < 2 ? 0 : ByteBuffer.wrap(body).getChar();
+            Charset charset = mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+            try {
+                String text = charset.newDecoder().decode(ByteBuffer.wrap(body)).toString();
+                return text.startsWith("\ufeff") ? text.substring(1) : text;
+            } catch (CharacterCodingException e) {
+                throw new IllegalArgumentException("it is not " + charset + " text");
+            }
         }
     }
 }

@@ -3,10 +3,6 @@ package io.github.witan_kv.witan;
 import com.google.gson.stream.JsonReader;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,13 +12,10 @@ import java.util.regex.Pattern;
 
 /** Reads a JSON file that a person has written. Its errors never quote the text, which may hold passwords. */
 final class StrictJson {
-    private static final int MAX_DEPTH = 200;
-
     private StrictJson() {}
 
-    /** Throws IllegalArgumentException unless body is exactly one JSON object. */
-    static Map<String, Object> parseObject(byte[] body) {
-        String text = decode(body);
+    /** Throws IllegalArgumentException unless text is exactly one JSON object. */
+    static Map<String, Object> parseObject(String text) {
         rejectWhatGsonAllows(text);
         try (JsonReader reader = new JsonReader(new StringReader(text))) {
             Map<String, Object> object = readObject(reader, 0);
@@ -31,17 +24,6 @@ final class StrictJson {
         } catch (IOException | IllegalStateException | NumberFormatException e) {
             Matcher place = Pattern.compile(" at line \\d+ column \\d+").matcher(String.valueOf(e.getMessage()));
             throw new IllegalArgumentException("it must be a JSON object, but has an error" + (place.find() ? place.group() : ""));
-        }
-    }
-
-    /** Accepts UTF-16 with a byte order mark, as PowerShell saves it. Gson skips the mark of UTF-8. */
-    private static String decode(byte[] body) {
-        int mark = body.length < 2 ? 0 : ByteBuffer.wrap(body).getChar();
-        Charset charset = mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        try {
-            return charset.newDecoder().decode(ByteBuffer.wrap(body)).toString();
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("it is not " + charset + " text");
         }
     }
 
@@ -71,9 +53,7 @@ final class StrictJson {
     }
 
     private static Object read(JsonReader reader, int depth) throws IOException {
-        if (depth > MAX_DEPTH) {
-            throw new IllegalArgumentException("it is nested too deeply");
-        }
+        SettingsValues.checkDepth(depth);
         return switch (reader.peek()) {
             case BEGIN_OBJECT -> readObject(reader, depth);
             case BEGIN_ARRAY -> readArray(reader, depth);

@@ -33,6 +33,10 @@ final class Time {
         return (long) (seconds * 1e9);
     }
 
+    static long nanosUntil(double deadline) {
+        return nanos(deadline - now());
+    }
+
     /** Returns the pause before a retry. The jitter keeps many clients from returning at the same moment. */
     static double backoff(int failures) {
         return Math.min(0.1 * Math.pow(2, failures), 3) * ThreadLocalRandom.current().nextDouble(0.5, 1);

@@ -16,18 +16,34 @@ public final class Topic {
         key = "/topics/" + name + "/";
     }
 
-    /** Adds a message, which is kept for 24 hours, and returns its ID. It retries like {@link JobQueue#push(String)}. */
+    /**
+     * Adds a message, which is kept for 24 hours, and returns its ID. It retries like {@link JobQueue#push(String)}.
+     *
+     * @throws UnavailableException at once if no endpoint can serve the request. Nothing was added
+     * @throws OutcomeUnknownException if no retry has succeeded
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public String publish(String value) {
         return JobQueue.append(session, new Request("POST", path + "/messages").withBody(Wire.bytes(value)), JobQueue.APPEND_TIMEOUT);
     }
 
-    /** Adds a message that is kept for the given time, and retries for up to timeout. */
+    /**
+     * Like {@link #publish(String)}, with the same errors. The message is kept for the given time, and the retries last
+     * for up to timeout.
+     *
+     * @throws IllegalArgumentException unless the timeout is positive
+     */
     public String publish(byte[] data, Duration keep, Duration timeout) {
         Request request = new Request("POST", path + "/messages").with("keep", Wire.duration(Time.seconds(keep))).withBody(data);
         return JobQueue.append(session, request, timeout);
     }
 
-    /** Returns the messages that are published after this call, in order. */
+    /**
+     * Returns the messages that are published after this call, in order.
+     *
+     * @throws UnavailableException if no endpoint can serve the request
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
     public Feed<Message> subscribe() {
         Poller start = new Poller(session, key, session.scope);
         Response response = start.read(new Request("GET", path + "/messages").with("after", "now"), false, Time.NEVER);
@@ -37,6 +53,11 @@ public final class Topic {
     /**
      * Like {@link #subscribe()}, but the cluster stores the position, and a later subscriber of that name continues
      * there. A message counts as processed when you ask for the next one.
+     *
+     * @throws InvalidNameException if the name is empty, is . or .., or has a slash
+     * @throws UnavailableException if no endpoint can serve the request
+     * @throws OutcomeUnknownException if the subscriber may have been stored
+     * @throws WitanException for the {@linkplain Client errors of any request}
      */
     public Feed<Message> subscribe(String name) {
         Request subscriber = new Request("PUT", path + "/subscribers/" + Wire.namePath(name)).asRepeatable();

@@ -1,20 +1,20 @@
 package io.github.witan_kv.witan;
 
 import java.io.IOException;
-import java.net.ConnectException;
+import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Single HTTP requests, made with the JDK's client.
@@ -24,16 +24,15 @@ import javax.net.ssl.SSLException;
  *
  * <p>Each request runs the blocking send on a worker, because interrupting that closes the connection. sendAsync
  * would complete in the JVM's common pool, where the application's tasks could delay a renewal. The timeout of
- * HttpRequest is not used, because it does not cover the response's body.
+ * HttpRequest is only a last resort, because it does not cover the response's body.
  */
 final class Transport {
     private static final String REPEAT_ALL = "jdk.httpclient.enableAllMethodRetry";
     private static final double CONNECT_TIMEOUT = 3;
 
-    private final HttpClient.Builder builder;
+    private final Connections connections;
     private final Workers workers;
     private final String authorization;
-    private volatile HttpClient shared; // null after close
 
     /** tls and credentials may be null. */
     Transport(SSLContext tls, String credentials, double timeout, Workers workers) {
@@ -43,18 +42,17 @@ final class Transport {
         }
         this.workers = workers;
         authorization = credentials == null ? null : "Basic " + Wire.base64(Wire.bytes(credentials));
-        // The connect must time out before the request does, because only that proves that nothing was sent.
         double connectTimeout = Math.min(CONNECT_TIMEOUT, timeout / 2);
-        builder = HttpClient.newBuilder()
+        HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .followRedirects(HttpClient.Redirect.NEVER)
                 .connectTimeout(Duration.ofNanos(Time.nanos(connectTimeout)))
-                .executor(workers);
+                .executor(workers::startOrRun); // an executor that throws would end the JDK's client for good
         if (tls != null) {
             builder.sslContext(tls);
         }
-        shared = builder.build();
+        connections = new Connections(builder);
     }
 
     /**
@@ -63,53 +61,103 @@ final class Transport {
      * CertificateException.
      */
     Response send(Endpoint endpoint, Request request, Scope scope, double timeout) {
-        HttpRequest encoded = encode(endpoint, request);
-        FutureTask<Response> exchange = new FutureTask<>(() -> exchange(encoded));
+        RequestBody body = new RequestBody(request.body());
+        HttpRequest.Builder encoded = encode(endpoint, request, body);
+        Connections.Pool pool = borrowPool();
+        try {
+            Response response = exchange(pool.client, encoded, scope, timeout);
+            connections.noteResponse(pool, endpoint);
+            return checkServed(endpoint, response);
+        } catch (ExecutionException e) {
+            connections.dropIdle(pool, endpoint);
+            throw classify(endpoint, body, e.getCause());
+        } catch (TimeoutException e) {
+            connections.dropIdle(pool, endpoint);
+            throw failure(body, endpoint + ": timed out", e);
+        } catch (CancellationException e) {
+            throw failure(body, endpoint + ": cancelled", e);
+        } catch (WaitInterruptedException e) {
+            throw failure(body, endpoint + ": interrupted", e);
+        } finally {
+            connections.giveBack(pool);
+        }
+    }
+
+    void close() {
+        connections.close();
+    }
+
+    private Connections.Pool borrowPool() {
+        try {
+            return connections.borrow();
+        } catch (OutOfMemoryError | UncheckedIOException e) {
+            throw new UnavailableException("cannot start an HTTP client: " + e, e);
+        }
+    }
+
+    private Response exchange(HttpClient client, HttpRequest.Builder request, Scope scope, double timeout)
+            throws ExecutionException, TimeoutException {
+        double deadline = Time.now() + timeout;
+        FutureTask<Response> exchange = new FutureTask<>(() -> call(client, request.build()));
         Runnable abort = () -> exchange.cancel(true);
         scope.add(abort);
         try {
-            workers.execute(exchange);
-            return checkServed(endpoint, exchange.get(Time.nanos(timeout), TimeUnit.NANOSECONDS));
-        } catch (ExecutionException e) {
-            throw classify(endpoint, e.getCause());
-        } catch (TimeoutException e) {
-            throw new OutcomeUnknownException(endpoint + ": timed out");
-        } catch (CancellationException e) {
-            throw new OutcomeUnknownException(endpoint + ": cancelled");
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new OutcomeUnknownException(endpoint + ": interrupted");
+            if (!workers.tryStart(exchange)) { // a limit of threads must not stop the renewals
+                request.timeout(Duration.ofNanos(Math.max(Time.nanos(Math.min(timeout, Integer.MAX_VALUE)), 1)));
+                runOnThisThread(exchange);
+            }
+            Response response = await(exchange, scope, deadline);
+            if (response == null) { // after a pause of this process, it may have arrived, and still be unread
+                double overslept = Time.now() - deadline;
+                response = await(exchange, scope, Time.now() + Math.min(overslept, timeout));
+            }
+            if (response == null) {
+                throw new TimeoutException("no response within " + Wire.duration(timeout));
+            }
+            return response;
         } finally {
             abort.run();
             scope.remove(abort);
         }
     }
 
-    /** Before Java 21, the JDK's selector thread and idle connections end only when their client is garbage collected. */
-    void close() {
-        HttpClient client = shared;
-        shared = null;
-        if (client instanceof AutoCloseable) {
-            try {
-                HttpClient.class.getMethod("shutdown").invoke(client);
-            } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("the JDK's HTTP client cannot be shut down", e);
-            }
+    private static Response call(HttpClient client, HttpRequest request) throws IOException {
+        try {
+            HttpResponse<byte[]> reply = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
+            return new Response(reply.statusCode(), reply.headers(), reply.body(), false);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // it may be the caller's thread
+            throw new IOException("interrupted", e);
         }
     }
 
-    private Response exchange(HttpRequest request) throws IOException, InterruptedException {
-        HttpClient client = Objects.requireNonNullElseGet(shared, builder::build); // a release may come after close
-        HttpResponse<byte[]> reply = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
-        return new Response(reply.statusCode(), reply.headers(), reply.body(), false);
+    /** The interrupt that cancels the exchange must not reach the caller, and an earlier one must not end the exchange. */
+    private static void runOnThisThread(FutureTask<Response> exchange) {
+        boolean wasInterrupted = Thread.interrupted();
+        exchange.run();
+        if (exchange.isCancelled()) {
+            Thread.interrupted();
+        }
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
-    private HttpRequest encode(Endpoint endpoint, Request request) {
+    /** Returns null after the deadline. */
+    private static Response await(Future<Response> exchange, Scope scope, double deadline) throws ExecutionException {
+        return scope.block(() -> {
+            try {
+                return exchange.get(Time.nanosUntil(deadline), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                return null;
+            }
+        });
+    }
+
+    private HttpRequest.Builder encode(Endpoint endpoint, Request request, RequestBody body) {
         HttpRequest.Builder encoded = HttpRequest.newBuilder(endpoint.resolve(request.target()));
-        if (request.body().length == 0) {
-            encoded.method(request.method(), HttpRequest.BodyPublishers.noBody());
-        } else {
-            encoded.method(request.method(), HttpRequest.BodyPublishers.ofByteArray(request.body()));
+        encoded.method(request.method(), body);
+        if (request.body().length > 0) {
             encoded.header("Content-Type", request.contentType());
         }
         if (authorization != null) {
@@ -118,7 +166,7 @@ final class Transport {
         if (!request.idempotencyKey().isEmpty()) {
             encoded.header("Idempotency-Key", request.idempotencyKey());
         }
-        return encoded.build();
+        return encoded;
     }
 
     private static Response checkServed(Endpoint endpoint, Response response) {
@@ -140,18 +188,23 @@ final class Transport {
         throw new OutcomeUnknownException(message, status, error.code(), -1);
     }
 
-    private static WitanException classify(Endpoint endpoint, Throwable failure) {
+    private static WitanException classify(Endpoint endpoint, RequestBody body, Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             String text = String.valueOf(cause.getMessage());
             // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
             boolean isRejected = cause instanceof SSLException && text.matches(".*alert: (\\w*certificate\\w*|unknown_ca).*");
             if (isRejected || cause instanceof java.security.cert.CertificateException) {
-                return new CertificateException(endpoint + ": " + text);
+                return new CertificateException(endpoint + ": " + text, failure);
             }
         }
-        if (failure instanceof ConnectException || failure instanceof HttpConnectTimeoutException) {
-            return new UnavailableException(endpoint + ": cannot connect: " + failure);
+        // If the peer closes during the handshake, the JDK still prepares the request, but has no keys to send it.
+        if (body.withdraw() || failure instanceof SSLHandshakeException) {
+            return new UnavailableException(endpoint + ": cannot connect: " + failure, failure);
         }
-        return new OutcomeUnknownException(endpoint + ": " + failure);
+        return new OutcomeUnknownException(endpoint + ": " + failure, failure);
+    }
+
+    private static WitanException failure(RequestBody body, String message, Throwable cause) {
+        return body.withdraw() ? new UnavailableException(message, cause) : new OutcomeUnknownException(message, cause);
     }
 }

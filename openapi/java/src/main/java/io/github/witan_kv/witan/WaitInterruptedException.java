@@ -4,7 +4,8 @@ package io.github.witan_kv.witan;
 public final class WaitInterruptedException extends WitanException {
     private static final long serialVersionUID = 1L;
 
-    WaitInterruptedException(String message) {
+    /** Creates the exception, for example in a test. */
+    public WaitInterruptedException(String message) {
         super(message);
     }
 }

@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
  * copy of the request, with the same idempotency key, takes the place over. So a waiter probes its member, and if that
  * fails, it sends a copy to the next member before it closes the old connection. A series of short polls would be
  * simpler, but each would start at the end of the line.
+ *
+ * <p>Only a member can say that a lock is held. So a waiter outlasts its deadline until each endpoint has had its turn.
  */
 final class Waiter {
     /** A place expires after the lease's TTL, or after this time if that is shorter. */
@@ -35,23 +37,27 @@ final class Waiter {
     }
 
     private final Session session;
+    private final Scope scope;
     private final Request request;
     private final double deadline;
     private final double probeInterval;
     private final Deque<Copy> copies = new ArrayDeque<>(); // the open requests, oldest first
     private final BlockingQueue<Outcome> outcomes = new LinkedBlockingQueue<>();
     private final Set<Endpoint> untrusted = new HashSet<>();
+    private final Set<Endpoint> failed = new HashSet<>(); // those that have had their turn
+    private WitanException lastFailure;
     private Copy newest;
     private int failures;
 
-    Waiter(Session session, Request request, double ttl, double deadline) {
+    Waiter(Session session, Scope scope, Request request, double ttl, double deadline) {
         this.session = session;
+        this.scope = scope;
         this.request = request;
         this.deadline = deadline;
         probeInterval = Math.max(Math.min(ttl, MAX_PLACE_TTL) / 6, 0.25);
     }
 
-    /** Returns the grant, or the final response of the newest copy. */
+    /** Returns the grant, or the final response of the newest copy. Without one, it throws WaitTimeoutException. */
     Response await() {
         try {
             return awaitResponse();
@@ -66,7 +72,7 @@ final class Waiter {
     private Response awaitResponse() {
         sendCopy();
         while (true) {
-            Time.checkDeadline(deadline + Poller.GRACE, request.path());
+            giveUpIfExhausted();
             Outcome outcome = nextOutcome();
             if (outcome == null) {
                 probe();
@@ -87,16 +93,40 @@ final class Waiter {
     }
 
     private Outcome nextOutcome() {
-        try {
-            return outcomes.poll(Time.nanos(probeInterval), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            throw Scope.interrupted();
+        double nextProbe = Time.now() + probeInterval;
+        return scope.block(() -> outcomes.poll(Time.nanosUntil(nextProbe), TimeUnit.NANOSECONDS));
+    }
+
+    private void giveUpIfExhausted() {
+        boolean isLate = Time.now() >= deadline + Poller.GRACE;
+        if (isLate && failed.containsAll(session.endpoints) && outcomes.isEmpty()) {
+            String message = "no endpoint has responded to " + request.path() + ": " + lastFailure.getMessage();
+            WitanException outage = new UnavailableException(message, lastFailure);
+            session.report(outage);
+            throw new WaitTimeoutException(
+                    "the wait for " + request.path() + " has timed out, because no endpoint has responded", outage);
         }
     }
 
+    /** Other threads move the preferred endpoint too, so following it alone could skip one. */
+    private Endpoint nextEndpoint() {
+        Endpoint preferred = session.preferred();
+        if (!failed.contains(preferred)) {
+            return preferred;
+        }
+        return session.endpoints.stream().filter(endpoint -> !failed.contains(endpoint)).findFirst().orElse(preferred);
+    }
+
+    private void noteFailure(WitanException failure) {
+        failed.add(newest.endpoint());
+        lastFailure = failure;
+        session.demote(newest.endpoint());
+    }
+
     private void sendCopy() {
-        session.scope.check();
-        Copy copy = new Copy(session.preferred(), new Scope(session.scope), Time.now());
+        scope.check();
+        giveUpIfExhausted();
+        Copy copy = new Copy(nextEndpoint(), new Scope(scope), Time.now());
         newest = copy;
         copies.add(copy);
         if (copies.size() > MAX_COPIES) {
@@ -105,14 +135,20 @@ final class Waiter {
         double remaining = Math.max(deadline - Time.now(), 0);
         boolean isEndless = remaining > Integer.MAX_VALUE; // the server cannot parse ChronoUnit.FOREVER
         Request waiting = request.with("wait", true).with("timeout", isEndless ? null : Wire.duration(remaining));
-        session.spawn(() -> {
-            try {
-                Response response = session.transport.send(copy.endpoint(), waiting, copy.scope(), RESEND_AFTER * (MAX_COPIES + 1));
-                outcomes.add(new Outcome(copy, response, null));
-            } catch (WitanException e) {
-                outcomes.add(new Outcome(copy, null, e));
-            }
-        });
+        try {
+            session.spawn(() -> outcomes.add(send(copy, waiting)));
+        } catch (UnavailableException noThread) {
+            outcomes.add(new Outcome(copy, null, noThread));
+        }
+    }
+
+    private Outcome send(Copy copy, Request waiting) {
+        try {
+            double limit = RESEND_AFTER * (MAX_COPIES + 1);
+            return new Outcome(copy, session.transport.send(copy.endpoint(), waiting, copy.scope(), limit), null);
+        } catch (WitanException e) {
+            return new Outcome(copy, null, e);
+        }
     }
 
     private void close(Copy copy) {
@@ -122,16 +158,23 @@ final class Waiter {
 
     private void probe() {
         try {
-            session.transport.send(newest.endpoint(), new Request("GET", "/readyz"), session.scope, probeInterval);
+            boolean isOverdue = Time.now() >= Math.max(deadline, newest.sent()) + Poller.GRACE;
+            if (isOverdue) { // whatever a probe says, which may reach another member
+                throw new UnavailableException(newest.endpoint() + ": timed out");
+            }
+            session.transport.send(newest.endpoint(), new Request("GET", "/readyz"), scope, probeInterval);
         } catch (UnavailableException | OutcomeUnknownException | CertificateException e) {
-            session.scope.check();
-            session.demote(newest.endpoint());
+            scope.check();
+            noteFailure(e);
             if (outcomes.isEmpty()) {
                 sendCopy();
             }
             return;
         }
         failures = 0;
+        if (Time.now() < deadline) { // later, it could make the wait endless
+            failed.clear();
+        }
         double age = Time.now() - newest.sent();
         while (age > MAX_PLACE_TTL && copies.size() > 1) { // by now the newest has taken the place over
             close(copies.getFirst());
@@ -142,7 +185,7 @@ final class Waiter {
     }
 
     private void retry(WitanException error) {
-        session.scope.check();
+        scope.check();
         if (!Session.isOfEndpoint(error)) {
             throw error;
         }
@@ -153,10 +196,10 @@ final class Waiter {
             untrusted.add(newest.endpoint());
             session.report(error);
         } else if (failures > 0) { // a single failure is an ordinary failover
-            session.report(new UnavailableException("still waiting for " + request.path() + ": " + error.getMessage()));
+            session.report(new UnavailableException("still waiting for " + request.path() + ": " + error.getMessage(), error));
         }
-        session.demote(newest.endpoint());
-        session.scope.sleep(Math.min(Time.backoff(failures), probeInterval));
+        noteFailure(error);
+        scope.sleep(Math.min(Time.backoff(failures), probeInterval));
         failures++;
         sendCopy();
     }

@@ -8,11 +8,21 @@ public class WitanException extends RuntimeException {
     private final int code;
     private final int op;
 
-    WitanException(String message) {
+    /** Creates the exception, for example in a test. */
+    public WitanException(String message) {
         this(message, 0, 0, -1);
     }
 
-    WitanException(String message, int status, int code, int op) {
+    /** Creates the exception with its cause, which may be null. */
+    public WitanException(String message, Throwable cause) {
+        super(message, cause);
+        status = 0;
+        code = 0;
+        op = -1;
+    }
+
+    /** Creates the exception of a response, with its {@link #status}, {@link #code} and {@link #op}. */
+    public WitanException(String message, int status, int code, int op) {
         super(message);
         this.status = status;
         this.code = code;

@@ -17,7 +17,11 @@ public final class WriteOptions {
         this.parameters = parameters;
     }
 
-    /** Makes a set key expire. The time is rounded up to whole seconds. */
+    /**
+     * Makes a set key expire. The time is rounded up to whole seconds.
+     *
+     * @throws IllegalArgumentException unless the duration is positive
+     */
     public WriteOptions ttl(Duration ttl) {
         return with("ttl", (long) Math.ceil(Time.positive(ttl, "the TTL")));
     }
@@ -27,7 +31,11 @@ public final class WriteOptions {
         return with("prevExist", exists);
     }
 
-    /** Requires that the key has this modifiedIndex. */
+    /**
+     * Requires that the key has this modifiedIndex.
+     *
+     * @throws IllegalArgumentException if the index is less than 1
+     */
     public WriteOptions prevIndex(long index) {
         if (index < 1) {
             throw new IllegalArgumentException("prevIndex must be a key's modifiedIndex; the server would take 0 as no condition");
