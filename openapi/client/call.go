@@ -49,6 +49,7 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 		broken := errors.Is(err, errIncomplete)
 		if broken {
 			c.demote(endpoint)
+			c.closeIdleConnections()
 		}
 		if !broken || isWrite(req) || left == 0 {
 			return resp.Header, err

@@ -106,6 +106,9 @@ func (c *Client) send(req *http.Request, endpoint *url.URL, last bool) (*http.Re
 	}
 	err = cmp.Or(req.Context().Err(), context.Cause(ctx), err)
 	cancel(nil)
+	if !connecting.Load() && !errors.Is(req.Context().Err(), context.Canceled) {
+		c.closeIdleConnections()
+	}
 	if isWrite(req) && !connecting.Load() {
 		err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}

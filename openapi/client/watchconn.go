@@ -154,6 +154,7 @@ func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 			return nil, nil // this process was paused, and the heartbeats were waiting
 		}
 		c.watcher.client.demote(c.endpoint)
+		c.watcher.client.closeIdleConnections()
 		return nil, fmt.Errorf("nothing has arrived for %s", heartbeatLimit)
 	}
 	w := c.watcher
