@@ -119,20 +119,25 @@ func joinLine(t *testing.T, s *site, p *program) line {
 // testFailover fails the member that all programs use. Each role has a program of its own, because one that has
 // noticed the fault would lead the others away from the member.
 func testFailover(t *testing.T, s *site, fault func()) {
+	testFailoverOf(t, s, s.connectAll, fault)
+}
+
+// testFailoverOf is testFailover for programs that connectAll starts.
+func testFailoverOf(t *testing.T, s *site, connectAll func() []*program, fault func()) {
 	var (
 		following []followers
 		lines     []line
 		holders   []call
 		workers   []call
 	)
-	for _, p := range s.connectAll() {
+	for _, p := range connectAll() {
 		following = append(following, startFollowers(t, s, p))
 	}
-	for _, p := range s.connectAll() {
+	for _, p := range connectAll() {
 		lines = append(lines, joinLine(t, s, p))
 		workers = append(workers, p.do("work", args{"name": "idle-" + p.name}))
 	}
-	for _, p := range s.connectAll() {
+	for _, p := range connectAll() {
 		p.do("register", args{"name": "held", "address": p.name + ":1"}).ok()
 		holders = append(holders, p.do("lock", args{"name": "held-" + p.name}).ok())
 	}
@@ -165,7 +170,7 @@ func testFailover(t *testing.T, s *site, fault func()) {
 			t.Fatalf("%s has lost its place in line", l.waiter.p.name)
 		}
 		l.waiter.p.do("release", l.waiter.of()).ok()
-		must(t, <-l.later)
+		must(t, await(t, l.later))
 	}
 	for _, worker := range workers {
 		s.request(t, "POST", "/v2/queues/idle-"+worker.p.name+"/jobs", "job")
@@ -176,9 +181,13 @@ func testFailover(t *testing.T, s *site, fault func()) {
 func TestE2EFollowersSurviveARollingRestart(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, procs.Config{})
+	testRollingRestart(t, s, s.connectAll())
+}
+
+func testRollingRestart(t *testing.T, s *site, programs []*program) {
 	var following []followers
 	var holders []call
-	for _, p := range s.connectAll() {
+	for _, p := range programs {
 		following = append(following, startFollowers(t, s, p))
 		holders = append(holders, p.do("lock", args{"name": p.name}).ok())
 	}

@@ -3,35 +3,20 @@
 package clienttest
 
 import (
-	"encoding/pem"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
-
-func javaOrSkip(t *testing.T) drivers.Language {
-	t.Helper()
-	languages := drivers.Languages()
-	i := slices.IndexFunc(languages, func(l drivers.Language) bool { return l.Name == "java" })
-	if i < 0 {
-		t.Skip("$LANGUAGES leaves Java out")
-	}
-	return languages[i]
-}
 
 // The checks are in drivers/ApiChecks.java.
 func TestE2EJavaAPI(t *testing.T) {
 	t.Parallel()
-	java := javaOrSkip(t)
+	java := language(t, "java")
 	s := newSite(t, procs.Config{Members: 1})
 	p := connect(t, java, s.last().Client)
 	for _, name := range []string{"keys", "feeds", "leases", "jobs", "followers", "builder"} {
@@ -41,7 +26,7 @@ func TestE2EJavaAPI(t *testing.T) {
 
 func TestE2EJavaInterruption(t *testing.T) {
 	t.Parallel()
-	java := javaOrSkip(t)
+	java := language(t, "java")
 	s := newSite(t, procs.Config{Members: 1})
 	front := newProxy(t, s.last().Client)
 	p := connect(t, java, front.URL)
@@ -55,7 +40,7 @@ func TestE2EJavaInterruption(t *testing.T) {
 
 	caught, _ := front.delay("PUT", "/v2/keys/")
 	write := p.do("set", args{"key": "/k", "value": "v"})
-	<-caught
+	await(t, caught)
 	p.do("interrupt", write.of()).ok()
 	write.fails("OutcomeUnknown")
 
@@ -64,9 +49,34 @@ func TestE2EJavaInterruption(t *testing.T) {
 	watch.fails("Closed")
 }
 
+// ExecutorService.shutdownNow interrupts a worker in its handler, or while it finishes a job.
+func TestE2EJavaInterruptedWorker(t *testing.T) {
+	t.Parallel()
+	java := language(t, "java")
+	s := newSite(t, procs.Config{Members: 1})
+	front := newProxy(t, s.last().Client)
+	p := connect(t, java, front.URL)
+	p.do("push", args{"name": "q", "value": "job"}).ok()
+	worker := p.do("work", args{"name": "q", "hold": true}).want("job 1")
+	p.do("interrupt", worker.of()).ok()
+	worker.fails("WaitInterrupted")
+
+	finishing, deliver := front.delay("DELETE", "/claims/")
+	worker = p.do("work", args{"name": "q", "hold": true, "ttl": 600}).want("job 2")
+	p.do("proceed", worker.of()).ok()
+	await(t, finishing)
+	p.do("interrupt", worker.of()).ok()
+	deliver()
+	worker.fails("WaitInterrupted")
+	wantText(t, s.request(t, "GET", "/v2/queues/q/jobs", ""), `"jobs":[]`)
+	if reports := p.reportsUntilExit(); len(reports) > 0 {
+		t.Errorf("the worker has reported %q", reports)
+	}
+}
+
 func TestE2EJavaFailingErrorCallback(t *testing.T) {
 	t.Parallel()
-	java := javaOrSkip(t)
+	java := language(t, "java")
 	s := newSite(t, procs.Config{Members: 1})
 	p := startProgram(t, java)
 	p.do("open", args{"endpoints": s.urls(), "failing": true}).ok()
@@ -82,7 +92,7 @@ func TestE2EJavaFailingErrorCallback(t *testing.T) {
 // The error callback blocks the thread that renews, so only the question itself can notice the loss.
 func TestE2EJavaAskingReadsTheClock(t *testing.T) {
 	t.Parallel()
-	java := javaOrSkip(t)
+	java := language(t, "java")
 	s := newSite(t, procs.Config{Members: 1})
 	front := newProxy(t, s.last().Client)
 	p := startProgram(t, java)
@@ -96,7 +106,7 @@ func TestE2EJavaAskingReadsTheClock(t *testing.T) {
 // The JDK's own timeout ends with the headers. This also tests a caller's SSLContext.
 func TestE2EJavaStalledBody(t *testing.T) {
 	t.Parallel()
-	java := javaOrSkip(t)
+	java := language(t, "java")
 	var closed atomic.Bool
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "{")
@@ -105,10 +115,8 @@ func TestE2EJavaStalledBody(t *testing.T) {
 		closed.Store(true)
 	}))
 	t.Cleanup(server.Close)
-	ca := filepath.Join(t.TempDir(), "ca.crt")
-	must(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
 	p := startProgram(t, java)
-	p.do("open", args{"endpoints": []string{server.URL}, "trusted_by_context": ca, "timeout": 2}).ok()
+	p.do("open", args{"endpoints": []string{server.URL}, "trusted_by_context": caFileOf(t, server), "timeout": 2}).ok()
 	poll.Until(t, "a request has stalled, and its connection is closed", func() bool {
 		p.do("get", args{"key": "/k"}).fails("Unavailable") // on a busy machine, the first handshake may time out
 		return closed.Load()

@@ -77,11 +77,16 @@ func TestE2ELateGrant(t *testing.T) {
 		front := newProxy(t, s.Members[0].Client)
 		p := connect(t, l, front.URL)
 		caught, deliver := front.delay("POST", "/locks/")
+		// After a slow probe, the waiter repeats its request. That would fetch the grant in time, and keep the lock.
+		admit := front.withhold("POST", 1)
 		waiter := p.do("lock", args{"name": p.name, "ttl": 3})
-		<-caught
-		other, err := recipe.Lock{Client: s.goes, Dir: "/locks/" + p.name}.Acquire(t.Context())
+		await(t, caught)
+		ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
+		defer cancel()
+		other, err := recipe.Lock{Client: s.goes, Dir: "/locks/" + p.name}.Acquire(ctx)
 		must(t, err)
 		deliver()
+		admit()
 		s.await(t, "/v2/locks/"+p.name, `"waiterCount":1`)
 		waiter.pending()
 		must(t, other.Release(t.Context()))
@@ -103,10 +108,10 @@ func TestE2ECloseDuringALateClaim(t *testing.T) {
 		granted, deliver := front.delay("POST", "/claims")
 		confirming, _ := front.delay("PUT", "/claims/")
 		claim := p.do("claim", args{"name": p.name, "ttl": 19})
-		<-granted
+		await(t, granted)
 		s.outlast(t, 1) // more than 5 % of the TTL
 		deliver()
-		<-confirming
+		await(t, confirming)
 		p.do("close", nil).ok()
 		claim.fails("Closed")
 		s.await(t, "/v2/queues/"+p.name+"/jobs", `"state":"ready"`)
@@ -138,6 +143,28 @@ func TestE2EHolderWithoutResponses(t *testing.T) {
 		})
 	}
 	holders.Wait()
+}
+
+// The TTL begins when the member applies a renewal, so the time that its response takes must not prolong the lease.
+func TestE2EDelayedRenewal(t *testing.T) {
+	t.Parallel()
+	const ttl, lostAfter = 10, 8
+	s := newSite(t, procs.Config{Members: 1})
+	silent := "http://" + serveTCP(t, staySilent)
+	inParallel(t, func(t *testing.T, l drivers.Language) {
+		front := newProxy(t, s.last().Client)
+		p := connect(t, l, front.URL)
+		holder := p.do("lock", args{"name": p.name, "ttl": ttl}).ok()
+		caught, deliver := front.delay("PUT", "/locks/")
+		await(t, caught)
+		front.point(t, silent)
+		clock := "/v2/keys/since-the-renewal/" + p.name
+		s.request(t, "PUT", fmt.Sprint(clock, "?ttl=", lostAfter), "")
+		s.outlast(t, 1) // the renewal waits for two seconds
+		deliver()
+		s.await(t, clock+"?quorum=true", `"errorCode":100`)
+		p.do("lost", holder.of()).want(true)
+	})
 }
 
 func TestE2EPausedHolder(t *testing.T) {

@@ -11,6 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/internal/testutil/poll"
 )
 
 // proxy stands between a driver and a member. It can act on a response after the member has sent it.
@@ -19,6 +22,8 @@ type proxy struct {
 	requests atomic.Int64
 	signed   atomic.Int64 // requests with credentials
 	target   atomic.Pointer[url.URL]
+	gate     atomic.Pointer[func(*http.Request)] // it may block a request before the member sees it
+	closed   <-chan struct{}
 
 	mu    sync.Mutex
 	traps []trap
@@ -31,7 +36,7 @@ type trap struct {
 }
 
 func newProxy(t *testing.T, target string) *proxy {
-	p := new(proxy)
+	p := &proxy{closed: t.Context().Done()}
 	p.point(t, target)
 	p.Server = httptest.NewServer(&httputil.ReverseProxy{
 		Transport:     &http.Transport{DisableKeepAlives: true},
@@ -40,6 +45,9 @@ func newProxy(t *testing.T, target string) *proxy {
 			p.requests.Add(1)
 			if r.In.Header.Get("Authorization") != "" {
 				p.signed.Add(1)
+			}
+			if gate := p.gate.Load(); gate != nil {
+				(*gate)(r.In)
 			}
 			r.SetURL(p.target.Load())
 		},
@@ -106,4 +114,30 @@ func (p *proxy) delay(method, path string) (caught <-chan struct{}, deliver func
 		return true
 	})
 	return arrived, func() { close(released) }
+}
+
+// withhold lets the next few requests with this method pass, and holds all later ones back until admit is called.
+func (p *proxy) withhold(method string, passing int64) (admit func()) {
+	var seen atomic.Int64
+	admitted := make(chan struct{})
+	p.gate.Store(new(func(r *http.Request) {
+		if r.Method == method && seen.Add(1) > passing {
+			select {
+			case <-admitted:
+			case <-p.closed:
+			}
+		}
+	}))
+	return func() { close(admitted) }
+}
+
+// await waits until a channel, such as that of delay, is closed or delivers.
+func await[T any](t *testing.T, event <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-event:
+	case <-time.After(poll.Limit):
+		t.Fatalf("the event has not happened within %s", poll.Limit)
+	}
+	return value
 }

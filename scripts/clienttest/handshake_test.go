@@ -1,0 +1,76 @@
+//go:build e2e && linux
+
+package clienttest
+
+import (
+	"crypto/tls"
+	"encoding/pem"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path"
+	"path/filepath"
+	"testing"
+
+	"github.com/witan-kv/witan/scripts/internal/drivers"
+	"github.com/witan-kv/witan/scripts/internal/procs"
+)
+
+// caFileOf returns a file with which a client trusts the server.
+func caFileOf(t *testing.T, server *httptest.Server) string {
+	file := filepath.Join(t.TempDir(), "ca.crt")
+	must(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	return file
+}
+
+// A write moves on after any failed handshake, because nothing was sent, but not if TLS fails after the request.
+func TestE2EFailedHandshake(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, procs.Config{Members: 1})
+	afterHello := func(fail func(net.Conn)) string {
+		return "https://" + serveTCP(t, func(conn net.Conn) {
+			_, _ = conn.Read(make([]byte, 1<<16))
+			fail(conn)
+		})
+	}
+	endpoints := []string{
+		afterHello(func(net.Conn) {}),
+		afterHello(func(conn net.Conn) { _ = conn.(*net.TCPConn).SetLinger(0) }), // it resets the connection
+		afterHello(func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }),
+		afterHello(func(conn net.Conn) { _, _ = conn.Write([]byte{21, 3, 3, 0, 2, 2, 80}) }), // the alert internal_error
+		afterHello(func(conn net.Conn) { _, _ = conn.Write([]byte{21, 3, 3, 0, 2, 1, 0}) }),  // close_notify
+		afterHello(staySilent),
+		s.last().Client,
+	}
+	var writes []call
+	for _, l := range drivers.Languages() {
+		writes = append(writes, connect(t, l, endpoints...).do("set", args{"key": "/k", "value": "v"}))
+	}
+
+	breaking := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, _, _ := http.NewResponseController(w).Hijack()
+		raw := conn.(*tls.Conn).NetConn().(*net.TCPConn)
+		defer raw.Close()
+		switch path.Base(r.URL.Path) {
+		case "garbled":
+			_, _ = io.WriteString(raw, "this is not a TLS record")
+		case "reset":
+			_ = raw.SetLinger(0)
+		case "notified":
+			_ = conn.Close()
+		}
+	}))
+	defer breaking.Close()
+	for _, l := range drivers.Languages() {
+		p := startProgram(t, l)
+		p.do("open", args{"endpoints": []string{breaking.URL}, "ca_file": caFileOf(t, breaking)}).ok()
+		for _, key := range []string{"/garbled", "/reset", "/notified", "/closed"} {
+			p.do("delete", args{"key": key}).fails("OutcomeUnknown")
+		}
+	}
+	for _, write := range writes {
+		write.ok()
+	}
+}
