@@ -54,6 +54,10 @@ jobs:
           echo "DOCKER_HOST=$DOCKER_HOST" >>"$GITHUB_ENV"
           dockerd --host "$DOCKER_HOST" >/var/log/dockerd.log 2>&1 &
           timeout 60 sh -c 'until docker info; do sleep 1; done'
+      - if: startsWith(matrix.part, 'clients-on-')
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: make long PARTS=${{ matrix.part }}
 
   newest-go:

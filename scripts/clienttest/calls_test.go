@@ -47,17 +47,21 @@ func TestE2ECallsOnRelease09(t *testing.T) {
 func testCalls(t *testing.T, s *site) {
 	eachLanguage(t, func(t *testing.T, l drivers.Language) {
 		front := newProxy(t, s.Members[0].Client)
-		p := connect(t, l, front.URL)
-		testNames(t, p, front)
-		testKeys(t, s, p)
-		testSettings(t, s, p)
-		testSettingsFile(t, s, p)
-		testServices(t, s, p)
-		testLocks(t, s, p)
-		testQueues(t, s, p)
-		testTopics(t, s, p)
-		testClose(t, s, p)
+		testAllCalls(t, s, connect(t, l, front.URL), front)
 	})
+}
+
+// The drivers of 0.10.0 run these too, so they must use no later command.
+func testAllCalls(t *testing.T, s *site, p *program, front *proxy) {
+	testNames(t, p, front)
+	testKeys(t, s, p)
+	testSettings(t, s, p)
+	testSettingsFile(t, s, p)
+	testServices(t, s, p)
+	testLocks(t, s, p)
+	testQueues(t, s, p)
+	testTopics(t, s, p)
+	testClose(t, s, p)
 }
 
 func testKeys(t *testing.T, s *site, p *program) {

@@ -14,20 +14,8 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/internal/testutil/poll"
-	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
-
-func nodeLanguage(t *testing.T) drivers.Language {
-	t.Helper()
-	for _, l := range drivers.Languages() {
-		if l.Name == "node" {
-			return l
-		}
-	}
-	t.Skip("$LANGUAGES leaves node out")
-	return drivers.Language{}
-}
 
 // wantNodeToExit closes the client, after which nothing may keep the process alive.
 func wantNodeToExit(t *testing.T, p *program) {
@@ -43,9 +31,12 @@ func wantNodeToExit(t *testing.T, p *program) {
 // The checks are in drivers/node_checks.mjs.
 func TestE2ENodeChecks(t *testing.T) {
 	t.Parallel()
-	l := nodeLanguage(t)
+	l := language(t, "node")
 	s := newSite(t, procs.Config{Members: 1})
-	for _, name := range []string{"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses"} {
+	for _, name := range []string{
+		"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
+		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop",
+	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, l, s.urls()...)
 			p.do("check", args{"name": name, "endpoints": s.urls(), "directory": t.TempDir()}).ok()
@@ -56,7 +47,7 @@ func TestE2ENodeChecks(t *testing.T) {
 
 func TestE2ENodeAbortedWaits(t *testing.T) {
 	t.Parallel()
-	l := nodeLanguage(t)
+	l := language(t, "node")
 	s := newSite(t, procs.Config{Members: 1})
 	front := newProxy(t, s.last().Client)
 	p := connect(t, l, front.URL)
@@ -101,7 +92,7 @@ func TestE2ENodeAbortedWaits(t *testing.T) {
 // With TLS 1.3 the rejection arrives after the write was sent, yet its outcome is certain.
 func TestE2ENodeMissingClientCertificate(t *testing.T) {
 	t.Parallel()
-	l := nodeLanguage(t)
+	l := language(t, "node")
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)

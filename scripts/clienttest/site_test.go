@@ -147,12 +147,18 @@ type program struct {
 
 func startProgram(t *testing.T, l drivers.Language, env ...string) *program {
 	t.Helper()
-	witantest.Program(t, map[string]string{"python": "/usr/bin/python3", "node": "node", "java": "java"}[l.Name])
+	return startProgramIn(t, repository, l, env...)
+}
+
+// startProgramIn starts the driver of a tree that is laid out like the repository.
+func startProgramIn(t *testing.T, root string, l drivers.Language, env ...string) *program {
+	t.Helper()
+	witantest.Program(t, l.Runtime)
 	// go test caches a result until something changes that the test itself has opened.
-	for _, dir := range []string{"drivers", repository + "/openapi/" + l.Name} {
+	for _, dir := range []string{"drivers", repository + "/openapi/" + l.Library} {
 		must(t, filepath.Walk(dir, func(_ string, _ fs.FileInfo, err error) error { return err }))
 	}
-	d, err := drivers.Start(l, repository, filepath.Join(t.TempDir(), "log"), env...)
+	d, err := drivers.Start(l, root, filepath.Join(t.TempDir(), "log"), env...)
 	must(t, err)
 	t.Cleanup(func() {
 		if d.Kill(); t.Failed() {
@@ -180,6 +186,37 @@ func eachLanguage(t *testing.T, scenario func(*testing.T, drivers.Language)) {
 	}
 }
 
+// eachLibrary is like eachLanguage, but leaves out asyncio, which has no package and no page of its own.
+func eachLibrary(t *testing.T, scenario func(*testing.T, drivers.Language)) {
+	t.Helper()
+	for _, l := range drivers.Languages() {
+		if l.Name == l.Library {
+			t.Run(l.Name, func(t *testing.T) { scenario(t, l) })
+		}
+	}
+}
+
+// inParallel is like eachLanguage, for a scenario that spends its time waiting.
+func inParallel(t *testing.T, scenario func(*testing.T, drivers.Language)) {
+	t.Helper()
+	eachLanguage(t, func(t *testing.T, l drivers.Language) {
+		t.Parallel()
+		scenario(t, l)
+	})
+}
+
+// language returns the language with this name, and skips the test if $LANGUAGES leaves it out.
+func language(t *testing.T, name string) drivers.Language {
+	t.Helper()
+	for _, l := range drivers.Languages() {
+		if l.Name == name {
+			return l
+		}
+	}
+	t.Skipf("$LANGUAGES leaves %s out", name)
+	return drivers.Language{}
+}
+
 // connectAll returns a program in each language, for scenarios in which all meet the same fault.
 func (s *site) connectAll() (programs []*program) {
 	for _, l := range drivers.Languages() {
@@ -202,6 +239,18 @@ func (p *program) reported(kind string) string {
 	}
 	p.t.Fatalf("%s has not reported %s", p.name, kind)
 	return ""
+}
+
+// reportsUntilExit closes the client, ends the program, and returns the reports that the test has not read.
+func (p *program) reportsUntilExit() (reports []string) {
+	p.t.Helper()
+	p.do("close", nil).ok()
+	must(p.t, p.EndInput())
+	poll.Until(p.t, "the program exits", p.Exited)
+	for line, err := p.Reports().Next(0); err == nil; line, err = p.Reports().Next(0) {
+		reports = append(reports, line.Error+": "+line.Message)
+	}
+	return reports
 }
 
 func (p *program) pause() {

@@ -4,6 +4,7 @@ package drivers
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,21 +21,47 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/launch"
 )
 
-// Language is a library and the command of its driver, which runs in the root of the repository.
+// Language is a client and the command of its driver, which runs in the root of the repository.
 type Language struct {
 	Name    string
+	Library string // its directory in openapi
+	Runtime string // the interpreter or the JVM
 	Command []string
 }
 
-// Languages returns all libraries, or those that $LANGUAGES lists. make bin/java builds what Java needs.
+// Languages returns the three libraries, or the clients that $LANGUAGES lists, which may include asyncio.
+// $CLIENT_PYTHON, $CLIENT_NODE and $CLIENT_JAVA replace the runtimes. make bin/java builds what Java needs.
 func Languages() []Language {
-	all := []Language{
-		{"python", []string{"env", "PYTHONPATH=openapi/python", "/usr/bin/python3", "-B", "scripts/clienttest/drivers/driver.py"}},
-		{"node", []string{"node", "--expose-gc", "scripts/clienttest/drivers/driver.mjs"}},
-		{"java", []string{"java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", "bin/java/classes:bin/java/driver:/usr/share/java/gson.jar", "Driver"}},
-	}
+	all := []Language{python("python", "driver.py"), node(), java()}
 	chosen := strings.Fields(os.Getenv("LANGUAGES"))
-	return slices.DeleteFunc(all, func(l Language) bool { return len(chosen) > 0 && !slices.Contains(chosen, l.Name) })
+	if len(chosen) == 0 {
+		return all
+	}
+	return slices.DeleteFunc(append(all, Asyncio()), func(l Language) bool { return !slices.Contains(chosen, l.Name) })
+}
+
+// Asyncio returns the asynchronous client of the Python library.
+func Asyncio() Language { return python("asyncio", "driver_aio.py") }
+
+const directory = "scripts/clienttest/drivers/"
+
+func python(name, driver string) Language {
+	runtime := cmp.Or(os.Getenv("CLIENT_PYTHON"), "/usr/bin/python3")
+	command := []string{"env", "PYTHONPATH=openapi/python", runtime, "-B", directory + driver}
+	return Language{Name: name, Library: "python", Runtime: runtime, Command: command}
+}
+
+func node() Language {
+	runtime := cmp.Or(os.Getenv("CLIENT_NODE"), "node")
+	command := []string{runtime, "--expose-gc", directory + "driver.mjs"}
+	return Language{Name: "node", Library: "node", Runtime: runtime, Command: command}
+}
+
+func java() Language {
+	const classPath = "bin/java/classes:bin/java/driver:/usr/share/java/gson.jar"
+	runtime := cmp.Or(os.Getenv("CLIENT_JAVA"), "java")
+	command := []string{runtime, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath, "Driver"}
+	return Language{Name: "java", Library: "java", Runtime: runtime, Command: command}
 }
 
 // Args are the arguments of a command.
