@@ -1,4 +1,4 @@
-// The parts of Node that the library uses, for tsc. Debian ships Node's own declarations only inside its nodejs package,
+// The parts of Node that this directory uses, for tsc. Debian ships Node's own declarations only inside its nodejs package,
 // so a machine with Node from another source lacks them. This file is not in the tarball, and no public type refers to it.
 
 declare module "node:buffer" {
@@ -17,8 +17,13 @@ declare module "node:crypto" {
   export function randomUUID(): string;
 }
 
+declare module "node:events" {
+  export function once(emitter: object, event: string): Promise<unknown[]>;
+}
+
 declare module "node:fs" {
-  export function readFileSync(path: string, encoding: "utf8"): string;
+  export function readFileSync(path: string | URL, encoding: "utf8"): string;
+  export function writeFileSync(path: string, text: string): void;
 }
 
 declare module "node:fs/promises" {
@@ -54,6 +59,7 @@ declare module "node:http" {
     on(event: "error", listener: (error: Error) => void): this;
   }
   export class Agent {
+    freeSockets: Record<string, Socket[]>;
     constructor(options: { keepAlive: boolean; maxFreeSockets: number });
     destroy(): void;
   }
@@ -71,6 +77,7 @@ declare module "node:https" {
 
 declare module "node:net" {
   export interface Socket {
+    destroy(): this;
     once(event: "connect" | "secureConnect" | "close", listener: (value: unknown) => void): this;
   }
 }
@@ -84,7 +91,9 @@ declare module "node:path" {
 }
 
 declare module "node:process" {
+  export const argv: string[];
   export const env: Record<string, string | undefined>;
+  export function on(signal: "SIGTERM", listener: () => void): void;
 }
 
 declare module "node:tls" {
@@ -93,4 +102,9 @@ declare module "node:tls" {
 
 declare module "node:util" {
   export function isDeepStrictEqual(a: unknown, b: unknown): boolean;
+  export const types: {
+    isMap(value: unknown): value is Map<string, unknown>;
+    isPromise(value: unknown): value is Promise<unknown>;
+    isUint8Array(value: unknown): value is Uint8Array;
+  };
 }

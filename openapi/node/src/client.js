@@ -10,7 +10,7 @@ import { Keeper } from "./keeper.js";
 import { Node, descendants, encodeOperation, eventOf, keyTTL, startWatch } from "./keys.js";
 import { Lease } from "./lease.js";
 import { MAX_PLACE_TTL, Waiter } from "./line.js";
-import { DEFAULT_TTL, checkOptions } from "./options.js";
+import { DEFAULT_TTL, checkFunction, checkOptions } from "./options.js";
 import { Queue } from "./queue.js";
 import { Roster, Service, register } from "./services.js";
 import { Session } from "./session.js";
@@ -23,6 +23,7 @@ import { checkDirectory, checkKey, encodeForm, namePath, quote, toBytes } from "
 /** @typedef {import("./options.js").WaitOptions} WaitOptions */
 /** @typedef {import("./session.js").Request} Request */
 /** @typedef {{prevIndex?: number, prevValue?: string | Uint8Array}} Conditions */
+/** @typedef {import("./options.js").LeaseOptions & {value?: string | Uint8Array}} LockOptions value describes the holder. */
 
 /**
  * @typedef {object} ClientOptions
@@ -40,13 +41,22 @@ import { checkDirectory, checkKey, encodeForm, namePath, quote, toBytes } from "
 /** @type {readonly string[]} */
 const NO_TAGS = [];
 
-/** A client of one cluster. Times are in milliseconds, and a wait has no limit unless you give one. */
+/**
+ * A client of one cluster. Times are in milliseconds, and a wait has no limit unless you give one.
+ *
+ * Besides the errors that it names, a call fails with TypeError or RangeError for an invalid argument, with its signal's
+ * reason if that aborts, and with a plain WitanError if the server rejects the request for another reason.
+ */
 export class Client {
   #session;
   /** @type {Map<string, Service>} */
   #services = new Map();
 
-  /** @param {ClientOptions} [options] */
+  /**
+   * Creates a client. It connects only at its first request.
+   * @param {ClientOptions} [options]
+   * @throws {CertificateError} If a certificate or a key cannot be loaded.
+   */
   constructor(options = {}) {
     const { timeout = 10000, onError } = checkOptions(
       options, "endpoints", "username", "password", "caFile", "certFile", "keyFile", "timeout", "onError",
@@ -54,7 +64,10 @@ export class Client {
     this.#session = new Session(configure(options), timeout, onError);
   }
 
-  /** Releases all leases and registrations, ends all waits with ClosedError, and leaves no timer or socket behind. */
+  /**
+   * Releases all leases and registrations, ends all waits with ClosedError, and leaves no timer or socket behind.
+   * It never rejects. It reports a failed release, and a lease that it takes from withLock or from a handler of work.
+   */
   close() {
     return this.#session.close();
   }
@@ -63,6 +76,8 @@ export class Client {
    * Reads a key. With quorum set to false, the value can be arbitrarily old.
    * @param {string} key
    * @param {CallOptions & {quorum?: boolean}} [options]
+   * @throws {NotFoundError} If the key does not exist.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async get(key, options = {}) {
     const { quorum = true, signal } = checkOptions(options, "quorum", "signal");
@@ -75,6 +90,9 @@ export class Client {
    * @param {string} directory
    * @param {CallOptions & {recursive?: boolean, quorum?: boolean}} [options]
    * @returns {Promise<import("./keys.js").Listing>}
+   * @throws {NotFoundError} If the directory does not exist.
+   * @throws {WitanError} If it is a key.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async list(directory, options = {}) {
     const { recursive, quorum = true, signal } = checkOptions(options, "recursive", "quorum", "signal");
@@ -88,10 +106,13 @@ export class Client {
   }
 
   /**
-   * Writes a key. It rejects with ConflictError or NotFoundError if a condition is not met.
+   * Writes a key, and returns its new node.
    * @param {string} key
    * @param {string | Uint8Array} value
    * @param {CallOptions & Conditions & {ttlMs?: number, prevExist?: boolean}} [options] ttlMs is rounded up to whole seconds.
+   * @throws {ConflictError | NotFoundError} If a condition is not met.
+   * @throws {OutcomeUnknownError} If the write may have been applied.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async set(key, value, options = {}) {
     const { ttlMs, prevExist, prevIndex, prevValue, signal } = checkOptions(options, "ttlMs", "prevExist", "prevIndex", "prevValue", "signal");
@@ -111,9 +132,13 @@ export class Client {
   }
 
   /**
-   * Deletes a key, or with recursive a directory. It rejects with NotFoundError if there is none.
+   * Deletes a key, or with recursive a directory.
    * @param {string} key
    * @param {CallOptions & Conditions & {recursive?: boolean}} [options]
+   * @throws {NotFoundError} If there is none.
+   * @throws {ConflictError} If a condition is not met.
+   * @throws {OutcomeUnknownError} If the write may have been applied.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async delete(key, options = {}) {
     const { recursive, prevIndex, prevValue, signal } = checkOptions(options, "recursive", "prevIndex", "prevValue", "signal");
@@ -127,6 +152,9 @@ export class Client {
    * @param {Iterable<import("./keys.js").Operation>} operations
    * @param {CallOptions} [options]
    * @returns {Promise<import("./keys.js").Event[]>}
+   * @throws {ConflictError | NotFoundError} If an operation or a check fails. The error's op is its position.
+   * @throws {OutcomeUnknownError} If the write may have been applied.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async batch(operations, options = {}) {
     const { signal } = checkOptions(options, "signal");
@@ -137,40 +165,51 @@ export class Client {
   }
 
   /**
-   * Returns every change of a key, or below a directory, once and in order. The timeout limits the wait for each.
+   * Returns every change of a key, or below a directory, once and in order. It begins when it resolves, or after an index
+   * such as a readIndex. The timeout limits the wait for each change.
    *
-   * It begins when it resolves, or after an index such as a readIndex. The iterator throws HistoryClearedError or
-   * ClusterReplacedError if it cannot go on without a gap.
+   * The iterator waits through an outage. After WaitTimeoutError, AuthError or CertificateError, you can read on without
+   * a gap. After HistoryClearedError, ClusterReplacedError or ClosedError, every read fails.
    * @param {string} key
    * @param {WaitOptions & {after?: number}} [options]
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async watch(key, options = {}) {
     return startWatch(this.#session, key, checkOptions(options, "after", "timeout", "signal"));
   }
 
   /**
-   * Follows the keys below a directory.
+   * Follows the keys below a directory. If that does not exist yet, it reports NotFoundError, and starts without values.
    * @param {string} directory
    * @param {import("./settings.js").SettingsOptions} [options]
+   * @throws {UnavailableError} If the cluster is down, and there is no cache.
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async settings(directory, options = {}) {
+    checkOptions(options, "cache", "onChange", "signal");
     return followSettings(this.#session, new DirectorySource(this.#session, checkDirectory(directory)), options);
   }
 
   /**
-   * Like settings, for a JSON object that is stored in one key.
+   * Like settings, for a file that is stored in one key. It is a JSON object, unless you pass parse.
    * @param {string} key
-   * @param {import("./settings.js").SettingsOptions} [options]
+   * @param {import("./settings.js").SettingsOptions & import("./settings.js").ParserOption} [options]
+   * @throws {NotFoundError | InvalidValueError | UnavailableError} If the file is missing, cannot be parsed or cannot be
+   *   read, and there is no cache.
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async settingsFile(key, options = {}) {
-    return followSettings(this.#session, new FileSource(this.#session, checkKey(key)), options);
+    const { parse } = checkOptions(options, "cache", "onChange", "parse", "signal");
+    return followSettings(this.#session, new FileSource(this.#session, checkKey(key), parse), options);
   }
 
   /**
-   * Lists an address as an instance of a service.
+   * Lists an address as an instance of a service, and renews it until you close the registration or the client.
    * @param {string} service
    * @param {string} address
    * @param {CallOptions & {weight?: number, tags?: readonly string[], meta?: Record<string, string>, ttlMs?: number}} [options]
+   * @throws {OutcomeUnknownError} If the instance may be listed until its TTL expires.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async register(service, address, options = {}) {
     const { weight = 1, tags = NO_TAGS, meta = {}, ttlMs = DEFAULT_TTL, signal } = checkOptions(options, "weight", "tags", "meta", "ttlMs", "signal");
@@ -181,6 +220,7 @@ export class Client {
    * Follows the instances that have all the tags. Calls with the same name and tags share one follower.
    * @param {string} name
    * @param {CallOptions & {tags?: readonly string[]}} [options] The signal ends only the first read.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async service(name, options = {}) {
     const { tags = NO_TAGS, signal } = checkOptions(options, "tags", "signal");
@@ -203,13 +243,49 @@ export class Client {
   }
 
   /**
-   * Waits for a lock. With a timeout of 0, it does not wait.
+   * Waits for a lock, also through an outage. With a timeout of 0, it does not wait for another holder.
    * @param {string} name
-   * @param {import("./options.js").LeaseOptions & {value?: string | Uint8Array}} [options] value describes the holder.
+   * @param {LockOptions} [options]
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if the lock is held, and 0 if the cluster has not answered.
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async lock(name, options = {}) {
+    return new Lease(await this.#acquireLock(name, options));
+  }
+
+  /**
+   * Waits for a lock, calls fn with its lease, and releases it when fn has ended. It resolves with the result of fn, and
+   * an error of fn comes before any other. If the client is closed while fn runs, the loss of the lease is reported.
+   * @template T
+   * @param {string} name
+   * @param {(lease: Lease) => T | PromiseLike<T>} fn
+   * @param {LockOptions} [options] The timeout and the signal limit only the wait.
+   * @returns {Promise<T>}
+   * @throws {LeaseLostError} If fn has succeeded, but the lease was lost meanwhile.
+   * @throws {WaitTimeoutError | InvalidNameError | AuthError | CertificateError | ClosedError} As lock does.
+   */
+  async withLock(name, fn, options = {}) {
+    checkFunction("fn", fn);
+    const keeper = await this.#acquireLock(name, options);
+    keeper.beginUse();
+    let result;
+    try {
+      result = await fn(new Lease(keeper));
+    } catch (error) {
+      await keeper.release().catch(() => {}); // a LeaseLostError must not hide the error of fn
+      throw error;
+    }
+    await keeper.release();
+    return result;
+  }
+
+  /**
+   * @param {string} name
+   * @param {LockOptions} options
+   */
+  #acquireLock(name, options) {
     const { value = "" } = checkOptions(options, "ttlMs", "value", "timeout", "signal");
-    return new Lease(await Keeper.acquire(this.#session, { method: "POST", path: "/v2/locks/" + namePath(name), body: toBytes(value) }, options));
+    return Keeper.acquire(this.#session, { method: "POST", path: "/v2/locks/" + namePath(name), body: toBytes(value) }, options);
   }
 
   /**
@@ -217,6 +293,8 @@ export class Client {
    * @param {string} name
    * @param {number} count
    * @param {WaitOptions} [options]
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if too few have come, and 0 if the cluster has not answered.
+   * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async barrier(name, count, options = {}) {
     const { timeout, signal } = checkOptions(options, "timeout", "signal");
@@ -230,17 +308,29 @@ export class Client {
     response.json();
   }
 
-  /** @param {string} name */
+  /**
+   * Returns an election. It sends no request.
+   * @param {string} name
+   * @throws {InvalidNameError}
+   */
   election(name) {
     return new Election(this.#session, name);
   }
 
-  /** @param {string} name */
+  /**
+   * Returns a queue. It sends no request.
+   * @param {string} name
+   * @throws {InvalidNameError}
+   */
   queue(name) {
     return new Queue(this.#session, name);
   }
 
-  /** @param {string} name */
+  /**
+   * Returns a topic. It sends no request.
+   * @param {string} name
+   * @throws {InvalidNameError}
+   */
   topic(name) {
     return new Topic(this.#session, name);
   }

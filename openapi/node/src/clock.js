@@ -10,6 +10,9 @@ const MAX_TIMER = 2 ** 31 - 1;
 // Some systems count their uptime in whole seconds, so a shorter difference proves nothing.
 const MIN_SUSPENSION = 2000;
 
+// A blocked event loop uses up at most one of this many parts of a request's timeout.
+const TIMEOUT_STEPS = 10;
+
 const uptimeAtStart = os.uptime() * 1000 - performance.now();
 let suspended = 0;
 
@@ -41,6 +44,29 @@ export function schedule(delay, action) {
   let cancel = schedule(MAX_TIMER, () => {
     cancel = schedule(delay - MAX_TIMER, action);
   });
+  return () => cancel();
+}
+
+/**
+ * Like schedule, for the time that a member may take. After the event loop was blocked, Node runs overdue timers before
+ * it reads the sockets, so a single timer would blame a member whose response is waiting, or which was never asked.
+ * A series of short timers counts each step once, however late it ends.
+ * @param {number} timeout
+ * @param {() => void} action
+ * @returns {() => void}
+ */
+export function scheduleTimeout(timeout, action) {
+  const stepTime = timeout / TIMEOUT_STEPS;
+  let stepsLeft = TIMEOUT_STEPS;
+  let cancel = schedule(stepTime, step);
+  function step() {
+    stepsLeft--;
+    if (stepsLeft === 0) {
+      action();
+    } else {
+      cancel = schedule(stepTime, step);
+    }
+  }
   return () => cancel();
 }
 

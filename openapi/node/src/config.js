@@ -65,6 +65,7 @@ function loadCertificates({ caFile, certFile, keyFile }) {
     tls.createSecureContext({ ca, cert, key }); // it fails now, and not at the first request
     return { ca, cert, key };
   } catch (error) {
-    throw new CertificateError(`the certificates in ${[caFile, certFile, keyFile].filter(Boolean).join(", ")} cannot be loaded: ${error}`);
+    const files = [caFile, certFile, keyFile].filter(Boolean).join(", ");
+    throw new CertificateError(`the certificates in ${files} cannot be loaded: ${error}`, { cause: error });
   }
 }

@@ -50,6 +50,8 @@ export class Election {
    * Waits until the caller leads, with a value such as its address. Releasing the lease resigns.
    * @param {string | Uint8Array} value
    * @param {import("./options.js").LeaseOptions} [options]
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if another leads, and 0 if the cluster has not answered.
+   * @throws {AuthError | CertificateError | ClosedError}
    */
   async campaign(value, options = {}) {
     checkOptions(options, "ttlMs", "timeout", "signal");
@@ -59,6 +61,7 @@ export class Election {
   /**
    * Returns the present leader, or null.
    * @param {import("./options.js").CallOptions} [options]
+   * @throws {UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async leader(options = {}) {
     const { signal } = checkOptions(options, "signal");
@@ -66,33 +69,40 @@ export class Election {
   }
 
   /**
-   * Yields the present leader, and then each change. It may skip a leader that led only briefly.
+   * Yields the present leader, and then each change. It may skip a leader that led only briefly. The timeout limits the
+   * wait for each.
+   *
+   * The iterator waits through an outage. After WaitTimeoutError, AuthError or CertificateError, you can read on. After
+   * ClusterReplacedError or ClosedError, every read fails.
    * @param {import("./options.js").WaitOptions} [options]
    * @returns {AsyncIterableIterator<Leader | null>}
    */
   observe(options = {}) {
     const { timeout, signal } = checkOptions(options, "timeout", "signal");
-    return stream(this.#session, signal, (scope) => this.#leaders(scope, timeout));
+    return stream(this.#session, signal, this.#reader(timeout));
   }
 
   /**
-   * @param {import("./scope.js").Scope} scope
+   * Returns a function that reads the present leader in its first call, and a change in each later one.
    * @param {number | undefined} timeout
+   * @returns {(scope: import("./scope.js").Scope) => Promise<Leader | null>}
    */
-  async *#leaders(scope, timeout) {
+  #reader(timeout) {
     const poller = new Poller(this.#session, this.#key);
-    let leader = leaderIn(await poller.poll(scope, this.#path, {}, deadlineAfter(timeout)));
-    for (;;) {
-      const token = leader?.token ?? 0;
-      yield leader;
+    /** @type {number | undefined} The token of the leader that the caller has received last, or 0 for none. */
+    let known;
+    return async (scope) => {
       const deadline = deadlineAfter(timeout);
+      const query = known === undefined ? {} : { wait: true, token: known };
       for (;;) {
-        leader = leaderIn(await poller.poll(scope, this.#path, { wait: true, token }, deadline));
-        if ((leader?.token ?? 0) !== token) {
-          break;
+        const leader = leaderIn(await poller.poll(scope, this.#path, query, deadline));
+        const token = leader?.token ?? 0;
+        if (token !== known) {
+          known = token;
+          return leader;
         }
         checkDeadline(deadline, this.#key);
       }
-    }
+    };
   }
 }

@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
 
-import { schedule } from "./clock.js";
+import { scheduleTimeout } from "./clock.js";
 import { AuthError, CertificateError, OutcomeUnknownError, UnavailableError } from "./errors.js";
 import { Response } from "./response.js";
 import { Scope } from "./scope.js";
@@ -103,11 +103,20 @@ export class Endpoint {
       const path = this.#prefix + target;
       const request = (this.#isSecure ? https : http).request({ ...this.#address, agent: this.#agent, method, path, headers });
       let isSent = false;
+      let hasEnded = false; // destroying the request emits a further error, which says nothing about the member
 
       /** @param {Error} failure */
-      const fail = (failure) => {
+      const end = (failure) => {
+        hasEnded = true;
         reject(this.#classify(failure, request.socket, isSent));
         request.destroy(); // the member removes a waiter only when its connection closes
+      };
+      /** @param {Error} failure */
+      const fail = (failure) => {
+        if (!hasEnded) {
+          end(failure);
+          this.#closeIdleConnections();
+        }
       };
       // The request is held back until the connection is ready, so that an earlier failure certainly has no effect.
       const transmit = () => {
@@ -117,15 +126,15 @@ export class Endpoint {
         }
       };
 
-      const ignoreCancellation = attempt.onCancel(() => fail(new Error("the request was cancelled")));
-      attempt.onCancel(schedule(timeout, () => fail(new Error(`no response within ${Math.round(timeout)} ms`))));
+      const ignoreCancellation = attempt.onCancel(() => end(new Error("the request was cancelled")));
+      attempt.onCancel(scheduleTimeout(timeout, () => fail(new Error(`no response within ${Math.round(timeout)} ms`))));
       request.on("error", fail);
       request.on("socket", (socket) => {
         if (this.#established.has(socket)) {
           transmit();
           return;
         }
-        const stopTimer = schedule(CONNECT_TIMEOUT, () => fail(new Error(`no connection within ${CONNECT_TIMEOUT} ms`)));
+        const stopTimer = scheduleTimeout(CONNECT_TIMEOUT, () => fail(new Error(`no connection within ${CONNECT_TIMEOUT} ms`)));
         attempt.onCancel(stopTimer);
         socket.once(this.#isSecure ? "secureConnect" : "connect", () => {
           stopTimer();
@@ -139,6 +148,7 @@ export class Endpoint {
         reply.on("error", fail);
         reply.on("data", (chunk) => chunks.push(chunk));
         reply.on("end", () => {
+          hasEnded = true;
           ignoreCancellation();
           if (!request.writableFinished) { // the member has answered without reading the whole body
             request.destroy();
@@ -147,6 +157,13 @@ export class Endpoint {
         });
       });
     });
+  }
+
+  /** Behind a load balancer, they may all lead to the member that has failed, and each retry would take another one. */
+  #closeIdleConnections() {
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) {
+      socket.destroy();
+    }
   }
 
   /** @param {import("node:net").Socket} socket */
@@ -165,9 +182,11 @@ export class Endpoint {
     const isUntrusted = socket !== null && Boolean(Reflect.get(socket, "authorizationError"));
     // With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
     const isRejected = /alert (\w+ )?certificate|alert unknown ca/.test(failure.message);
+    // An error of the HTTP parser carries the peer's bytes, and a peer that echoes has sent our password back.
+    const details = "rawPacket" in failure ? {} : { cause: failure };
     if (isUntrusted || isRejected) {
-      return new CertificateError(message);
+      return new CertificateError(message, details);
     }
-    return isSent ? new OutcomeUnknownError(message) : new UnavailableError(message);
+    return isSent ? new OutcomeUnknownError(message, details) : new UnavailableError(message, details);
   }
 }

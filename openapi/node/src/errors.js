@@ -6,10 +6,10 @@ export class WitanError extends Error {
 
   /**
    * @param {string} message
-   * @param {{status?: number, code?: number, op?: number}} [details]
+   * @param {{status?: number, code?: number, op?: number, cause?: unknown}} [details]
    */
   constructor(message, details = {}) {
-    super(message);
+    super(message, details.cause === undefined ? undefined : { cause: details.cause });
     /** The HTTP status, or 0. */
     this.status = details.status ?? 0;
     /** The API's error code, or 0. */
@@ -49,7 +49,10 @@ export class OutcomeUnknownError extends WitanError {
   name = "OutcomeUnknownError";
 }
 
-/** The timeout of a wait has passed. */
+/**
+ * The timeout of a wait has passed. For a lock, a leadership, a barrier or a job, status is 409 or 204 if the cluster
+ * has refused it, and 0 if the cluster has given no answer.
+ */
 export class WaitTimeoutError extends WitanError {
   name = "WaitTimeoutError";
 }
@@ -74,7 +77,7 @@ export class InvalidNameError extends WitanError {
   name = "InvalidNameError";
 }
 
-/** A stored value does not have the requested type. */
+/** A stored value does not have the requested type, or a settings file cannot be parsed. */
 export class InvalidValueError extends WitanError {
   name = "InvalidValueError";
 }

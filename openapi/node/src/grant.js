@@ -28,15 +28,19 @@ export const RENEW_AFTER = 0.25;
 const RENEWAL_TIMEOUT = 0.2; // so that a renewal can try three members before the lease is lost
 const PROMPT_GRANT = 0.05; // a later grant is renewed before the holder starts
 
+// How long one request of a wait that can be stopped stays at the member, and so how soon a stop takes effect.
+const STOP_POLL = 1000;
+
 /**
  * Waits for a lease that is certain to last for most of its TTL.
  * @param {Session} session
  * @param {Scope} scope
  * @param {Request} request
  * @param {import("./options.js").LeaseOptions} options
+ * @param {AbortSignal} [stop] Ends the wait with its reason, but unlike the scope, never while a grant may be on its way.
  * @returns {Promise<Grant>}
  */
-export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TTL, timeout }) {
+export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TTL, timeout }, stop) {
   const deadline = deadlineAfter(timeout);
   const query = { ...request.query, ttl: duration(ttl) };
   let idempotencyKey = randomUUID();
@@ -45,10 +49,12 @@ export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TT
   let grant;
   try {
     for (;;) {
-      const response = await new Waiter(session, scope, { ...request, query, idempotencyKey }, ttl, deadline).wait();
-      if (response.status === 204 || response.status === 409) {
-        throw new WaitTimeoutError(`the wait for ${request.path} has timed out`, { status: response.status });
+      if (stop?.aborted && !grant) {
+        throw stop.reason;
       }
+      /** @param {number} until */
+      const ask = (until) => waitInLine(session, scope, { ...request, query, idempotencyKey }, ttl, until);
+      const response = await (stop ? askUntilStopped(ask, deadline, stop) : ask(deadline));
       if (response.status === 410) { // an earlier copy was granted a lease, which has expired since
         idempotencyKey = randomUUID();
         sent = now();
@@ -69,6 +75,46 @@ export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TT
     }
     throw error;
   }
+}
+
+/**
+ * Throws WaitTimeoutError if nothing is granted by the deadline.
+ * @param {Session} session
+ * @param {Scope} scope
+ * @param {Request} request
+ * @param {number} ttl
+ * @param {number} deadline
+ */
+async function waitInLine(session, scope, request, ttl, deadline) {
+  const response = await new Waiter(session, scope, request, ttl, deadline).wait();
+  if (response.status === 204 || response.status === 409) {
+    throw new WaitTimeoutError(`the wait for ${request.path} has timed out`, { status: response.status });
+  }
+  return response;
+}
+
+/**
+ * Waits in short requests, and stops only between two of them. Cancelling a request would race with its grant, and a
+ * job that is granted to nobody has used up an attempt. This suits only workers, which have no place in line to lose.
+ * @template T
+ * @param {(until: number) => Promise<T>} ask
+ * @param {number} deadline
+ * @param {AbortSignal} stop
+ */
+async function askUntilStopped(ask, deadline, stop) {
+  while (now() + STOP_POLL < deadline) {
+    try {
+      return await ask(now() + STOP_POLL);
+    } catch (error) {
+      if (!(error instanceof WaitTimeoutError)) {
+        throw error;
+      }
+    }
+    if (stop.aborted) {
+      throw stop.reason;
+    }
+  }
+  return ask(deadline);
 }
 
 /** @type {(parent: string, fields: any, ttl: number, sent: number) => Grant} */

@@ -14,6 +14,7 @@ export class Keeper {
   /** It is cancelled when the lease is lost or has ended. */
   #renewals = new Scope();
   #deadline = 0;
+  #isInUse = false;
   #stopTimer = () => {};
   #ignoreClose = () => {};
 
@@ -22,9 +23,13 @@ export class Keeper {
    * @param {Session} session
    * @param {import("./session.js").Request} request
    * @param {import("./options.js").LeaseOptions} options
+   * @param {AbortSignal} [stop] Like the signal of the options, but it lets a grant arrive that is on its way.
    */
-  static acquire(session, request, options) {
-    return session.run(options.signal, async (scope) => new Keeper(session, await acquire(session, scope, request, options)));
+  static acquire(session, request, options, stop) {
+    return session.run(options.signal, async (scope) => {
+      const grant = await acquire(session, scope, request, options, stop);
+      return new Keeper(session, grant);
+    });
   }
 
   /**
@@ -50,6 +55,12 @@ export class Keeper {
   signal() {
     this.isLost();
     return this.#controller.signal;
+  }
+
+  /** Notes that code is about to run which relies on the lease, so that close does not take it away in silence. */
+  beginUse() {
+    this.session.scope.check();
+    this.#isInUse = true;
   }
 
   /** Stops the renewals, and reports whether this is the first call. */
@@ -80,8 +91,13 @@ export class Keeper {
   }
 
   #abandon() {
-    if (this.end()) {
-      this.session.spawn(this.session.release(this.grant.release));
+    const isTakenFromUser = this.#isInUse && !this.isLost();
+    if (!this.end()) {
+      return;
+    }
+    this.session.spawn(this.session.release(this.grant.release));
+    if (isTakenFromUser) {
+      this.session.report(new LeaseLostError(`the client was closed while the lease ${this.grant.fields.key} was in use`));
     }
   }
 

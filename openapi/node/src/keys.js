@@ -118,30 +118,32 @@ export async function startWatch(session, key, options) {
     throw start.error();
   }
   poller.index = options.after ?? poller.index;
-  return stream(session, options.signal, (scope) => events(scope, poller, key, options.timeout));
+  return stream(session, options.signal, eventReader(poller, key, options.timeout));
 }
 
 /**
- * Yields the changes after the poller's index.
- * @param {import("./scope.js").Scope} scope
+ * Returns a function that reads the changes after the poller's index, one in each call.
  * @param {Poller} poller
  * @param {string} prefix
  * @param {number | undefined} timeout
+ * @returns {(scope: import("./scope.js").Scope) => Promise<Event>}
  */
-async function* events(scope, poller, prefix, timeout) {
+function eventReader(poller, prefix, timeout) {
   let position = poller.index;
-  let deadline = deadlineAfter(timeout);
-  for (;;) {
-    // minIndex makes a member fail that is behind, as all are after a wipe.
-    const query = { prefix, since: position + 1, minIndex: position || undefined, wait: true, maxStale: MAX_STALE, encoding: "base64" };
-    const page = (await poller.poll(scope, "/v2/events", query, deadline)).json();
-    position = page.index;
-    for (const fields of page.events) {
-      yield eventOf(fields);
-      deadline = deadlineAfter(timeout);
+  /** @type {unknown[]} */
+  let unread = [];
+  return async (scope) => {
+    const deadline = deadlineAfter(timeout);
+    while (unread.length === 0) {
+      // minIndex makes a member fail that is behind, as all are after a wipe.
+      const query = { prefix, since: position + 1, minIndex: position || undefined, wait: true, maxStale: MAX_STALE, encoding: "base64" };
+      const page = (await poller.poll(scope, "/v2/events", query, deadline)).json();
+      position = page.index;
+      unread = page.events;
+      if (unread.length === 0) {
+        checkDeadline(deadline, prefix);
+      }
     }
-    if (page.events.length === 0) {
-      checkDeadline(deadline, prefix);
-    }
-  }
+    return eventOf(unread.shift());
+  };
 }

@@ -34,7 +34,10 @@ export class Lease {
     return this.#keeper.signal();
   }
 
-  /** Gives the lease up. It rejects with LeaseLostError if the lease was lost before. A second call does nothing. */
+  /**
+   * Gives the lease up. A second call does nothing. If the request fails, that is reported, and the lease expires.
+   * @throws {LeaseLostError} If the lease was lost before.
+   */
   release() {
     return this.#keeper.release();
   }

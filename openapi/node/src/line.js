@@ -4,10 +4,13 @@
 // copy of the request, with the same idempotency key, takes the place over. So a waiter probes its member, and if that
 // fails, it sends a copy to the next member before it closes the old connection. A series of short polls would be
 // simpler, but each would start at the end of the line.
+//
+// Only the cluster can say that a lock is held or a queue is empty. So however short the timeout is, each endpoint gets
+// its turn before the waiter gives up.
 
-import { backoff, checkDeadline, now } from "./clock.js";
+import { backoff, now } from "./clock.js";
 import { isMemberFailure } from "./endpoint.js";
-import { CertificateError, UnavailableError } from "./errors.js";
+import { CertificateError, UnavailableError, WaitTimeoutError } from "./errors.js";
 import { POLL_GRACE } from "./poll.js";
 import { Scope } from "./scope.js";
 import { duration } from "./wire.js";
@@ -40,6 +43,8 @@ export class Waiter {
   #failures = 0;
   /** @type {Set<Endpoint>} */
   #untrusted = new Set();
+  /** @type {Set<Endpoint>} Those that have had their turn in the present outage. */
+  #failed = new Set();
 
   /**
    * @param {import("./session.js").Session} session
@@ -72,7 +77,6 @@ export class Waiter {
         this.#scope.check();
         const outcome = this.#outcomes.shift();
         if (!outcome) {
-          checkDeadline(this.#deadline + POLL_GRACE, this.#request.path);
           newest = await this.#probe(newest);
           continue;
         }
@@ -83,7 +87,6 @@ export class Waiter {
         if (outcome.response) {
           return outcome.response;
         }
-        checkDeadline(this.#deadline + POLL_GRACE, this.#request.path);
         newest = await this.#retry(newest, outcome.error);
       }
     } finally {
@@ -92,13 +95,16 @@ export class Waiter {
   }
 
   #sendCopy() {
-    const copy = { endpoint: this.#session.preferred, scope: new Scope(this.#scope), sent: now() };
+    const endpoint = this.#session.rotation.find((other) => !this.#failed.has(other)) ?? this.#session.preferred;
+    const copy = { endpoint, scope: new Scope(this.#scope), sent: now() };
     this.#copies.push(copy);
     if (this.#copies.length > MAX_COPIES) {
       this.#close(this.#copies[0]);
     }
-    const query = { ...this.#request.query, wait: true, timeout: duration(Math.max(this.#deadline - now(), 0)) };
-    this.#session.attempt(copy.scope, copy.endpoint, { ...this.#request, query }, RESEND_AFTER * (MAX_COPIES + 1)).then(
+    const wait = Math.max(this.#deadline - now(), 0);
+    const query = { ...this.#request.query, wait: true, timeout: duration(wait) };
+    const limit = Math.min(wait + POLL_GRACE, RESEND_AFTER * (MAX_COPIES + 1));
+    this.#session.attempt(copy.scope, endpoint, { ...this.#request, query }, limit).then(
       (response) => this.#deliver({ copy, response }),
       (error) => this.#deliver({ copy, error }),
     );
@@ -133,13 +139,16 @@ export class Waiter {
       if (!isMemberFailure(error)) {
         throw error;
       }
-      this.#session.demote(newest.endpoint);
+      this.#leave(newest.endpoint, error);
       return this.#sendCopy();
     } finally {
       this.#idle.cancel();
     }
     this.#failures = 0;
     this.#untrusted.clear();
+    if (now() < this.#deadline) { // later, a member that passes probes but fails the request would prolong the wait for ever
+      this.#failed.clear();
+    }
     const age = now() - newest.sent;
     if (age > MAX_PLACE_TTL) { // by now it has taken the place over
       this.#copies.filter((copy) => copy !== newest).forEach((older) => this.#close(older));
@@ -155,7 +164,7 @@ export class Waiter {
     if (!isMemberFailure(error)) {
       throw error;
     }
-    const cause = error.message;
+    const reason = error.message;
     if (error instanceof CertificateError) {
       if (this.#untrusted.has(failed.endpoint)) { // no other endpoint has helped
         throw error;
@@ -163,11 +172,28 @@ export class Waiter {
       this.#untrusted.add(failed.endpoint);
       this.#session.report(error);
     } else if (this.#failures > 0) { // a single failure is an ordinary failover
-      this.#session.report(new UnavailableError(`still waiting for ${this.#request.path}: ${cause}`));
+      this.#session.report(new UnavailableError(`still waiting for ${this.#request.path}: ${reason}`, { cause: error }));
     }
-    this.#session.demote(failed.endpoint);
+    this.#leave(failed.endpoint, error);
     await this.#scope.pause(Math.min(backoff(this.#failures), this.#probeInterval));
     this.#failures++;
     return this.#sendCopy();
+  }
+
+  /**
+   * Moves on from an endpoint that has failed. It ends the wait if the time is up and no endpoint is left to try.
+   * @param {Endpoint} endpoint
+   * @param {Error} failure
+   */
+  #leave(endpoint, failure) {
+    this.#session.demote(endpoint);
+    this.#failed.add(endpoint);
+    const allHaveFailed = this.#failed.size === this.#session.rotation.length;
+    if (allHaveFailed && now() >= this.#deadline + POLL_GRACE) {
+      const { path } = this.#request;
+      const outage = new UnavailableError(`no endpoint has responded to ${path}: ${failure.message}`, { cause: failure });
+      this.#session.report(outage);
+      throw new WaitTimeoutError(`the wait for ${path} has timed out, because no endpoint has responded`, { cause: outage });
+    }
   }
 }

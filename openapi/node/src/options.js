@@ -28,6 +28,7 @@ const CHECKS = {
   recursive: checkBoolean,
   onChange: checkFunction,
   onError: checkFunction,
+  parse: checkFunction,
   tags(name, value) {
     if (!Array.isArray(value)) {
       throw new TypeError(`${name} must be an array of strings`);

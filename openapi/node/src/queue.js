@@ -55,11 +55,17 @@ async function settle(keeper, query) {
   }
   const limits = { timeout: renewalTimeout(session, grant.ttl), deadline: now() + Math.min(grant.ttl, MAX_REPEAT_TIME) };
   // Close waits for the first copy. If it cancelled that, a job that is done would run again.
-  const response = await session.track(session.sendOnce(new Scope(), { ...grant.release, query }, limits, session.scope));
+  const options = { retries: session.scope, waitsOutOutage: true };
+  const response = await session.track(session.sendOnce(new Scope(), { ...grant.release, query }, limits, options));
   if (response.status === 404) {
     throw keeper.lostError();
   }
   response.json();
+}
+
+/** @param {ClaimOptions} options */
+function checkClaimOptions(options) {
+  return checkOptions(options, "ttlMs", "maxTries", "timeout", "signal");
 }
 
 /** A claimed job. Releasing it unfinished returns it to the queue. */
@@ -81,7 +87,12 @@ export class Job extends Lease {
     return toText(this.data, `the job ${this.id}`);
   }
 
-  /** Removes the job from the queue. Like retry and fail, it rejects with LeaseLostError if the job is lost. */
+  /**
+   * Removes the job from the queue. During an outage, it retries for as long as the claim's TTL.
+   * @throws {LeaseLostError} If the job is lost, or has ended already.
+   * @throws {UnavailableError | OutcomeUnknownError} If the outage lasts too long, or the client is closed during it.
+   * @throws {AuthError | CertificateError}
+   */
   finish() {
     return settle(this.#keeper, {});
   }
@@ -89,6 +100,7 @@ export class Job extends Lease {
   /**
    * Returns the job to the queue, or moves it to the failed jobs after its last attempt.
    * @param {{delayMs?: number}} [options]
+   * @throws {LeaseLostError | UnavailableError | OutcomeUnknownError | AuthError | CertificateError} As finish does.
    */
   async retry(options = {}) {
     const { delayMs = 0 } = checkOptions(options, "delayMs");
@@ -98,6 +110,7 @@ export class Job extends Lease {
   /**
    * Moves the job to the failed jobs.
    * @param {string} reason
+   * @throws {LeaseLostError | UnavailableError | OutcomeUnknownError | AuthError | CertificateError} As finish does.
    */
   async fail(reason) {
     const bytes = new Uint8Array(MAX_REASON_BYTES);
@@ -125,6 +138,9 @@ export class Queue {
    * one minute by default.
    * @param {string | Uint8Array} value
    * @param {WaitOptions & {delayMs?: number}} [options]
+   * @throws {UnavailableError} At once, if no endpoint can serve the request.
+   * @throws {OutcomeUnknownError} If the job may have been added.
+   * @throws {AuthError | CertificateError | ClosedError}
    */
   async push(value, options = {}) {
     const { delayMs } = checkOptions(options, "delayMs", "timeout", "signal");
@@ -133,31 +149,40 @@ export class Queue {
   }
 
   /**
-   * Waits for a job. Call its finish, retry or fail.
+   * Waits for a job. Call its finish, retry or fail. If the signal aborts just as a job is granted, that job uses up an
+   * attempt without running. work has no such gap.
    * @param {ClaimOptions} [options]
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 204 if the queue is empty, and 0 if the cluster has not answered.
+   * @throws {AuthError | CertificateError | ClosedError}
    */
   async claim(options = {}) {
-    return new Job(await this.#claim(options));
+    return new Job(await this.#claim(checkClaimOptions(options)));
   }
 
   /**
-   * Calls handler for one job after another. It resolves when the client is closed or the signal aborts, once the
-   * running handler has returned. The timeout limits the wait for each job.
+   * Calls handler for one job after another. The timeout limits the wait for each job.
    *
    * A job is finished when handler resolves. If handler fails, that is reported, and the job returns to the queue with
    * a delay that doubles from one second.
+   *
+   * To stop, abort the signal. work then completes the job that is running or already granted, and resolves. That takes
+   * up to a second if it is idle, and several during an outage. It also resolves when the client is closed, but that
+   * takes the job away from its handler.
    * @param {(job: Job) => unknown} handler
    * @param {ClaimOptions} [options]
    * @returns {Promise<void>}
+   * @throws {WaitTimeoutError | AuthError | CertificateError} As claim does.
    */
   async work(handler, options = {}) {
     checkFunction("handler", handler);
+    const { ttlMs, maxTries, timeout, signal: stop } = checkClaimOptions(options);
     for (;;) {
       let keeper;
       try {
-        keeper = await this.#claim(options);
+        keeper = await this.#claim({ ttlMs, maxTries, timeout }, stop);
+        keeper.beginUse();
       } catch (error) {
-        if (this.#session.scope.cancelled || options.signal?.aborted) {
+        if (this.#session.scope.cancelled || stop?.aborted) {
           return;
         }
         throw error;
@@ -166,10 +191,13 @@ export class Queue {
     }
   }
 
-  /** @param {ClaimOptions} options */
-  #claim(options) {
-    const { maxTries } = checkOptions(options, "ttlMs", "maxTries", "timeout", "signal");
-    return Keeper.acquire(this.#session, { method: "POST", path: this.#path + "/claims", query: { maxTries } }, options);
+  /**
+   * @param {ClaimOptions} options
+   * @param {AbortSignal} [stop]
+   */
+  #claim(options, stop) {
+    const query = { maxTries: options.maxTries };
+    return Keeper.acquire(this.#session, { method: "POST", path: this.#path + "/claims", query }, options, stop);
   }
 
   /**

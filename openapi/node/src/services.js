@@ -82,6 +82,7 @@ export class Service {
   /**
    * Returns a random instance, in proportion to the weights. It sends no request.
    * @returns {Instance}
+   * @throws {NotFoundError} If no instance accepts traffic.
    */
   pick() {
     const total = this.instances.reduce((sum, instance) => sum + instance.weight, 0);
@@ -131,7 +132,7 @@ export class Registration {
     this.#removed = session.track(keepRegistered(session, this.#scope, request, ttl));
   }
 
-  /** Removes the instance. */
+  /** Removes the instance. It never rejects: if the request fails, that is reported, and the instance expires. */
   close() {
     this.#scope.cancel();
     return this.#removed;

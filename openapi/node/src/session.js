@@ -65,6 +65,11 @@ export class Session {
     return this.#endpoints[this.#preferred];
   }
 
+  /** All endpoints, in the order in which a request tries them. */
+  get rotation() {
+    return [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)];
+  }
+
   /**
    * Moves on to the next endpoint, unless another call has done so already.
    * @param {Endpoint} endpoint
@@ -110,7 +115,7 @@ export class Session {
     /** @type {WitanError[]} */
     const failures = [];
     let isUncertain = false;
-    for (const endpoint of [...this.#endpoints.slice(this.#preferred), ...this.#endpoints.slice(0, this.#preferred)]) {
+    for (const endpoint of this.rotation) {
       const limit = Math.min(timeout, deadline - now());
       const mustNotRepeat = isUncertain && !mayRepeat;
       if (limit <= 0 || scope.cancelled || mustNotRepeat) {
@@ -124,7 +129,7 @@ export class Session {
         return response;
       } catch (failure) {
         if (!isMemberFailure(failure)) {
-          throw isUncertain ? outcomeUnknown(String(failure)) : failure;
+          throw isUncertain ? outcomeUnknown(String(failure), failure) : failure;
         }
         failures.push(failure);
         if (isWrite && failure instanceof OutcomeUnknownError) {
@@ -135,15 +140,16 @@ export class Session {
         }
       }
     }
-    const causes = failures.map((failure) => failure.message).join("; ") || "the time is up";
+    const summary = failures.map((failure) => failure.message).join("; ") || "the time is up";
+    const cause = failures.at(-1);
     if (isUncertain) {
-      throw outcomeUnknown(causes);
+      throw outcomeUnknown(summary, cause);
     }
     scope.check();
     if (failures.some((failure) => failure instanceof CertificateError)) {
-      throw new CertificateError(causes);
+      throw new CertificateError(summary, { cause });
     }
-    throw new UnavailableError(`no endpoint can serve the request: ${causes}`);
+    throw new UnavailableError(`no endpoint can serve the request: ${summary}`, { cause });
   }
 
   /**
@@ -151,29 +157,38 @@ export class Session {
    * @param {Scope} scope
    * @param {Request} request
    * @param {Limits & {deadline: number}} limits
-   * @param {Scope} [retries] The scope of the repetitions.
+   * @param {{retries?: Scope, waitsOutOutage?: boolean}} [options] retries is the scope of the repetitions. With
+   *   waitsOutOutage, the write is also repeated if no endpoint could serve it.
    */
-  async sendOnce(scope, request, limits, retries = scope) {
+  async sendOnce(scope, request, limits, options = {}) {
+    const { retries = scope, waitsOutOutage = false } = options;
+    let failure;
     try {
       return await this.send(scope, request, limits);
-    } catch (first) {
-      if (!(first instanceof OutcomeUnknownError)) {
-        throw first;
+    } catch (error) {
+      const isRetried = error instanceof OutcomeUnknownError || (waitsOutOutage && error instanceof UnavailableError);
+      if (!isRetried) {
+        throw error;
       }
-      for (let failures = 1; now() < limits.deadline; failures++) {
-        await retries.pause(Math.min(backoff(failures), limits.deadline - now()));
-        try {
-          const response = await this.send(retries, request, limits);
-          response.repeated = true;
-          return response;
-        } catch (error) {
-          if (retries.cancelled || !isMemberFailure(error)) {
-            break;
-          }
+      failure = error;
+    }
+    const maxPause = (limits.timeout ?? Infinity) / 2; // so that a short claim gets several tries
+    for (let failures = 1; now() < limits.deadline; failures++) {
+      await retries.pause(Math.min(backoff(failures), maxPause, limits.deadline - now()));
+      try {
+        const response = await this.send(retries, request, limits);
+        response.repeated = response.repeated || failure instanceof OutcomeUnknownError;
+        return response;
+      } catch (error) {
+        if (error instanceof OutcomeUnknownError) {
+          failure = error;
+        }
+        if (retries.cancelled || !isMemberFailure(error)) {
+          break;
         }
       }
-      throw first;
     }
+    throw failure;
   }
 
   /**
@@ -262,7 +277,10 @@ export class Session {
   }
 }
 
-/** @param {string} cause */
-export function outcomeUnknown(cause) {
-  return new OutcomeUnknownError(`the write may or may not have been applied: ${cause}`);
+/**
+ * @param {string} reason
+ * @param {unknown} [cause]
+ */
+export function outcomeUnknown(reason, cause) {
+  return new OutcomeUnknownError(`the write may or may not have been applied: ${reason}`, { cause });
 }

@@ -1,15 +1,26 @@
 // Typed access to settings that stay current.
 
+import { types } from "node:util";
+
 import { InvalidNameError, InvalidValueError, NotFoundError } from "./errors.js";
 import { Follower } from "./follower.js";
-import { checkOptions } from "./options.js";
 
 /**
  * @typedef {object} SettingsOptions
  * @property {string} [cache] A file, with which the program starts even if the cluster is down.
- * @property {(settings: Settings) => unknown} [onChange] It may be async. Changes during one call lead to one more.
+ * @property {(settings: Settings) => unknown} [onChange] It is called after each change, but not for the first
+ *   version. It may be async. Changes during one call lead to one more.
  * @property {AbortSignal} [signal] Ends the first read. To stop following, call close.
  */
+
+/**
+ * @typedef {object} ParserOption
+ * @property {(text: string) => unknown} [parse] A synchronous parser for another format than JSON, such as YAML or TOML.
+ *   It receives the text without a byte order mark, and must return an object or a Map.
+ */
+
+// Names may come from requests, so the set of those that were reported needs a limit.
+const MAX_REPORTED_NAMES = 1000;
 
 const INTEGER = /^[-+]?\d+$/;
 const NUMBER = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
@@ -20,11 +31,10 @@ const BOOLEANS = new Map([["true", true], ["false", false]]);
  * @param {Follower["source"]} source
  * @param {SettingsOptions} options
  */
-export async function followSettings(session, source, options) {
-  const { cache, onChange, signal } = checkOptions(options, "cache", "onChange", "signal");
+export async function followSettings(session, source, { cache, onChange, signal }) {
   const follower = new Follower(session, source, cache);
   await session.run(signal, (scope) => follower.load(scope));
-  const settings = new Settings(follower);
+  const settings = new Settings(session, follower);
   follower.follow(() => onChange?.(settings));
   return settings;
 }
@@ -36,8 +46,11 @@ export async function followSettings(session, source, options) {
  * @returns {unknown}
  */
 function lookUp(values, name) {
-  if (typeof values !== "object" || values === null || values instanceof Uint8Array) {
+  if (typeof values !== "object" || values === null || types.isUint8Array(values)) {
     return undefined;
+  }
+  if (types.isMap(values)) {
+    return lookUp(Object.fromEntries(values), name);
   }
   if (Object.prototype.propertyIsEnumerable.call(values, name)) {
     return values[name];
@@ -47,16 +60,20 @@ function lookUp(values, name) {
 }
 
 /**
- * The last good version of some settings. The getters send no request.
- *
- * A name is a path such as db/host. A getter throws InvalidValueError for a value of another type, and NotFoundError
- * for a missing one, unless you give a fallback.
+ * The last good version of some settings. The getters send no request. A name is a path such as db/host.
  */
 export class Settings {
+  #session;
   #follower;
+  /** @type {Set<string>} */
+  #reportedNames = new Set();
 
-  /** @param {Follower} follower */
-  constructor(follower) {
+  /**
+   * @param {import("./session.js").Session} session
+   * @param {Follower} follower
+   */
+  constructor(session, follower) {
+    this.#session = session;
     this.#follower = follower;
   }
 
@@ -69,37 +86,46 @@ export class Settings {
   }
 
   /**
+   * Returns a setting that is text.
    * @param {string} name
    * @param {string} [fallback]
    * @returns {string}
+   * @throws {NotFoundError} If the setting is missing, and there is no fallback.
+   * @throws {InvalidValueError} If it has another type.
+   * @throws {InvalidNameError} If the settings are a directory, and the name begins with a slash.
    */
   getString(name, fallback) {
     return this.#get(name, fallback, "text", (text) => text, (value) => typeof value === "string");
   }
 
   /**
-   * It refuses an integer that a number cannot hold exactly.
+   * Returns a setting that is an integer. It refuses one that a number cannot hold exactly.
    * @param {string} name
    * @param {number} [fallback]
    * @returns {number}
+   * @throws {NotFoundError | InvalidValueError | InvalidNameError} As getString does.
    */
   getInteger(name, fallback) {
     return this.#get(name, fallback, "an integer below 2^53", (text) => INTEGER.test(text.trim()) && Number(text), Number.isSafeInteger);
   }
 
   /**
+   * Returns a setting that is a finite number.
    * @param {string} name
    * @param {number} [fallback]
    * @returns {number}
+   * @throws {NotFoundError | InvalidValueError | InvalidNameError} As getString does.
    */
   getNumber(name, fallback) {
     return this.#get(name, fallback, "a number", (text) => NUMBER.test(text.trim()) && Number(text), Number.isFinite);
   }
 
   /**
+   * Returns a setting that is true or false.
    * @param {string} name
    * @param {boolean} [fallback]
    * @returns {boolean}
+   * @throws {NotFoundError | InvalidValueError | InvalidNameError} As getString does.
    */
   getBoolean(name, fallback) {
     return this.#get(name, fallback, "true or false", (text) => BOOLEANS.get(text.trim().toLowerCase()), (value) => typeof value === "boolean");
@@ -125,15 +151,30 @@ export class Settings {
     }
     const stored = lookUp(values, name);
     if (stored === undefined || stored === null) {
+      this.#reportLeadingSlash(name);
       if (fallback === undefined) {
         throw new NotFoundError(`the setting ${name} is missing in ${source.key}`);
       }
       return fallback;
     }
-    const value = typeof stored === "string" && !source.hasTypes ? parse(stored) : stored;
+    const typed = typeof stored === "string" && !source.hasTypes ? parse(stored) : stored;
+    const value = typeof typed === "bigint" ? Number(typed) : typed; // some parsers of TOML return these
     if (!isValid(value)) {
       throw new InvalidValueError(`the setting ${name} in ${source.key} is not ${expected}`); // the value may be a secret
     }
     return value;
+  }
+
+  /**
+   * In a file, a name may begin with a slash, so that is no error. But if it is missing, the slash is the likely reason.
+   * @param {string} name
+   */
+  #reportLeadingSlash(name) {
+    const isNew = !this.#reportedNames.has(name) && this.#reportedNames.size < MAX_REPORTED_NAMES;
+    if (name.startsWith("/") && isNew) {
+      this.#reportedNames.add(name);
+      const missing = `the setting ${name} is missing in ${this.#follower.source.key}`;
+      this.#session.report(new InvalidNameError(`${missing}; a name is a path such as db/host, without a leading slash`));
+    }
   }
 }

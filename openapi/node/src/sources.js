@@ -1,6 +1,6 @@
-// Where settings come from: the keys of a directory, or a JSON file in one key.
+// Where settings come from: the keys of a directory, or a file in one key.
 
-import { InvalidValueError } from "./errors.js";
+import { parseJSON, parseWith } from "./document.js";
 import { MAX_STALE, Poller } from "./poll.js";
 import { fromBase64, quote, toBytes } from "./wire.js";
 
@@ -38,23 +38,26 @@ export class DirectorySource {
    * @returns {Record<string, unknown>}
    */
   parse(body) {
-    const { values, base64 = {} } = parseObject(body, this.key);
+    const { values, base64 = {} } = parseJSON(body, this.key);
     const names = new TextDecoder("utf-8", { ignoreBOM: true });
     const binary = Object.entries(base64).map(([name, data]) => [names.decode(fromBase64(name)), new Uint8Array(fromBase64(data))]);
     return { ...Object.fromEntries(binary), ...values };
   }
 }
 
-/** A JSON object in one key. */
+/** A file in one key. It is JSON, unless the caller has passed a parser. */
 export class FileSource {
   hasTypes = true;
   #isCurrent = false;
+  #parser;
 
   /**
    * @param {Session} session
    * @param {string} key
+   * @param {import("./document.js").Parser} [parser]
    */
-  constructor(session, key) {
+  constructor(session, key, parser) {
+    this.#parser = parser;
     this.key = key;
     this.path = "/v2/keys" + quote(key);
     this.poller = new Poller(session, key);
@@ -80,27 +83,6 @@ export class FileSource {
    * @returns {Record<string, unknown>}
    */
   parse(body) {
-    return parseObject(body, this.key);
+    return this.#parser ? parseWith(this.#parser, body, this.key) : parseJSON(body, this.key);
   }
-}
-
-/**
- * It accepts a byte order mark, and UTF-16 with one, as editors on Windows save it.
- * @param {Uint8Array} body
- * @param {string} key
- */
-function parseObject(body, key) {
-  const encoding = { 0xfffe: "utf-16le", 0xfeff: "utf-16be" }[body[0] * 256 + body[1]] ?? "utf-8";
-  let document;
-  try {
-    document = JSON.parse(new TextDecoder(encoding, { fatal: true }).decode(body));
-  } catch (error) {
-    // The parser's message quotes the text, which may hold a password.
-    const position = / at position \d+/.exec(String(error)) ?? "";
-    throw new InvalidValueError(`the settings ${key} are not valid JSON${position}`);
-  }
-  if (typeof document !== "object" || document === null || Array.isArray(document)) {
-    throw new InvalidValueError(`the settings ${key} must be a JSON object`);
-  }
-  return document;
 }

@@ -48,6 +48,9 @@ export class Topic {
    * Adds a message, which is kept for 24 hours by default, and returns its ID. It retries like a queue's push.
    * @param {string | Uint8Array} value
    * @param {WaitOptions & {keepMs?: number}} [options]
+   * @throws {UnavailableError} At once, if no endpoint can serve the request.
+   * @throws {OutcomeUnknownError} If the message may have been added.
+   * @throws {AuthError | CertificateError | ClosedError}
    */
   async publish(value, options = {}) {
     const { keepMs } = checkOptions(options, "keepMs", "timeout", "signal");
@@ -59,9 +62,14 @@ export class Topic {
    * Returns the messages that are published after it resolves, in order. The timeout limits the wait for each.
    *
    * With a name, the cluster stores the position, and a later subscriber of that name continues there. A message
-   * counts as processed when you ask for the next one.
+   * counts as processed when you ask for the next one. Messages that expire unread are reported as HistoryClearedError.
+   *
+   * The iterator waits through an outage. After WaitTimeoutError, AuthError or CertificateError, you can read on without
+   * a gap. After ClusterReplacedError or ClosedError, every read fails.
    * @param {WaitOptions & {name?: string}} [options]
    * @returns {Promise<AsyncIterableIterator<Message>>}
+   * @throws {OutcomeUnknownError} If a new subscriber's position may have been stored.
+   * @throws {InvalidNameError | UnavailableError | AuthError | CertificateError | ClosedError}
    */
   async subscribe(options = {}) {
     const { name, timeout, signal } = checkOptions(options, "name", "timeout", "signal");
@@ -71,35 +79,43 @@ export class Topic {
       ? await this.#session.call(signal, { method: "PUT", path: subscriber, repeatable: true })
       : await this.#session.run(signal, (scope) => poller.read(scope, this.#path + "/messages", { after: "now" }));
     const { position } = start.json();
-    return stream(this.#session, signal, (scope) => this.#messages(scope, poller, position, subscriber, timeout));
+    return stream(this.#session, signal, this.#reader(poller, position, subscriber, timeout));
   }
 
   /**
-   * @param {Scope} scope
+   * Returns a function that reads the messages after a position, one in each call.
    * @param {Poller} poller
    * @param {string} position
    * @param {string | undefined} subscriber
    * @param {number | undefined} timeout
+   * @returns {(scope: Scope) => Promise<Message>}
    */
-  async *#messages(scope, poller, position, subscriber, timeout) {
-    let deadline = deadlineAfter(timeout);
-    for (;;) {
-      const page = (await poller.poll(scope, this.#path + "/messages", { after: position, wait: true }, deadline)).json();
-      if (page.missed) {
-        this.#session.report(new HistoryClearedError(`${page.missed} messages in ${this.#key} expired or were deleted before they were read`));
+  #reader(poller, position, subscriber, timeout) {
+    /** @type {any[]} */
+    let unread = [];
+    /** @type {string | undefined} The ID of the message that the caller has received last, until it is saved. */
+    let unsaved;
+    return async (scope) => {
+      if (subscriber && unsaved) {
+        await this.#save(scope, subscriber, unsaved);
+        unsaved = undefined;
       }
-      for (const item of page.messages) {
-        yield new Message(item.id, itemData(item));
-        if (subscriber) {
-          await this.#save(scope, subscriber, item.id);
+      const deadline = deadlineAfter(timeout);
+      while (unread.length === 0) {
+        const page = (await poller.poll(scope, this.#path + "/messages", { after: position, wait: true }, deadline)).json();
+        if (page.missed) {
+          this.#session.report(new HistoryClearedError(`${page.missed} messages in ${this.#key} expired or were deleted before they were read`));
         }
-        deadline = deadlineAfter(timeout);
+        position = page.position;
+        unread = page.messages;
+        if (unread.length === 0) {
+          checkDeadline(deadline, this.#key);
+        }
       }
-      position = page.position;
-      if (page.messages.length === 0) {
-        checkDeadline(deadline, this.#key);
-      }
-    }
+      const item = unread.shift();
+      unsaved = item.id;
+      return new Message(item.id, itemData(item));
+    };
   }
 
   /**

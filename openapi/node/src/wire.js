@@ -1,6 +1,7 @@
 // How names, values and durations are written in requests and responses.
 
 import { Buffer } from "node:buffer";
+import { types } from "node:util";
 
 import { InvalidNameError, InvalidValueError } from "./errors.js";
 
@@ -75,7 +76,7 @@ export function encodeForm(fields) {
   for (const [name, field] of Object.entries(fields)) {
     for (const value of Array.isArray(field) ? field : [field]) {
       if (value !== undefined) {
-        pairs.push(`${name}=${quote(value instanceof Uint8Array ? value : String(value))}`);
+        pairs.push(`${name}=${quote(types.isUint8Array(value) ? value : String(value))}`);
       }
     }
   }
@@ -94,7 +95,7 @@ export function toBytes(value) {
     }
     return Buffer.from(value, "utf8");
   }
-  if (value instanceof Uint8Array) {
+  if (types.isUint8Array(value)) { // Jest runs a test in another realm, where instanceof can fail
     return Buffer.from(value);
   }
   throw new TypeError(`a value must be a string or a Uint8Array, not ${typeof value}`);

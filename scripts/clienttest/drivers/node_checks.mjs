@@ -6,6 +6,7 @@ import { EventEmitter, getEventListeners, once } from "node:events";
 import fs from "node:fs";
 import http from "node:http";
 import os from "node:os";
+import { inspect } from "node:util";
 
 import { Client } from "../../../openapi/node/src/index.js";
 
@@ -208,5 +209,75 @@ export const CHECKS = {
       await assert.rejects(client.set("/k", "v"), { name: "OutcomeUnknownError" });
     });
     assert.deepEqual(seen, Array(2).fill("Basic " + Buffer.from("名前:пароль").toString("base64")));
+  },
+
+  async withLock(client) {
+    assert.equal(await client.withLock("with", (lease) => lease.lost, { value: "me" }), false);
+    const thrown = () => client.withLock("with", () => assert.fail("at once"), { timeout: 0 });
+    await assert.rejects(thrown(), /at once/);
+    await assert.rejects(thrown(), /at once/); // so the first has released the lock
+    await client.withLock("with", async (lease) => {
+      await assert.rejects(client.withLock("with", assert.fail, { timeout: 0 }), { name: "WaitTimeoutError", status: 409 });
+      await lease.release();
+    });
+    await assert.rejects(client.withLock("with", { ttlMs: 1000 }), /fn must be a function/);
+  },
+
+  async parsers(client) {
+    await client.set("/parsed", "hunter2");
+    const read = (parse) => client.settingsFile("/parsed", { parse });
+    const settings = await read(() => new Map([["ports", new Map([[80, 5n]])], ["big", 2n ** 53n]]));
+    assert.equal(settings.getInteger("ports/80"), 5);
+    assert.throws(() => settings.getInteger("big"), { name: "InvalidValueError" });
+    for (const parse of [() => null, () => new Date(), (text) => text, async (text) => assert.fail(text), (text) => ({ [text]() {} })]) {
+      await assert.rejects(read(parse), (error) => error.name === "InvalidValueError" && !inspect(error).includes("hunter2"));
+    }
+    await assert.rejects(read("yaml"), TypeError);
+    await assert.rejects(client.settings("/parsed", { parse: JSON.parse }), TypeError);
+  },
+
+  async overlappingReads(client) {
+    const events = await client.watch("/overlapping");
+    const reads = [events.next(), events.next(), events.next()];
+    await client.set("/overlapping", "1");
+    await client.set("/overlapping", "2");
+    assert.equal((await reads[0]).value.node.value, "1");
+    assert.equal((await reads[1]).value.node.value, "2");
+    await events.return();
+    assert.deepEqual(await reads[2], DONE);
+  },
+
+  async stoppedWorker(client) {
+    const queue = client.queue("stopped");
+    await queue.push("job");
+    await queue.work(assert.fail, { signal: AbortSignal.abort() });
+    assert.equal((await queue.claim({ timeout: 0 })).attempt, 1);
+  },
+
+  // An abort says nothing about the member, so the other connections stay.
+  async idleConnections() {
+    const stalling = new AbortController();
+    const respond = (request, response) => (request.url.includes("stalled") ? stalling.abort() : response.end('{"node":{}}'));
+    await withServer(respond, {}, async (client, server) => {
+      let connections = 0;
+      server.on("connection", () => connections++);
+      await Promise.all([client.get("/k"), client.get("/k")]);
+      await assert.rejects(client.get("/stalled", { signal: stalling.signal }), { name: "AbortError" });
+      await client.get("/k");
+      await client.get("/k");
+      assert.equal(connections, 2);
+    });
+  },
+
+  // The loop is blocked for longer than every timeout, before a connection is made.
+  async blockedLoop(_, { endpoints }) {
+    const reports = [];
+    const client = new Client({ endpoints, timeout: 5000, onError: (error) => reports.push(error) });
+    const calls = [client.set("/blocked", "v"), client.lock("blocked", { timeout: 0 })];
+    await new Promise(process.nextTick);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5500);
+    await Promise.all(calls);
+    await client.close();
+    assert.deepEqual(reports, []);
   },
 };
