@@ -41,7 +41,7 @@ type Config struct {
 	// TLS configures https endpoints. It is not used if Transport is set.
 	TLS *tls.Config
 	// Transport sends the requests. It must not repeat writes by itself.
-	// If it has CloseIdleConnections, that is called after a timeout or a broken connection.
+	// If it has CloseIdleConnections, that is called after a timeout, a broken connection or a server error.
 	// For a socket it gets URLs of that scheme, with the path of the socket as their host.
 	Transport http.RoundTripper
 	// Timeout is how long one endpoint may be silent before or in its response; 10 s by
@@ -101,8 +101,8 @@ func (c *Client) API() *api.ClientWithResponses {
 // Close closes idle connections. Requests and watches end with their contexts.
 func (c *Client) Close() { c.closeIdleConnections() }
 
-// closeIdleConnections also follows a timeout or a broken connection. Behind a load balancer, the idle connections
-// may all lead to the member that has failed, so that each retry would take another dead one.
+// closeIdleConnections also follows a timeout, a broken connection or a server error. Behind a load balancer, the idle
+// connections may all lead to the member that has failed, so that no retry would reach another.
 func (c *Client) closeIdleConnections() {
 	if t, ok := c.config.Transport.(interface{ CloseIdleConnections() }); ok {
 		t.CloseIdleConnections()

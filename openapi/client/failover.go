@@ -102,6 +102,9 @@ func (c *Client) send(req *http.Request, endpoint *url.URL, last bool) (*http.Re
 		resp.Body = cancelOnClose{resp.Body, cancel}
 		c.raiseIndex(indexOf(resp.Header))
 		c.noteAdmission(req, resp)
+		if isServerFailure(resp.StatusCode) && resp.StatusCode != http.StatusTooManyRequests {
+			c.closeIdleConnections() // http.Transport also closes this one, once its body is read
+		}
 		return resp, nil
 	}
 	err = cmp.Or(req.Context().Err(), context.Cause(ctx), err)

@@ -69,6 +69,7 @@ func (w *watcher) open(loop, attempt context.Context, checked bool) (*watchConn,
 				return nil, err
 			}
 			w.client.demote(conn.endpoint)
+			w.client.closeIdleConnections()
 			if left == 0 {
 				w.client.reportFailure(err)
 				return nil, err

@@ -3,9 +3,13 @@
 package clienttest
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -72,6 +76,32 @@ func TestE2EJavaInterruptedWorker(t *testing.T) {
 	if reports := p.reportsUntilExit(); len(reports) > 0 {
 		t.Errorf("the worker has reported %q", reports)
 	}
+}
+
+// Each server error replaces the JDK's HTTP client. The old ones must end without help from the garbage collector.
+func TestE2EJavaOutageLeavesNoThreads(t *testing.T) {
+	t.Parallel()
+	java := language(t, "java")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(server.Close)
+	p := startProgram(t, java, "JAVA_TOOL_OPTIONS=-Xmn512m")
+	p.do("open", args{"endpoints": []string{server.URL}}).ok()
+	for range 20 {
+		p.do("get", args{"key": "/k"}).fails("Unavailable")
+	}
+	poll.Until(t, "only one HTTP client is left", func() bool {
+		names, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/comm", p.Cmd.Process.Pid))
+		must(t, err)
+		selectors := 0
+		for _, file := range names {
+			if name, _ := os.ReadFile(file); strings.HasPrefix(string(name), "HttpClient-") {
+				selectors++
+			}
+		}
+		return selectors == 1
+	})
 }
 
 func TestE2EJavaFailingErrorCallback(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"sync"
 	"testing"
 	"time"
@@ -75,6 +76,33 @@ func TestE2EDeadIdleConnections(t *testing.T) {
 		holder.p.do("lost", holder.of()).want(false)
 	}
 	must(t, lease.Err())
+}
+
+// A member without a quorum responds promptly, so no timeout ever ends the connections to it.
+func TestE2EConnectionsToAFailingMember(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, procs.Config{Members: 1})
+	s.put(t, "/k", "v")
+	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "no quorum", http.StatusServiceUnavailable)
+	}))
+	defer failing.Close()
+	member := newProxy(t, s.last().Client)
+	front := newBalancer(t, member.URL)
+	programs := connectAfterBurst(t, front)()
+	inGo := connectInGo(t, front.url, "go")
+
+	member.point(t, failing.URL)
+	front.point(s.last().Client)
+	for _, p := range programs {
+		p.do("get", args{"key": "/k"}).fails("Unavailable")
+		p.do("get", args{"key": "/k"}).want("v")
+	}
+	if _, err := inGo.Get(t.Context(), "/k", nil); err == nil {
+		t.Error("Go's first read has not used an idle connection")
+	}
+	_, err := inGo.Get(t.Context(), "/k", nil)
+	must(t, err)
 }
 
 func TestE2EBrokenConnectionSparesOtherRequests(t *testing.T) {

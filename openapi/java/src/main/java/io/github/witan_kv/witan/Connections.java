@@ -9,8 +9,8 @@ import java.util.Set;
  * The connections of a client.
  *
  * <p>Behind a load balancer, all idle connections may lead to the member that has just failed, so that each retry
- * would take another dead one. The JDK's client cannot drop its idle connections, so it is replaced instead. The old
- * one serves its requests to their end. Before Java 21, it then lasts until it is garbage collected.
+ * would go there again. The JDK's client cannot drop its idle connections, so it is replaced instead. The old
+ * one serves its requests to their end, and is then shut down.
  */
 final class Connections {
     /** One HTTP client of the JDK. Its Connections guards the mutable fields. */
@@ -18,23 +18,47 @@ final class Connections {
         final HttpClient client;
         private final Set<String> reached = new HashSet<>(); // only these URLs can have idle connections
         private int requests;
+        private volatile Thread selector;
 
-        private Pool(HttpClient client) {
-            this.client = client;
+        private Pool(HttpClient.Builder builder, Workers workers) {
+            client = builder.executor(task -> {
+                if (selector == null && Thread.currentThread().getName().endsWith("-SelectorManager")) {
+                    selector = Thread.currentThread();
+                }
+                workers.startOrRun(task); // an executor that throws would end the JDK's client for good
+            }).build();
+        }
+
+        /**
+         * Before Java 21, a client has no method for this, but it ends when its selector thread is interrupted. Waiting
+         * for the garbage collector instead could leave a thread behind for each failed request.
+         */
+        private void shutDown() {
+            if (client instanceof AutoCloseable) {
+                try {
+                    HttpClient.class.getMethod("shutdown").invoke(client);
+                } catch (ReflectiveOperationException e) {
+                    throw new IllegalStateException("the JDK's HTTP client cannot be shut down", e);
+                }
+            } else if (selector != null) {
+                selector.interrupt();
+            }
         }
     }
 
     private final HttpClient.Builder builder;
+    private final Workers workers;
     private Pool current; // null after close
 
-    Connections(HttpClient.Builder builder) {
+    Connections(HttpClient.Builder builder, Workers workers) {
         this.builder = builder;
-        current = new Pool(builder.build());
+        this.workers = workers;
+        current = new Pool(builder, workers);
     }
 
     /** Returns the pool for one request, which must give it back. A release may come after close. */
     synchronized Pool borrow() {
-        Pool pool = current != null ? current : new Pool(builder.build());
+        Pool pool = current != null ? current : new Pool(builder, workers);
         pool.requests++;
         return pool;
     }
@@ -48,13 +72,13 @@ final class Connections {
         pool.reached.add(endpoint.toString());
     }
 
-    /** Call it before giveBack. A whole outage, or many requests that fail together, cause only one replacement. */
+    /** Call it before giveBack. Many requests that fail together cause only one replacement. */
     synchronized void dropIdle(Pool pool, Endpoint endpoint) {
         if (pool != current || !pool.reached.contains(endpoint.toString())) {
             return;
         }
         try {
-            current = new Pool(builder.build());
+            current = new Pool(builder, workers);
         } catch (OutOfMemoryError | UncheckedIOException e) {
             // A new client needs a thread and file descriptors. The old one still works, and the next failure retries.
         }
@@ -69,13 +93,8 @@ final class Connections {
     }
 
     private void shutDownIfUnused(Pool pool) {
-        boolean isUnused = pool != current && pool.requests == 0;
-        if (isUnused && pool.client instanceof AutoCloseable) { // since Java 21
-            try {
-                HttpClient.class.getMethod("shutdown").invoke(pool.client);
-            } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("the JDK's HTTP client cannot be shut down", e);
-            }
+        if (pool != current && pool.requests == 0) {
+            pool.shutDown();
         }
     }
 }

@@ -47,12 +47,11 @@ final class Transport {
                 .version(HttpClient.Version.HTTP_1_1)
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .followRedirects(HttpClient.Redirect.NEVER)
-                .connectTimeout(Duration.ofNanos(Time.nanos(connectTimeout)))
-                .executor(workers::startOrRun); // an executor that throws would end the JDK's client for good
+                .connectTimeout(Duration.ofNanos(Time.nanos(connectTimeout)));
         if (tls != null) {
             builder.sslContext(tls);
         }
-        connections = new Connections(builder);
+        connections = new Connections(builder, workers);
     }
 
     /**
@@ -67,6 +66,9 @@ final class Transport {
         try {
             Response response = exchange(pool.client, encoded, scope, timeout);
             connections.noteResponse(pool, endpoint);
+            if (isServerError(response.status())) { // a member without a quorum keeps its connections open
+                connections.dropIdle(pool, endpoint);
+            }
             return checkServed(endpoint, response);
         } catch (ExecutionException e) {
             connections.dropIdle(pool, endpoint);
@@ -169,9 +171,13 @@ final class Transport {
         return encoded;
     }
 
+    private static boolean isServerError(int status) {
+        return status >= 500 && status != 501;
+    }
+
     private static Response checkServed(Endpoint endpoint, Response response) {
         int status = response.status();
-        boolean hasFailed = status == 429 || (status >= 500 && status != 501);
+        boolean hasFailed = status == 429 || isServerError(status);
         if (!hasFailed) {
             return response;
         }
