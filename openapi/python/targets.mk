@@ -4,6 +4,9 @@
 lint-python:
 	flake8 --max-line-length 160 openapi/python scripts/clienttest/drivers
 	mypy --strict --python-version 3.9 --cache-dir bin/mypy openapi/python/witan_kv
+	@# The examples' frameworks are not installed.
+	MYPYPATH=openapi/python mypy --strict --ignore-missing-imports --allow-untyped-decorators --python-version 3.9 \
+	  --cache-dir bin/mypy --scripts-are-modules openapi/python/examples/*.py
 
 # pip leaves files in the directory that it builds, so it gets a copy.
 .PHONY: package-python

@@ -3,8 +3,11 @@
 package clienttest
 
 import (
+	"os"
+	"os/exec"
 	"testing"
 
+	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -26,5 +29,45 @@ func TestE2EMistakesInPython(t *testing.T) {
 			s.put(t, "/exits/k", value)
 			mistakes.want(args{"k": value})
 		}
+	}
+}
+
+// runChecks runs each class of a file of unittest checks in its own process.
+func runChecks(t *testing.T, l drivers.Language, file string, classes ...string) {
+	t.Helper()
+	witantest.Program(t, l.Runtime)
+	s := newSite(t, procs.Config{Members: 1})
+	startProgram(t, l) // it tells go test that the result depends on the library's files
+	for _, class := range classes {
+		t.Run(class, func(t *testing.T) {
+			t.Parallel()
+			cmd := exec.CommandContext(t.Context(), l.Runtime, "-B", "drivers/"+file, class)
+			cmd.Env = append(os.Environ(), "PYTHONPATH="+repository+"/openapi/python", "WITANCTL_ENDPOINTS="+s.last().Client)
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v: %s", err, out)
+			}
+		})
+	}
+}
+
+func TestE2EPythonChecks(t *testing.T) {
+	t.Parallel()
+	runChecks(t, language(t, "python"), "python_checks.py", "Stops", "Signals", "Mistakes")
+}
+
+// A signal handler closes the client at each line in turn that a program executes in the library.
+func TestE2EPythonClosesAtEveryLine(t *testing.T) {
+	t.Parallel()
+	runChecks(t, language(t, "python"), "python_checks.py", "EveryLine")
+}
+
+// The installed wheel works with eventlet, gevent, and real parsers of YAML and TOML.
+func TestE2EPythonEcosystem(t *testing.T) {
+	t.Parallel()
+	install := installCommand(t, language(t, "python"), "python-ecosystem.sh")
+	s := newSite(t, procs.Config{Members: 1})
+	install.Env = append(install.Env, "WITANCTL_ENDPOINTS="+s.last().Client)
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -1,4 +1,7 @@
-"""Client for the witan key-value store. Start with Client. The manual's page is docs/python.md."""
+"""Client for the witan key-value store. Start with Client, or with aio.Client in asyncio.
+
+The manual's page is docs/python.md.
+"""
 
 from ._client import Client
 from ._election import Election, Leader
@@ -14,10 +17,12 @@ from ._errors import (
     LeaseLostError,
     NotFoundError,
     OutcomeUnknownError,
+    StoppedError,
     UnavailableError,
     WaitTimeoutError,
     WitanError,
 )
+from ._feed import Feed
 from ._keys import Event, Listing, Node
 from ._lease import Lease
 from ._queue import Job, Queue
@@ -27,9 +32,9 @@ from ._topic import Message, Topic
 
 __all__ = [
     "Client",
-    "Election", "Event", "Instance", "Job", "Leader", "Lease", "Listing", "Message", "Node", "Queue",
+    "Election", "Event", "Feed", "Instance", "Job", "Leader", "Lease", "Listing", "Message", "Node", "Queue",
     "Registration", "Service", "Settings", "Topic",
     "AuthError", "CertificateError", "ClosedError", "ClusterReplacedError", "ConflictError", "HistoryClearedError",
     "InvalidNameError", "InvalidValueError", "LeaseLostError", "NotFoundError", "OutcomeUnknownError",
-    "UnavailableError", "WaitTimeoutError", "WitanError",
+    "StoppedError", "UnavailableError", "WaitTimeoutError", "WitanError",
 ]

@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import inspect
+import threading
 from typing import Callable, TypeVar
 
 T = TypeVar("T")
 
 
 def call(function: Callable[[T], object], argument: T) -> None:
-    """Raises TypeError if the call has only created a coroutine or a generator, and so has done none of its work."""
-    result = function(argument)
+    check_result(function, function(argument))
+
+
+def check_result(function: object, result: object) -> None:
+    """Raises TypeError if a call has only created a coroutine or a generator, and so has done none of its work."""
     if inspect.iscoroutine(result):
         result.close()
     if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
@@ -24,4 +28,27 @@ def check(function: object) -> None:
 
 
 def not_plain(function: object) -> TypeError:
-    return TypeError(f"{function!r} must be an ordinary function; to call an async function, wrap it in asyncio.run")
+    return TypeError(f"{function!r} must be an ordinary function; witan_kv.aio.Client also accepts an async function")
+
+
+def asks_to_exit(error: BaseException) -> bool:
+    """Tells a request to end the program or the greenlet from a failure, such as CancelledError or gevent's Timeout."""
+    if isinstance(error, Exception):
+        return False
+    if isinstance(error, (KeyboardInterrupt, SystemExit)) or type(error).__name__ == "GreenletExit":
+        return True
+    return any(map(asks_to_exit, getattr(error, "exceptions", ())))  # of a BaseExceptionGroup
+
+
+def is_ctrl_c(error: BaseException) -> bool:
+    """In any other thread, a KeyboardInterrupt would end only that thread."""
+    return isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread()
+
+
+def as_exception(error: BaseException) -> Exception:
+    """Returns what a callback has raised in the form that on_error accepts."""
+    if isinstance(error, Exception):
+        return error
+    wrapper = RuntimeError(f"a callback or a handler has raised {error!r}")
+    wrapper.__cause__ = error
+    return wrapper

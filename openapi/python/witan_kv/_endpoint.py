@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import http.client
 import json
 import selectors
 import socket
 import ssl
+import threading
 from collections import deque
 from dataclasses import dataclass
 from typing import Any, Iterator
@@ -24,7 +24,7 @@ from ._errors import (
     UnavailableError,
     WitanError,
 )
-from ._scope import Scope, interrupt
+from ._scope import Scope
 
 CONNECT_TIMEOUT = 3.0
 MAX_IDLE_CONNECTIONS = 16
@@ -100,8 +100,11 @@ class Endpoint:
         try:
             sock = self._take_idle() or self._connect(scope, timeout)
             response = self._exchange(scope, sock, head.encode() + body, timeout)
-        except (OSError, http.client.HTTPException) as failure:
-            raise self._classify(failure, sent=sock is not None) from None
+        except OSError as failure:
+            # Behind one address, the idle connections may lead to the same dead member, and each would cost a retry.
+            if not scope.cancelled:
+                self._close_idle()
+            raise self._classify(failure, sent=sock is not None) from failure
         if response.status == 429 or (response.status >= 500 and response.status != 501):
             error = response.error()
             if isinstance(error, AuthError):  # too many wrong passwords
@@ -113,6 +116,9 @@ class Endpoint:
 
     def close(self) -> None:
         self._closed = True
+        self._close_idle()
+
+    def _close_idle(self) -> None:
         with contextlib.suppress(IndexError):
             while True:
                 self._idle.pop().close()
@@ -137,7 +143,8 @@ class Endpoint:
         return None
 
     def _connect(self, scope: Scope, timeout: float) -> socket.socket:
-        *others, last = socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)
+        # eventlet's getaddrinfo has another name for the type, so the type is passed by position.
+        *others, last = socket.getaddrinfo(self._host, self._port, socket.AF_UNSPEC, socket.SOCK_STREAM)
         for family, _, _, _, address in others:
             with contextlib.suppress(OSError):
                 return self._connect_to(scope, family, address, timeout)
@@ -158,8 +165,7 @@ class Endpoint:
             sock.settimeout(timeout)
             with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # the server may have said why it closes
                 sock.sendall(request)
-            reply.begin()
-            body = reply.read()
+            body = read_response(reply)
         if getattr(reply, "will_close") or scope.cancelled or len(self._idle) >= MAX_IDLE_CONNECTIONS:
             sock.close()
         else:
@@ -169,16 +175,41 @@ class Endpoint:
         return Response(reply.status, reply.headers, body, self)
 
 
+def read_response(reply: http.client.HTTPResponse) -> bytes:
+    """Returns the body. It raises only OSError, which is safe to keep as a cause.
+
+    The errors of http.client hold bytes of the response, which may be a stored password or an echo of the client's.
+    """
+    try:
+        reply.begin()
+        return reply.read()
+    except OSError:  # RemoteDisconnected is an HTTPException too
+        raise
+    except http.client.HTTPException as failure:
+        kind = type(failure).__name__
+    raise ConnectionError(f"the response is incomplete or not HTTP ({kind})")
+
+
 @contextlib.contextmanager
 def using(scope: Scope, sock: socket.socket) -> Iterator[None]:
     """Lets scope interrupt the block, and closes sock if the block fails."""
-    abort = functools.partial(interrupt, sock)
+    # After the block, the socket may be closed and its descriptor reused, so an interruption must not overlap its end.
+    lock = threading.RLock()  # a signal handler may close the client while its thread holds this
+    in_use = True
+
+    def interrupt() -> None:
+        with lock, contextlib.suppress(OSError):
+            if in_use:
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # this bypasses TLS, whose state belongs to the block
+
     try:
-        scope.add(abort)
+        scope.add(interrupt)
         try:
             yield
         finally:
-            scope.remove(abort)
+            scope.remove(interrupt)
+            with lock:
+                in_use = False
     except BaseException:
         sock.close()
         raise

@@ -41,7 +41,15 @@ class OutcomeUnknownError(WitanError):
 
 
 class WaitTimeoutError(WitanError, TimeoutError):
-    """The timeout of a wait has passed."""
+    """The timeout of a wait has passed.
+
+    For a lock, a leadership, a barrier or a job, status tells an answer from an outage. It is 409 if the lock is held
+    or the barrier is not full, 204 if the queue is empty, and 0 if the cluster has given no answer.
+    """
+
+
+class StoppedError(WitanError):
+    """The stop event of a wait is set. The call holds nothing."""
 
 
 class LeaseLostError(WitanError):

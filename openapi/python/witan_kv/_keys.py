@@ -6,8 +6,7 @@ import base64
 from dataclasses import dataclass
 from typing import Any, Iterable, Iterator, List, Mapping
 
-from ._poll import MAX_STALE, Poller, check_deadline
-from ._scope import deadline_after
+from ._poll import MAX_STALE, Poller
 from ._session import Request
 from ._wire import check_key, to_bytes, to_text
 
@@ -26,6 +25,7 @@ class Node:
 
     @property
     def value(self) -> str:
+        """The data as text. It raises InvalidValueError if that is not UTF-8."""
         return to_text(self.data, self.key)
 
 
@@ -84,17 +84,26 @@ def encode_op(op: Mapping[str, Any]) -> dict[str, Any]:
     return encoded
 
 
-def events(poller: Poller, prefix: str, timeout: float | None) -> Iterator[Event]:
-    """Yields the changes after the poller's index."""
-    position = poller.index
-    deadline = deadline_after(timeout)
-    while True:
-        # minIndex makes a member fail that is behind, as all are after a wipe.
-        query = {"prefix": prefix, "since": position + 1, "minIndex": position or None, "wait": True, "maxStale": MAX_STALE, "encoding": "base64"}
-        page = poller.poll(Request("GET", "/v2/events", query), deadline).json()
-        position = page["index"]
-        for fields in page["events"]:
-            yield event_of(fields)
-            deadline = deadline_after(timeout)
-        if not page["events"]:
-            check_deadline(deadline, prefix)
+class Changes:
+    """The source of a watch: the changes after the poller's index."""
+
+    def __init__(self, poller: Poller) -> None:
+        self.poller = poller
+        self._position = poller.index
+
+    def fetch(self, deadline: float) -> list[Event]:
+        query = {
+            "prefix": self.poller.key,
+            "since": self._position + 1,
+            "minIndex": self._position or None,  # it makes a member fail that is behind, as all are after a wipe
+            "wait": True,
+            "maxStale": MAX_STALE,
+            "encoding": "base64",
+        }
+        page = self.poller.poll(Request("GET", "/v2/events", query), deadline).json()
+        events = [event_of(fields) for fields in page["events"]]
+        self._position = page["index"]
+        return events
+
+    def acknowledge(self, item: Event) -> None:
+        """The cluster stores no position for a watch."""

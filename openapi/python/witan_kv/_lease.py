@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import threading
 import uuid
 from types import TracebackType
-from typing import Any, Mapping
+from typing import Any, Iterator, Mapping, NoReturn
 
 from ._endpoint import Response
 from ._errors import ClosedError, LeaseLostError, OutcomeUnknownError, UnavailableError, WaitTimeoutError, WitanError
@@ -14,6 +15,7 @@ from ._line import Waiter
 from ._poll import check_deadline
 from ._scope import Scope, backoff, deadline_after, now
 from ._session import Request, Session
+from ._stop import Stop, check_stop, is_stopped, stoppable
 from ._wire import duration, name_path
 
 # Shares of the TTL.
@@ -22,28 +24,38 @@ RENEW_AFTER = 0.25
 RENEWAL_TIMEOUT = 0.2  # so that a renewal can try three members before the lease is lost
 PROMPT_GRANT = 0.05  # a later grant is renewed before the holder starts
 
+# How long one request of a worker waits, if the worker can be stopped.
+STOP_POLL = 1.0
+
 
 class Lost(threading.Event):
-    """An event that sets itself at a deadline. It reads the clock, so it is right at once after a pause."""
+    """An event that sets itself at a deadline. It reads the clock, so it is right at once after a pause.
+
+    Its flag is a Scope, because close sets it from a signal handler, which may have interrupted a call of wait.
+    """
 
     def __init__(self, session: Session, deadline: float) -> None:
         super().__init__()
         self._session = session
         self._deadline = deadline
+        self._scope = Scope()
+
+    def set(self) -> None:
+        self._scope.cancel()
 
     def is_set(self) -> bool:
         if self._session.forked:
             return True
         if now() >= self._deadline:
             self.set()
-        return super().is_set()
+        return self._scope.cancelled
 
     def wait(self, timeout: float | None = None) -> bool:
         end = deadline_after(timeout)
         while not self.is_set():
             if now() >= end:
                 return False
-            super().wait(min(end, self._deadline) - now())
+            self._scope.wait(min(end, self._deadline) - now())
         return True
 
     def _extend(self, deadline: float) -> None:
@@ -63,37 +75,93 @@ class Grant:
         return Request("DELETE", self.path, {"retry": 0} if "job" in self.fields else {}, repeatable=True)
 
 
-def acquire(session: Session, request: Request, ttl: float, timeout: float | None) -> Grant:
-    """Waits for a lease that is certain to last for most of its TTL."""
-    deadline = deadline_after(timeout)
-    request = dataclasses.replace(request, query={**request.query, "ttl": duration(ttl)}, idempotency_key=uuid.uuid4().hex)
-    unconfirmed: Grant | None = None
-    try:
-        while True:
-            sent = now()  # a repeated request renews what an earlier copy was granted
-            response = Waiter(session, request, ttl, deadline).wait()
-            if response.status in (204, 409):
-                raise WaitTimeoutError(f"the wait for {request.path} has timed out", response.status)
-            if response.status == 410:  # an earlier copy was granted a lease, which has expired since
-                request = dataclasses.replace(request, idempotency_key=uuid.uuid4().hex)
-            else:
-                fields = response.json()
-                unconfirmed = Grant(f"{request.path}/{name_path(fields['id'])}", fields, ttl, sent)
-                if now() - sent <= PROMPT_GRANT * ttl or confirm(session, unconfirmed):
-                    return unconfirmed
-            check_deadline(deadline, request.path)
-    except BaseException:
-        if unconfirmed is not None:
-            session.release(unconfirmed.release_request())
-        raise
+class Acquisition:
+    """The wait for one lease that is certain to last for most of its TTL."""
+
+    def __init__(self, session: Session, request: Request, ttl: float, timeout: float | None) -> None:
+        session.check_process()
+        self._session = session
+        self._request = dataclasses.replace(request, query={**request.query, "ttl": duration(ttl)})
+        self._ttl = ttl
+        self._deadline = deadline_after(timeout)
+        self._unconfirmed: Grant | None = None
+        self._start_over()
+
+    def wait(self, stop: Stop | None) -> Grant:
+        """At a stop, it cancels the request, and releases a grant that was already on its way."""
+        with self._releasing_on_failure(), stoppable(self._session, stop) as scope:
+            try:
+                while (grant := self._ask(scope, self._deadline)) is None:
+                    check_deadline(self._deadline, self._request.path)
+            except ClosedError:
+                if is_stopped(stop):
+                    self._recall()
+                raise
+            check_stop(stop)
+            return grant
+
+    def poll(self, stop: Stop) -> Grant:
+        """Looks at the stop only between short requests, so that it returns every grant. That suits only claims.
+
+        A job that is claimed and released has used up an attempt, and workers have no place in line to lose.
+        """
+        with self._releasing_on_failure():
+            while True:
+                check_stop(stop)
+                until = min(self._deadline, now() + STOP_POLL)
+                try:
+                    if grant := self._ask(self._session.scope, until):
+                        return grant
+                    check_deadline(self._deadline, self._request.path)
+                except WaitTimeoutError:
+                    is_last_request = until == self._deadline or now() >= self._deadline
+                    if is_last_request and not stop.is_set():
+                        raise
+
+    def _ask(self, scope: Scope, deadline: float) -> Grant | None:
+        """Returns None if the request must be repeated."""
+        sent = now()  # a repeated request renews what an earlier copy was granted
+        response = Waiter(self._session, self._request, self._ttl, deadline, scope).wait()
+        if response.status in (204, 409):
+            raise WaitTimeoutError(f"the wait for {self._request.path} has timed out", response.status)
+        if response.status == 410:  # an earlier copy was granted a lease, which has expired since
+            self._start_over()
+            return None
+        grant = self._accept(response, sent)
+        is_prompt = now() - sent <= PROMPT_GRANT * self._ttl
+        return grant if is_prompt or confirm(self._session, grant, scope) else None
+
+    def _accept(self, response: Response, sent: float) -> Grant:
+        fields = response.json()
+        self._unconfirmed = Grant(f"{self._request.path}/{name_path(fields['id'])}", fields, self._ttl, sent)
+        return self._unconfirmed
+
+    def _recall(self) -> None:
+        """Asks for the grant of a cancelled request, with a copy that does not wait. Otherwise its TTL would end it."""
+        with contextlib.suppress(WitanError):  # the usual answer is that the lock is held, or the queue empty
+            response = self._session.send(self._request, Scope(), self._session.release_timeout)
+            self._accept(response, now())
+
+    def _start_over(self) -> None:
+        self._request = dataclasses.replace(self._request, idempotency_key=uuid.uuid4().hex)
+
+    @contextlib.contextmanager
+    def _releasing_on_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except BaseException:
+            if self._unconfirmed is not None:
+                self._session.release(self._unconfirmed.release_request())
+            raise
 
 
-def confirm(session: Session, grant: Grant) -> bool:
+def confirm(session: Session, grant: Grant, scope: Scope) -> bool:
     """Renews a grant that may have been delayed on its way. In doubt, repeating the request tells what is held."""
     try:
         grant.sent = now()
-        return renew(session, grant, session.scope, grant.sent + LOST_AFTER * grant.ttl)
+        return renew(session, grant, scope, grant.sent + LOST_AFTER * grant.ttl)
     except (UnavailableError, OutcomeUnknownError):
+        scope.check()
         return False
 
 
@@ -113,6 +181,8 @@ class Lease:
     lost is set when somebody else may soon hold the lease, and after you have released it. Stop working then.
     A paused program can miss that moment, so fence your writes: send token to the other system, or begin a batch
     with check.
+
+    Entering the with block raises LeaseLostError if the lease has ended, and leaving it raises what release does.
     """
 
     def __init__(self, session: Session, grant: Grant) -> None:
@@ -123,12 +193,15 @@ class Lease:
         self._session = session
         self._grant = grant
         self._ending = threading.Lock()  # whoever ends the lease takes it for good
+        self._in_use = False  # by a with block or a handler
         self._scope = Scope()
-        self._scope = session.hold(self._abandon)
-        session.spawn(self._keep_alive)
+        session.hold(self._close, self._keep_alive, self._scope)
 
     def release(self) -> None:
-        """Gives the lease up. It raises LeaseLostError if the lease was lost before. A second call does nothing."""
+        """Gives the lease up. A second call does nothing. If the request fails, that is reported, and the TTL ends it.
+
+        It raises LeaseLostError if the lease was lost before, and ClosedError after a fork.
+        """
         self._session.check_process()
         was_lost = self.lost.is_set()
         if not self._end():
@@ -139,10 +212,8 @@ class Lease:
             raise self._lost_error()
 
     def __enter__(self) -> Lease:
-        if self.lost.is_set():  # in other libraries, entering a lock object again acquires it again
-            self._session.check_process()
-            self._abandon()
-            raise LeaseLostError(f"the lease {self._grant.fields['key']} has ended; ask the client for a new one for each with block")
+        if not self._begin_use():
+            self._refuse_use()
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None) -> None:
@@ -151,9 +222,32 @@ class Lease:
         elif not self._session.forked:
             self._abandon()
 
-    def _abandon(self) -> None:
-        if self._end():
-            self._session.release(self._grant.release_request())
+    def _begin_use(self) -> bool:
+        self._in_use = True
+        return not self.lost.is_set()
+
+    def _refuse_use(self) -> NoReturn:
+        """In other libraries, entering a lock object again acquires it again."""
+        self._session.check_process()
+        self._abandon()
+        key = self._grant.fields["key"]
+        raise LeaseLostError(f"the lease {key} has ended; ask the client for a new one for each with block")
+
+    def _abandon(self) -> bool:
+        """Releases without raising, and reports whether this call has ended the lease."""
+        if not self._end():
+            return False
+        self._session.release(self._grant.release_request())
+        return True
+
+    def _close(self) -> None:
+        was_in_use = self._in_use and not self.lost.is_set()
+        if self._abandon() and was_in_use:
+            message = f"the client was closed while the lease {self._grant.fields['key']} was in use"
+            self._session.report_during_close(LeaseLostError(message))
+
+    def _has_ended(self) -> bool:
+        return self._ending.locked()
 
     def _end(self) -> bool:
         """Stops the renewals, and reports whether this is the first call."""
@@ -161,7 +255,7 @@ class Lease:
             return False
         self.lost.set()
         self._scope.cancel()
-        self._session.forget(self._abandon)
+        self._session.forget(self._close, self._scope)
         return True
 
     def _lost_error(self, response: Response | None = None) -> LeaseLostError:

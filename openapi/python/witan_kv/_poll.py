@@ -31,7 +31,7 @@ class Poller:
         self.scope = scope or session.scope
         self.index = 0
         self.cluster = ""
-        self._key = key
+        self.key = key
         self._failures = 0
 
     def read(self, request: Request, deadline: float = math.inf) -> Response:
@@ -61,7 +61,7 @@ class Poller:
                 self.session.report(error)
                 self._failures += 1
                 self.scope.sleep(min(backoff(self._failures), deadline - now()))
-                check_deadline(deadline, self._key)
+                check_deadline(deadline, self.key)
 
     def follow(self, step: Callable[[], None]) -> None:
         """Calls step until the scope is cancelled. It reports every error, and goes on after a pause."""
@@ -93,14 +93,14 @@ class Poller:
     def _check_not_wiped(self, deadline: float) -> None:
         """A wiped cluster keeps its ID. It differs from a lagging member in that a quorum does not know the index."""
         query = {"quorum": True, "atIndex": self.index, "keysOnly": True, "limit": 1}
-        response = self.session.send(Request("GET", "/v2/keys" + quote(self._key), query), self.scope, deadline=deadline + POLL_GRACE)
+        response = self.session.send(Request("GET", "/v2/keys" + quote(self.key), query), self.scope, deadline=deadline + POLL_GRACE)
         if response.status == 400 and response.error().code == INDEX_NOT_REACHED:
             raise self._replaced(f"it has not reached the index {self.index}, which this client has seen")
 
     def _replaced(self, evidence: str) -> ClusterReplacedError:
         self.cluster = ""
         self.index = 0
-        return ClusterReplacedError(f"the cluster of {self._key} was replaced: {evidence}")
+        return ClusterReplacedError(f"the cluster of {self.key} was replaced: {evidence}")
 
 
 def check_deadline(deadline: float, subject: str) -> None:

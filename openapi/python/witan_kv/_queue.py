@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import dataclasses
 import uuid
+from types import TracebackType
 from typing import Any, Callable, Mapping
 
 from . import _callback
-from ._errors import ClosedError, OutcomeUnknownError, WitanError
-from ._lease import RENEWAL_TIMEOUT, Grant, Lease, acquire
-from ._scope import Scope, now
+from ._errors import ClosedError, OutcomeUnknownError, StoppedError, UnavailableError, WitanError
+from ._lease import RENEWAL_TIMEOUT, Acquisition, Grant, Lease
+from ._scope import Scope, backoff, now
 from ._session import Request, Session
+from ._stop import Stop, is_stopped
 from ._wire import duration, item_data, name_path, to_bytes, to_text
 
 # The server remembers an idempotency key for twice this time.
@@ -22,7 +24,11 @@ MAX_RETRY_DELAY = 300.0
 def append(session: Session, request: Request, timeout: float) -> str:
     """Adds a job or a message exactly once, and returns its ID."""
     deadline = now() + min(timeout, MAX_REPEAT_TIME)
-    response = session.send_once(dataclasses.replace(request, idempotency_key=uuid.uuid4().hex), deadline)
+    idempotent = dataclasses.replace(request, idempotency_key=uuid.uuid4().hex)
+    try:
+        response = session.send(idempotent, deadline=deadline)
+    except OutcomeUnknownError as error:
+        response = session.repeat(idempotent, error, deadline)
     if response.repeated and response.status >= 300:  # this says nothing about the first copy
         raise OutcomeUnknownError(f"the write may or may not have been applied: {response.error()}")
     if response.status in (401, 403, 413):  # the role or the size may allow the write, but not its idempotency record
@@ -31,7 +37,10 @@ def append(session: Session, request: Request, timeout: float) -> str:
 
 
 class Job(Lease):
-    """A claimed job. attempt is 1 for its first claim. Releasing it unfinished returns it to the queue."""
+    """A claimed job. attempt is 1 for its first claim. Releasing it unfinished returns it to the queue.
+
+    So does the end of its with block, which is reported if the block has neither settled the job nor raised.
+    """
 
     def __init__(self, session: Session, grant: Grant) -> None:
         self.id: str = grant.fields["job"]
@@ -41,22 +50,38 @@ class Job(Lease):
 
     @property
     def value(self) -> str:
+        """The data as text. It raises InvalidValueError if that is not UTF-8."""
         return to_text(self.data, f"the job {self.id}")
 
     def __enter__(self) -> Job:
         super().__enter__()
         return self
 
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        is_unsettled = error is None and not self._has_ended()
+        super().__exit__(kind, error, traceback)
+        if is_unsettled:
+            mistake = f"the with block of the job {self.id} has ended without finish, retry or fail"
+            self._session.report(WitanError(f"{mistake}, so the job was returned to its queue"))
+
     def finish(self) -> None:
-        """Removes the job from the queue. Like retry and fail, it raises LeaseLostError if the job is lost."""
+        """Removes the job from the queue. During an outage, it keeps trying for the claim's TTL.
+
+        It raises LeaseLostError if the job is lost or already settled, and the errors of a write (see Client).
+        """
         self._settle({})
 
     def retry(self, delay: float = 0) -> None:
-        """Returns the job to the queue, or moves it to the failed jobs after its last attempt."""
+        """Returns the job to the queue, or moves it to the failed jobs after its last attempt.
+
+        delay postpones the next attempt. It raises LeaseLostError and the other errors of finish.
+        """
         self._settle({"retry": duration(delay)})
 
     def fail(self, reason: str) -> None:
-        """Moves the job to the failed jobs."""
+        """Moves the job to the failed jobs. It raises LeaseLostError and the other errors of finish."""
         self._settle({"fail": reason.encode()[:1024].decode(errors="ignore") or "failed"})
 
     def _settle(self, query: Mapping[str, Any]) -> None:
@@ -67,8 +92,12 @@ class Job(Lease):
         ttl = self._grant.ttl
         timeout = min(RENEWAL_TIMEOUT * ttl, self._session.timeout)
         request = Request("DELETE", self._grant.path, query, idempotency_key=name_path(self._grant.fields["id"]))
-        # Closing the client must not cancel the first attempt, or a job that is done would run again.
-        response = self._session.send_once(request, now() + min(ttl, MAX_REPEAT_TIME), timeout, Scope())
+        deadline = now() + min(ttl, MAX_REPEAT_TIME)
+        try:
+            # Closing the client must not cancel the first attempt, or a job that is done would run again.
+            response = self._session.send(request, Scope(), timeout, deadline)
+        except (UnavailableError, OutcomeUnknownError) as error:
+            response = self._session.repeat(request, error, deadline, timeout, max_pause=timeout / 2)
         if response.status == 404:
             raise self._lost_error(response)
         response.json()
@@ -82,41 +111,89 @@ class Queue:
         self._path = "/v2/queues/" + name_path(name)
 
     def push(self, value: str | bytes, *, delay: float = 0, timeout: float = 60) -> str:
-        """Adds a job, and returns its ID. If a response is lost, it retries for up to timeout without a duplicate."""
+        """Adds a job, and returns its ID. If a response is lost, it retries for up to timeout without a duplicate.
+
+        delay postpones the job. It raises the errors of a write (see Client), and UnavailableError at once.
+        """
         query = {"delay": duration(delay) if delay else None}
         return append(self._session, Request("POST", self._path + "/jobs", query, to_bytes(value)), timeout)
 
-    def claim(self, *, ttl: float = 15, max_tries: int | None = None, timeout: float | None = None) -> Job:
-        """Waits for a job. Call its finish, retry or fail."""
-        request = Request("POST", self._path + "/claims", {"maxTries": max_tries})
-        return Job(self._session, acquire(self._session, request, ttl, timeout))
+    def claim(
+        self, *, ttl: float = 15, max_tries: int | None = None, timeout: float | None = None, stop: Stop | None = None
+    ) -> Job:
+        """Waits for a job. Call its finish, retry or fail. After max_tries attempts, a job counts as failed.
 
-    def work(self, handler: Callable[[Job], object], *, ttl: float = 15, max_tries: int | None = None, timeout: float | None = None) -> None:
-        """Calls handler for one job after another, and returns when the client is closed.
+        A stop just as a job is granted returns that job, which costs it an attempt. work avoids that.
+        It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client).
+        """
+        return Job(self._session, self._acquisition(ttl, max_tries, timeout).wait(stop))
+
+    def work(
+        self,
+        handler: Callable[[Job], object],
+        *,
+        ttl: float = 15,
+        max_tries: int | None = None,
+        timeout: float | None = None,
+        stop: Stop | None = None,
+    ) -> None:
+        """Calls handler for one job after another, and returns after a stop, or when the client is closed.
 
         A job is finished when handler returns. If handler raises an exception, that is reported, and the job returns
-        to the queue with a delay that doubles from one second. timeout limits the wait for each job.
+        to the queue with a delay that doubles from one second. timeout limits the wait for each job. A stop lets the
+        running job finish, whereas closing the client hands that job to another worker at once.
+
+        It raises WaitTimeoutError, AuthError and CertificateError, and TypeError for an async handler. After
+        KeyboardInterrupt or SystemExit, it returns the job to the queue, and passes the exception on.
         """
         self._session.check_process()
         _callback.check(handler)
-        while True:
+        while job := self._next_job(ttl, max_tries, timeout, stop):
             try:
-                job = self.claim(ttl=ttl, max_tries=max_tries, timeout=timeout)
-            except ClosedError:
-                return
-            try:
-                self._run(handler, job)
-            except WitanError as error:
-                self._session.report(error)
+                self._conclude(job, failure_of(handler, job))
             finally:
                 job._abandon()  # after KeyboardInterrupt and the like
 
-    def _run(self, handler: Callable[[Job], object], job: Job) -> None:
+    def _acquisition(self, ttl: float, max_tries: int | None, timeout: float | None) -> Acquisition:
+        return Acquisition(self._session, Request("POST", self._path + "/claims", {"maxTries": max_tries}), ttl, timeout)
+
+    def _next_job(self, ttl: float, max_tries: int | None, timeout: float | None, stop: Stop | None) -> Job | None:
+        """Returns the job that a worker must run next, or None if the worker must return."""
+        failures = 0
+        while not is_stopped(stop):
+            acquisition = self._acquisition(ttl, max_tries, timeout)
+            try:
+                job = Job(self._session, acquisition.wait(None) if stop is None else acquisition.poll(stop))
+            except (ClosedError, StoppedError):
+                break
+            except UnavailableError as error:  # there is no thread for the renewals
+                self._session.report(error)
+                failures += 1
+                self._session.scope.wait(backoff(failures))
+                continue
+            job._in_use = True
+            return None if job._has_ended() else job  # close may have taken it before it counted as in use
+        return None
+
+    def _conclude(self, job: Job, failure: BaseException | None) -> None:
+        """Finishes a job whose handler has ended, or returns it with a delay."""
         query = {}
-        try:
-            _callback.call(handler, job)
-        except Exception as error:
-            self._session.report(error)
+        if failure is not None:
+            self._session.report(_callback.as_exception(failure))
             query = {"retry": duration(min(2.0 ** min(job.attempt - 1, 10), MAX_RETRY_DELAY))}
-        if not job._ending.locked():  # otherwise the handler has settled the job, or the client has closed
-            job._settle(query)
+        try:
+            if not job._has_ended():  # otherwise the handler has settled the job, or the client has closed
+                job._settle(query)
+        except WitanError as error:
+            self._session.report(error)
+
+
+def failure_of(handler: Callable[[Job], object], job: Job) -> BaseException | None:
+    """Calls handler, and returns what it has raised."""
+    try:
+        _callback.call(handler, job)
+    except BaseException as error:
+        if _callback.asks_to_exit(error):
+            raise
+        return error
+    return None

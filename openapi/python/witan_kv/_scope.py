@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import math
 import random
-import socket
 import threading
 import time
 from typing import Callable
@@ -30,54 +28,59 @@ def backoff(failures: int) -> float:
 
 
 class Scope:
-    """A group of blocking calls that can be cancelled together, including those of its child scopes."""
+    """A group of blocking calls that can be cancelled together, including those of its child scopes.
+
+    A signal handler may close the client between any two steps of the main thread, and then wait for other threads.
+    So a scope has no lock that its users share, and no threading.Event, which has one inside. It relies on the
+    atomic operations of a set instead.
+    """
 
     def __init__(self, parent: Scope | None = None) -> None:
-        self._lock = threading.RLock()  # a signal handler may close the client while its thread is in here
-        self._cancelled = threading.Event()
+        self.cancelled = False
         self._aborts: set[Callable[[], None]] = set()
         self._parent = parent
         if parent is not None:
-            parent.add(self._abort)
-
-    @property
-    def cancelled(self) -> bool:
-        return self._cancelled.is_set()
+            parent.add(self.cancel)
 
     def check(self) -> None:
         if self.cancelled:
             raise ClosedError("the client is closed")
 
+    def wait(self, seconds: float) -> bool:
+        """Pauses until the scope is cancelled or the time has passed, and reports whether it is cancelled."""
+        gate = threading.Lock()
+        gate.acquire()
+        self._aborts.add(gate.release)
+        try:
+            if not self.cancelled:
+                gate.acquire(timeout=min(max(seconds, 0), threading.TIMEOUT_MAX))
+        finally:
+            self.remove(gate.release)
+        return self.cancelled
+
     def sleep(self, seconds: float) -> None:
         """Pauses, and raises ClosedError if the scope is cancelled."""
-        self._cancelled.wait(max(seconds, 0))
+        self.wait(seconds)
         self.check()
 
     def add(self, abort: Callable[[], None]) -> None:
-        """Has abort called when the scope is cancelled. It must not block."""
-        with self._lock:
+        """Has abort, which must not block, called when the scope is cancelled. If it is already, this raises."""
+        self._aborts.add(abort)  # before the check, so that either cancel sees abort or this sees cancelled
+        if self.cancelled:
+            self.remove(abort)
             self.check()
-            self._aborts.add(abort)
 
     def remove(self, abort: Callable[[], None]) -> None:
-        """Undoes add. Afterwards abort is not running, so the caller may close what it refers to."""
-        with self._lock:
-            self._aborts.discard(abort)
+        """Undoes add. If the scope is cancelled by then, abort may still be called."""
+        self._aborts.discard(abort)
 
     def cancel(self) -> None:
+        self.cancelled = True
         if self._parent is not None:
-            self._parent.remove(self._abort)  # first, because a parent's lock is taken before its child's
-        self._abort()
-
-    def _abort(self) -> None:
-        with self._lock:
-            self._cancelled.set()
-            for abort in list(self._aborts):
-                abort()
-            self._aborts.clear()
-
-
-def interrupt(sock: socket.socket) -> None:
-    """Wakes a thread that is blocked on sock. It bypasses TLS, whose state belongs to that thread."""
-    with contextlib.suppress(OSError):
-        socket.socket.shutdown(sock, socket.SHUT_RDWR)
+            self._parent.remove(self.cancel)
+        while True:
+            try:
+                abort = self._aborts.pop()
+            except KeyError:
+                return
+            abort()

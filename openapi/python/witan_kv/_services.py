@@ -18,6 +18,8 @@ from ._wire import duration, name_path
 
 @dataclass(frozen=True)
 class Instance:
+    """A registered address of a service."""
+
     id: str
     address: str
     host: str
@@ -41,12 +43,18 @@ class Service:
 
     @property
     def instances(self) -> Sequence[Instance]:
-        """All instances, including those that are draining, which have the weight 0."""
+        """All instances, including those that are draining, which have the weight 0.
+
+        It raises ClosedError after a fork.
+        """
         self._poller.session.check_process()
         return self._instances
 
     def pick(self) -> Instance:
-        """Returns a random instance, in proportion to the weights. It sends no request."""
+        """Returns a random instance, in proportion to the weights. It sends no request.
+
+        It raises NotFoundError if no instance accepts traffic, and ClosedError after a fork.
+        """
         serving = [instance for instance in self.instances if instance.weight > 0]
         if not serving:
             raise NotFoundError(f"the service {self._name} has no instance that accepts traffic")
@@ -77,22 +85,21 @@ class Registration:
             "PUT", f"/v2/services/{name_path(service)}/{instance}", {"ttl": duration(ttl)}, json.dumps(fields).encode(), repeatable=True
         )
         self._closing = threading.Lock()  # the first call of close takes it for good
-        self._renewer: threading.Thread | None = None
+        self._renewing = threading.Lock()
         warning = session.send(self._request).json().get("warning")
         self._scope = Scope()
-        self._scope = session.hold(self.close)
-        self._renewer = session.spawn(self._keep_alive)
+        session.hold(self.close, self._keep_alive, self._scope)
         if warning:
             session.report(WitanError(warning))
 
     def close(self) -> None:
-        """Removes the instance."""
+        """Removes the instance. It raises no error: a failure is reported, and the instance then expires."""
         if self._session.forked or not self._closing.acquire(blocking=False):
             return
         self._scope.cancel()
-        self._session.forget(self.close)
-        if self._renewer is not None and self._renewer is not threading.current_thread():
-            self._renewer.join(self._session.timeout)
+        self._session.forget(self.close, self._scope)
+        if self._renewing.acquire(timeout=self._session.timeout):
+            self._renewing.release()
         self._session.release(Request("DELETE", self._request.path, repeatable=True))
 
     def __enter__(self) -> Registration:
@@ -103,11 +110,14 @@ class Registration:
 
     def _keep_alive(self) -> None:
         interval = RENEW_AFTER * self._ttl
+        timeout = min(RENEWAL_TIMEOUT * self._ttl, self._session.timeout)
         failures = 0
         while True:
             self._scope.sleep(min(backoff(failures), interval) if failures else interval)
             try:  # close waits for a renewal instead of cancelling it, because it could arrive after the DELETE
-                self._session.send(self._request, Scope(), min(RENEWAL_TIMEOUT * self._ttl, self._session.timeout)).json()
+                with self._renewing:
+                    self._scope.check()
+                    self._session.send(self._request, Scope(), timeout).json()
                 failures = 0
             except WitanError as error:
                 self._scope.check()

@@ -1,4 +1,8 @@
-"""What all parts of a client share: failover between the endpoints, threads, and the things to release."""
+"""What all parts of a client share: failover between the endpoints, threads, and the things to release.
+
+close may run in a signal handler, while the interrupted thread is anywhere in the library. So the session takes no
+lock, for the reason that Scope gives, and close limits each wait for another thread.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ import math
 import os
 import threading
 from dataclasses import dataclass, field
-from typing import Any, Callable, Mapping
+from typing import Any, Callable, Collection, Mapping
 from urllib.parse import urlencode
 
 from . import _callback
@@ -20,6 +24,9 @@ log = logging.getLogger("witan_kv")
 
 # The limit for one attempt to release something. What is not released expires by its TTL.
 RELEASE_TIMEOUT = 2.0
+
+# How long close waits for on_error to take a report.
+REPORT_TIMEOUT = 1.0
 
 
 @dataclass
@@ -42,17 +49,22 @@ def encode_form(fields: Mapping[str, Any]) -> str:
     return urlencode(given, doseq=True)
 
 
+def log_error(error: Exception) -> None:
+    log.warning("%s: %s", type(error).__name__, error, exc_info=None if isinstance(error, WitanError) else error)
+
+
 class Session:
     def __init__(self, endpoints: list[Endpoint], credentials: str, timeout: float, on_error: Callable[[Exception], object] | None) -> None:
         self.timeout = timeout
+        self.release_timeout = min(timeout, RELEASE_TIMEOUT)
         self.scope = Scope()  # of everything but the releases, which must outlast it
         self._endpoints = endpoints
         self._preferred = 0
         self._authorization = f"Authorization: Basic {base64.b64encode(credentials.encode()).decode()}\r\n" if credentials else ""
         self._on_error = on_error
         self._pid = os.getpid()
-        self._lock = threading.RLock()
         self._threads: set[threading.Thread] = set()
+        self._prune_threads_at = 0
         self._releases: set[Callable[[], None]] = set()
 
     @property
@@ -67,15 +79,29 @@ class Session:
     def report(self, error: Exception) -> None:
         """Passes on an error that has no caller to raise it to."""
         if self._on_error is None:
-            log.warning("%s: %s", type(error).__name__, error, exc_info=None if isinstance(error, WitanError) else error)
+            log_error(error)
             return
         try:
             _callback.call(self._on_error, error)
-        except (Exception, SystemExit):  # an exit would end only the thread that reports
+        except BaseException as failure:  # even an exit, which would end only the thread that reports
+            if _callback.is_ctrl_c(failure):
+                raise
             log.exception("on_error has failed")
 
-    def preferred(self) -> Endpoint:
-        return self._endpoints[self._preferred]
+    def report_during_close(self, error: Exception) -> None:
+        """Like report, but it waits only briefly. The code that a signal has interrupted may hold the logger's lock."""
+        reporter = threading.Thread(target=self.report, args=(error,), name="witan_kv report", daemon=True)
+        try:
+            reporter.start()
+        except RuntimeError:
+            self.report(error)
+        else:
+            reporter.join(REPORT_TIMEOUT)
+
+    def endpoints_except(self, excluded: Collection[Endpoint] = ()) -> list[Endpoint]:
+        """Returns the endpoints in the order in which to try them."""
+        first = self._preferred
+        return [endpoint for endpoint in self._endpoints[first:] + self._endpoints[:first] if endpoint not in excluded]
 
     def demote(self, endpoint: Endpoint) -> None:
         """Moves on to the next endpoint, unless another thread has done so already."""
@@ -99,8 +125,7 @@ class Session:
         may_repeat = not is_write or request.repeatable or request.idempotency_key != ""
         failures: list[WitanError] = []
         uncertain = False
-        first = self._preferred
-        for endpoint in self._endpoints[first:] + self._endpoints[:first]:
+        for endpoint in self.endpoints_except():
             limit = min(timeout or self.timeout, deadline - now())
             if limit <= 0 or scope.cancelled:
                 break
@@ -125,37 +150,45 @@ class Session:
             response.repeated = uncertain
             return response
         causes = "; ".join(map(str, failures)) or "the time is up"
+        last = failures[-1] if failures else None
         if uncertain:
-            raise OutcomeUnknownError(f"the write may or may not have been applied: {causes}")
+            raise OutcomeUnknownError(f"the write may or may not have been applied: {causes}") from last
         scope.check()
         if any(isinstance(failure, CertificateError) for failure in failures):
-            raise CertificateError(causes)
-        raise UnavailableError(f"no endpoint can serve the request: {causes}")
+            raise CertificateError(causes) from last
+        raise UnavailableError(f"no endpoint can serve the request: {causes}") from last
 
-    def send_once(self, request: Request, deadline: float, timeout: float | None = None, first_scope: Scope | None = None) -> Response:
-        """Sends a write with an idempotency key. If its outcome is unknown, it is repeated until the deadline."""
-        try:
-            return self.send(request, first_scope, timeout, deadline)
-        except OutcomeUnknownError as error:
-            unknown = error
+    def repeat(
+        self,
+        request: Request,
+        failure: UnavailableError | OutcomeUnknownError,
+        deadline: float,
+        timeout: float | None = None,
+        max_pause: float = math.inf,
+    ) -> Response:
+        """Repeats a write with an idempotency key after its failure, until the deadline or until the client closes."""
         failures = 0
         while now() < deadline:
             failures += 1
+            uncertain = isinstance(failure, OutcomeUnknownError)
             try:
-                self.scope.sleep(min(backoff(failures), deadline - now()))
+                self.scope.sleep(min(backoff(failures), max_pause, deadline - now()))
                 response = self.send(request, timeout=timeout, deadline=deadline)
-            except (UnavailableError, OutcomeUnknownError):
+            except OutcomeUnknownError as error:
+                failure = error
+                continue
+            except UnavailableError:
                 continue
             except WitanError:
                 break
-            response.repeated = True
+            response.repeated = response.repeated or uncertain
             return response
-        raise unknown
+        raise failure
 
     def release(self, request: Request) -> Response | None:
         """Sends a DELETE, also while the client closes. It reports a failure, and then returns None."""
         try:
-            response = self.send(request, Scope(), min(self.timeout, RELEASE_TIMEOUT))
+            response = self.send(request, Scope(), self.release_timeout)
             if response.status != 404:
                 response.json()
             return response
@@ -163,8 +196,8 @@ class Session:
             self.report(error)
             return None
 
-    def spawn(self, task: Callable[[], None]) -> threading.Thread:
-        """Runs a task that ends when its scope is cancelled."""
+    def spawn(self, task: Callable[[], object]) -> None:
+        """Runs a task that ends when its scope is cancelled. It raises UnavailableError if no thread can be started."""
         def run() -> None:
             try:
                 task()
@@ -172,37 +205,46 @@ class Session:
                 pass
 
         thread = threading.Thread(target=run, name="witan_kv", daemon=True)
-        with self._lock:
-            self._threads = {other for other in self._threads if other.is_alive()} | {thread}
-            thread.start()
-        return thread
-
-    def hold(self, release: Callable[[], None]) -> Scope:
-        """Has release called at close, and returns a scope for renewals. After close, it releases at once and raises."""
         try:
-            with self._lock:
-                scope = Scope(self.scope)
-                self._releases.add(release)
-                return scope
-        except ClosedError:
+            thread.start()
+        except RuntimeError as error:
+            raise UnavailableError(f"cannot start a thread: {error}") from error
+        self._threads.add(thread)  # only now, because close cannot join a thread that has not started
+        if len(self._threads) > self._prune_threads_at:  # not every time, because there may be thousands of waiters
+            self._threads.difference_update([other for other in self._threads.copy() if not other.is_alive()])
+            self._prune_threads_at = 2 * len(self._threads)
+
+    def hold(self, release: Callable[[], None], renew: Callable[[], None], scope: Scope) -> None:
+        """Runs renew in scope, and has release called at close. If that is not possible, it releases and raises.
+
+        Only the first call of release may have an effect, and that call must cancel scope and call forget.
+        """
+        try:
+            self._releases.add(release)
+            self.scope.add(scope.cancel)
+            self.spawn(renew)
+        except BaseException:
             release()
             raise
 
-    def forget(self, release: Callable[[], None]) -> None:
-        with self._lock:
-            self._releases.discard(release)
+    def forget(self, release: Callable[[], None], scope: Scope) -> None:
+        self._releases.discard(release)
+        self.scope.remove(scope.cancel)
 
     def close(self) -> None:
         if self.forked:  # the leases and the connections belong to the parent
             return
         self.scope.cancel()
-        with self._lock:
-            releases = list(self._releases)
-            threads = self._threads - {threading.current_thread()}
+        releases = self._releases.copy()
         for release in releases:
-            release()
-        deadline = now() + self.timeout  # a callback may block
-        for thread in threads:
+            try:
+                self.spawn(release)
+            except UnavailableError:  # as in an atexit function
+                release()
+        deadline = now() + self.timeout + len(self._endpoints) * self.release_timeout  # a callback may block
+        for thread in self._threads.copy() - {threading.current_thread()}:
             thread.join(max(deadline - now(), 0))
+        for release in releases:  # in case the interrupted thread has kept the new ones from running
+            release()
         for endpoint in self._endpoints:
             endpoint.close()

@@ -1,4 +1,4 @@
-"""Settings that stay current: the keys of a directory, or a JSON file in one key."""
+"""Settings that stay current: the keys of a directory, or a file in one key."""
 
 from __future__ import annotations
 
@@ -7,10 +7,11 @@ import copy
 import json
 import os
 import re
-from typing import Any, Callable, NoReturn, TypeVar
+from typing import Any, Callable, TypeVar
 from urllib.parse import quote
 
 from . import _cache, _callback
+from ._document import Parser, parse_json, parse_with
 from ._errors import InvalidNameError, InvalidValueError, NotFoundError, UnavailableError
 from ._poll import MAX_STALE, Poller
 from ._scope import Scope
@@ -19,7 +20,11 @@ from ._session import Request, Session
 T = TypeVar("T")
 
 INTEGER = re.compile(r"[-+]?[0-9]+")
+INTEGER_KEY = re.compile(r"0|-?[1-9][0-9]{0,29}")
 NUMBER = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?")
+
+# Names may come from requests, so only this many mistaken ones are reported and remembered.
+MAX_REPORTED_NAMES = 1000
 
 
 class DirectorySource:
@@ -46,11 +51,12 @@ class DirectorySource:
 
 
 class FileSource:
-    """A JSON object in one key."""
+    """A file in one key. Without a parser, it is JSON."""
 
     has_types = True
 
-    def __init__(self, poller: Poller, key: str) -> None:
+    def __init__(self, poller: Poller, key: str, parser: Parser | None) -> None:
+        self._parser = parser
         self.path = "/v2/keys" + quote(key)
         self._poller = poller
         self._is_current = False
@@ -67,14 +73,7 @@ class FileSource:
         return response.body if response.status == 200 else None
 
     def parse(self, body: bytes) -> dict[str, Any]:
-        document = json.loads(body, parse_constant=reject_constant)  # it accepts a byte order mark, and UTF-16
-        if not isinstance(document, dict):
-            raise ValueError("it must be a JSON object")
-        return document
-
-
-def reject_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not JSON")
+        return parse_json(body) if self._parser is None else parse_with(self._parser, body)
 
 
 def lookup(values: Any, name: str) -> Any:
@@ -86,55 +85,76 @@ def lookup(values: Any, name: str) -> Any:
     if name in values:
         return values[name]
     first, slash, rest = name.partition("/")
-    return lookup(values.get(first), rest) if slash else None
+    child = values.get(first)
+    if child is None and INTEGER_KEY.fullmatch(first):  # YAML reads the key in "80: web" as a number
+        child = values.get(int(first))
+    return lookup(child, rest) if slash else child
 
 
 class Settings:
     """The last good version of some settings. The getters send no request.
 
     A name is a path such as db/host. A getter raises InvalidValueError for a value of another type, and NotFoundError
-    for a missing one, unless you give a default.
+    for a missing one, unless you give a default. For a directory, a name with a leading slash raises InvalidNameError.
+    For a file, such a name is reported once if it is missing. After a fork, the getters raise ClosedError.
     """
 
     def __init__(
-        self, session: Session, key: str, is_file: bool, cache: str | os.PathLike[str] | None, on_change: Callable[[Settings], object] | None
+        self,
+        session: Session,
+        key: str,
+        is_file: bool,
+        cache: str | os.PathLike[str] | None,
+        on_change: Callable[[Settings], object] | None,
+        parser: Parser | None = None,
     ) -> None:
         session.check_process()
         _callback.check(on_change)
+        if parser is not None and not callable(parser):
+            raise TypeError("parse must be a function, such as yaml.safe_load")
         self._session = session
         self._key = key or "/"
         self._cache = None if cache is None else os.path.abspath(cache)
         self._on_change = on_change
         self._poller = Poller(session, key if is_file else key + "/", Scope(session.scope))
-        self._source: FileSource | DirectorySource = FileSource(self._poller, key) if is_file else DirectorySource(self._poller, key)
+        self._source: FileSource | DirectorySource
+        self._source = FileSource(self._poller, key, parser) if is_file else DirectorySource(self._poller, key)
         self._values: dict[str, Any] = {}
         self._body: bytes | None = None  # as last fetched, even if it is broken
+        self._reported_names: dict[str, object] = {}
         try:
             self._start()
+            session.spawn(lambda: self._poller.follow(self._step))
         except BaseException:
             self.close()
             raise
-        session.spawn(lambda: self._poller.follow(self._step))
 
     def snapshot(self) -> dict[str, Any]:
-        """Returns a copy of all values of one version. Two calls of a getter may see different versions."""
+        """Returns a copy of all values of one version. Two calls of a getter may see different versions.
+
+        It raises ClosedError after a fork.
+        """
         self._session.check_process()
         return copy.deepcopy(self._values)
 
     def get_str(self, name: str, default: str | None = None) -> str:
+        """Returns a text. It raises InvalidValueError, NotFoundError or InvalidNameError."""
         return self._get(name, default, str, "text", lambda text: text)
 
     def get_int(self, name: str, default: int | None = None) -> int:
+        """Returns an integer. It raises InvalidValueError, NotFoundError or InvalidNameError."""
         return self._get(name, default, int, "an integer", lambda text: int(text) if INTEGER.fullmatch(text.strip()) else None)
 
     def get_float(self, name: str, default: float | None = None) -> float:
+        """Returns a number. It raises InvalidValueError, NotFoundError or InvalidNameError."""
         return self._get(name, default, float, "a number", lambda text: float(text) if NUMBER.fullmatch(text.strip()) else None)
 
     def get_bool(self, name: str, default: bool | None = None) -> bool:
+        """Returns true or false. It raises InvalidValueError, NotFoundError or InvalidNameError."""
         return self._get(name, default, bool, "true or false", lambda text: {"true": True, "false": False}.get(text.strip().lower()))
 
     def close(self) -> None:
-        """Stops following. The getters keep returning the last values."""
+        """Stops following. The getters keep returning the last values. It raises no error."""
         if not self._session.forked:
             self._poller.scope.cancel()
 
@@ -150,16 +170,28 @@ class Settings:
             raise InvalidNameError(f"the name {name!r} must be relative to {self._key}, without a leading slash")
         value = lookup(self._values, name)
         if value is None:
+            if name.startswith("/"):
+                self._report_leading_slash(name)
             if default is None:
                 raise NotFoundError(f"the setting {name} is missing in {self._key}")
             return default
         if isinstance(value, str) and not self._source.has_types:
             value = parse(value)
-        if kind is float and type(value) is int:
+        is_bool = isinstance(value, bool)  # True is an int too
+        if kind is float and isinstance(value, int) and not is_bool:
             value = float(value)
-        if isinstance(value, kind) and type(value) is kind:  # True is an int too
+        if isinstance(value, kind) and is_bool == (kind is bool):
             return value
         raise InvalidValueError(f"the setting {name} in {self._key} is not {expected}")  # the value may be a secret
+
+    def _report_leading_slash(self, name: str) -> None:
+        """A file may have such a name, so this is no error. But the default would hide the usual mistake."""
+        if len(self._reported_names) >= MAX_REPORTED_NAMES:
+            return
+        this_call = object()
+        if self._reported_names.setdefault(name, this_call) is this_call:  # one step, so that only one thread reports
+            advice = "a name is a path such as db/host, without a leading slash"
+            self._session.report(InvalidNameError(f"the setting {name} is missing in {self._key}; {advice}"))
 
     def _start(self) -> None:
         try:
@@ -176,7 +208,7 @@ class Settings:
             return False
         try:
             version = _cache.load(self._cache, self._source.path)
-            self._values = self._source.parse(version.body)
+            self._values = self._parse(version.body)
         except (OSError, ValueError, KeyError) as error:
             self._session.report(error)
             return False
@@ -193,21 +225,26 @@ class Settings:
             return
         try:
             self._accept(body)
-            if self._on_change is not None and json.dumps(self._values, default=repr) != json.dumps(previous, default=repr):
+            # Unlike ==, repr tells 1 from True, and finds NaN unchanged. Unlike JSON, it accepts dates as keys.
+            if self._on_change is not None and repr(self._values) != repr(previous):
                 _callback.call(self._on_change, self)
         except SystemExit:  # it would end only this thread, and leave the program with old settings
             self._session.report(RuntimeError("on_change cannot end the program with sys.exit; set an event for the main thread instead"))
-        except Exception as error:  # not a reason to pause before the next poll
-            self._session.report(error)
+        except BaseException as error:  # not a reason to pause before the next poll, or to stop following
+            self._session.report(_callback.as_exception(error))
+
+    def _parse(self, body: bytes) -> dict[str, Any]:
+        try:
+            return self._source.parse(body)
+        except (ValueError, RecursionError) as error:  # JSON's error holds the whole file
+            problem = str(error)
+        raise InvalidValueError(f"the settings {self._key} are not valid: {problem}")
 
     def _accept(self, body: bytes | None) -> None:
         self._body = body
         if body is None:
             raise NotFoundError(f"the settings {self._key} do not exist")
-        try:
-            self._values = self._source.parse(body)
-        except (ValueError, RecursionError) as error:
-            raise InvalidValueError(f"the settings {self._key} are not valid: {error}") from None
+        self._values = self._parse(body)
         if self._cache is not None:
             try:
                 _cache.save(self._cache, _cache.Version(self._source.path, self._poller.cluster, self._poller.index, body))
