@@ -35,7 +35,7 @@ func TestE2ENodeChecks(t *testing.T) {
 	s := newSite(t, procs.Config{Members: 1})
 	for _, name := range []string{
 		"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
-		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop",
+		"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop", "blockedConnection",
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := connect(t, l, s.urls()...)

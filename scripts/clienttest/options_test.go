@@ -84,7 +84,7 @@ func testReadOptions(t *testing.T, p *program, front *proxy) {
 				return true
 			})
 			p.do(op, merged(options, args{"key": key})).ok()
-			if query := <-queries; (query.Get("quorum") == "true") != (options["quorum"] != false) {
+			if query := await(t, queries); (query.Get("quorum") == "true") != (options["quorum"] != false) {
 				t.Errorf("%s with %v has sent %v", op, options, query)
 			}
 		}

@@ -68,12 +68,26 @@ export class Endpoint {
    * @param {number} timeout
    */
   async send(scope, outgoing, timeout) {
-    scope.check();
-    const attempt = new Scope(scope);
-    const response = await this.#exchange(attempt, outgoing, timeout).finally(() => attempt.cancel());
+    const exchange = () => {
+      scope.check();
+      const attempt = new Scope(scope);
+      return this.#exchange(attempt, outgoing, timeout).finally(() => attempt.cancel());
+    };
+    const response = await exchange().catch((error) => {
+      // If a name has several addresses, Node gives up each but the last after a short time, even if the event loop was
+      // blocked while it connected. Nothing was sent, so a second try is safe.
+      const allAddressesHaveFailed = error instanceof UnavailableError && Array.isArray(Object(error.cause).errors);
+      if (!allAddressesHaveFailed) {
+        throw error;
+      }
+      return exchange();
+    });
     const hasFailed = response.status >= 500 && response.status !== 501;
     if (!hasFailed && response.status !== 429) {
       return response;
+    }
+    if (hasFailed) {
+      this.#closeIdleConnections(); // by now, that of this response is among them
     }
     const error = response.error();
     if (error instanceof AuthError) { // too many wrong passwords

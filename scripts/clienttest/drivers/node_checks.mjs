@@ -2,6 +2,7 @@
 // its command. An unhandled rejection ends that driver, and so fails the test.
 
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { EventEmitter, getEventListeners, once } from "node:events";
 import fs from "node:fs";
 import http from "node:http";
@@ -11,6 +12,10 @@ import { inspect } from "node:util";
 import { Client } from "../../../openapi/node/src/index.js";
 
 const DONE = { done: true, value: undefined };
+
+function block(time) {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, time);
+}
 
 /** Runs check with a client of a server that calls respond for each request. */
 async function withServer(respond, options, check) {
@@ -275,9 +280,23 @@ export const CHECKS = {
     const client = new Client({ endpoints, timeout: 5000, onError: (error) => reports.push(error) });
     const calls = [client.set("/blocked", "v"), client.lock("blocked", { timeout: 0 })];
     await new Promise(process.nextTick);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5500);
+    block(5500);
     await Promise.all(calls);
     await client.close();
     assert.deepEqual(reports, []);
+  },
+
+  // The name has two addresses, as localhost often has. The loop is blocked while Node connects to the right one.
+  async blockedConnection() {
+    await withServer((_, response) => response.end('{"node":{}}'), {}, async (_, server) => {
+      const delays = [1000];
+      dns.lookup = (name, options, callback) => setImmediate(() => {
+        callback(null, ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 })));
+        block(delays.shift() ?? 0);
+      });
+      const client = new Client({ endpoints: `localhost:${server.address().port}` });
+      await client.get("/k");
+      await client.close();
+    });
   },
 };
