@@ -190,6 +190,15 @@ def read_response(reply: http.client.HTTPResponse) -> bytes:
     raise ConnectionError(f"the response is incomplete or not HTTP ({kind})")
 
 
+def shut_down(sock: socket.socket) -> None:
+    """Wakes a thread that is blocked on sock. It bypasses TLS, whose state belongs to that thread."""
+    if hasattr(socket.socket, "shutdown"):
+        socket.socket.shutdown(sock, socket.SHUT_RDWR)
+        return
+    with socket.fromfd(sock.fileno(), sock.family, socket.SOCK_STREAM) as duplicate:  # eventlet's class lacks the method
+        duplicate.shutdown(socket.SHUT_RDWR)
+
+
 @contextlib.contextmanager
 def using(scope: Scope, sock: socket.socket) -> Iterator[None]:
     """Lets scope interrupt the block, and closes sock if the block fails."""
@@ -200,7 +209,7 @@ def using(scope: Scope, sock: socket.socket) -> Iterator[None]:
     def interrupt() -> None:
         with lock, contextlib.suppress(OSError):
             if in_use:
-                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # this bypasses TLS, whose state belongs to the block
+                shut_down(sock)
 
     try:
         scope.add(interrupt)

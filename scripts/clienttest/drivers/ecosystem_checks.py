@@ -36,6 +36,11 @@ class Ecosystem(unittest.TestCase):
         second = waiter.wait() if sys.argv[1] == "eventlet" else waiter.get()
         self.assertGreater(second.token, first.token)
 
+    def test_close_ends_a_wait(self):
+        events = self.c.watch(self.key)
+        threading.Timer(0.1, self.c.close).start()
+        self.assertRaises(witan_kv.ClosedError, next, events)
+
     def test_worker_survives_a_green_timeout(self):
         stop = threading.Event()
 
