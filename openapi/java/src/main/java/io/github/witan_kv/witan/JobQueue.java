@@ -161,7 +161,9 @@ public final class JobQueue {
         try {
             job.start();
             job.markInUse();
-            run(handler, job);
+            if (!job.hasEnded()) { // otherwise the client has just closed
+                run(handler, job);
+            }
         } catch (ClosedException e) {
             // The client was closed before the handler began.
         } catch (WitanException e) {

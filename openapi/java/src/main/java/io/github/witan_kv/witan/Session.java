@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
@@ -197,9 +198,8 @@ final class Session {
                 }
             });
         }
-        Scope.cleanup().block(() -> {
-            pending.await();
-            return null;
-        });
+        // A release may call onError, which may need a lock that this thread holds.
+        double deadline = Time.now() + endpoints.size() * RELEASE_TIMEOUT + timeout;
+        Scope.cleanup().block(() -> pending.await(Time.nanosUntil(deadline), TimeUnit.NANOSECONDS));
     }
 }
