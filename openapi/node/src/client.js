@@ -246,7 +246,8 @@ export class Client {
    * Waits for a lock, also through an outage. With a timeout of 0, it does not wait for another holder.
    * @param {string} name
    * @param {LockOptions} [options]
-   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if the lock is held, and 0 if the cluster has not answered.
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if the lock is held,
+   *   and 0 if the cluster has not answered.
    * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async lock(name, options = {}) {
@@ -293,7 +294,8 @@ export class Client {
    * @param {string} name
    * @param {number} count
    * @param {WaitOptions} [options]
-   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if too few have come, and 0 if the cluster has not answered.
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if too few have come,
+   *   and 0 if the cluster has not answered.
    * @throws {InvalidNameError | AuthError | CertificateError | ClosedError}
    */
   async barrier(name, count, options = {}) {

@@ -50,7 +50,8 @@ export class Election {
    * Waits until the caller leads, with a value such as its address. Releasing the lease resigns.
    * @param {string | Uint8Array} value
    * @param {import("./options.js").LeaseOptions} [options]
-   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if another leads, and 0 if the cluster has not answered.
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 409 if another leads,
+   *   and 0 if the cluster has not answered.
    * @throws {AuthError | CertificateError | ClosedError}
    */
   async campaign(value, options = {}) {

@@ -5,13 +5,16 @@ import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
 
-import { scheduleTimeout } from "./clock.js";
+import { now, scheduleTimeout } from "./clock.js";
 import { AuthError, CertificateError, OutcomeUnknownError, UnavailableError } from "./errors.js";
 import { Response } from "./response.js";
 import { Scope } from "./scope.js";
 
 const CONNECT_TIMEOUT = 3000;
 const MAX_IDLE_CONNECTIONS = 16;
+
+// If a name has several addresses, Node gives each but the last at least this time to connect.
+const ADDRESS_TIMEOUT = 250;
 
 /** @typedef {{ca?: string, cert?: string, key?: string}} Certificates */
 /** @typedef {{method: string, target: string, headers: Record<string, string>, body?: Uint8Array}} Outgoing */
@@ -68,20 +71,7 @@ export class Endpoint {
    * @param {number} timeout
    */
   async send(scope, outgoing, timeout) {
-    const exchange = () => {
-      scope.check();
-      const attempt = new Scope(scope);
-      return this.#exchange(attempt, outgoing, timeout).finally(() => attempt.cancel());
-    };
-    const response = await exchange().catch((error) => {
-      // If a name has several addresses, Node gives up each but the last after a short time, even if the event loop was
-      // blocked while it connected. Nothing was sent, so a second try is safe.
-      const allAddressesHaveFailed = error instanceof UnavailableError && Array.isArray(Object(error.cause).errors);
-      if (!allAddressesHaveFailed) {
-        throw error;
-      }
-      return exchange();
-    });
+    const response = await this.#fetch(scope, outgoing, timeout);
     const hasFailed = response.status >= 500 && response.status !== 501;
     if (!hasFailed && response.status !== 429) {
       return response;
@@ -104,6 +94,31 @@ export class Endpoint {
     const closing = [...this.#established].map((socket) => new Promise((resolve) => socket.once("close", resolve)));
     this.#agent.destroy();
     await Promise.all(closing);
+  }
+
+  /**
+   * If the event loop is blocked for ADDRESS_TIMEOUT while Node connects, Node gives up an address that works. Nothing
+   * was sent then, so the request gets a second try.
+   * @param {Scope} scope
+   * @param {Outgoing} outgoing
+   * @param {number} timeout
+   */
+  async #fetch(scope, outgoing, timeout) {
+    const exchange = () => {
+      scope.check();
+      const attempt = new Scope(scope);
+      return this.#exchange(attempt, outgoing, timeout).finally(() => attempt.cancel());
+    };
+    const start = now();
+    try {
+      return await exchange();
+    } catch (error) {
+      const allAddressesHaveFailed = error instanceof UnavailableError && Array.isArray(Object(error.cause).errors);
+      if (allAddressesHaveFailed && now() - start >= ADDRESS_TIMEOUT) {
+        return exchange();
+      }
+      throw error;
+    }
   }
 
   /**

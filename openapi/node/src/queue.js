@@ -152,7 +152,8 @@ export class Queue {
    * Waits for a job. Call its finish, retry or fail. If the signal aborts just as a job is granted, that job uses up an
    * attempt without running. work has no such gap.
    * @param {ClaimOptions} [options]
-   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 204 if the queue is empty, and 0 if the cluster has not answered.
+   * @throws {WaitTimeoutError} If the timeout has passed. Its status is 204 if the queue is empty,
+   *   and 0 if the cluster has not answered.
    * @throws {AuthError | CertificateError | ClosedError}
    */
   async claim(options = {}) {
