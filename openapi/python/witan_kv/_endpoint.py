@@ -105,7 +105,10 @@ class Endpoint:
             if not scope.cancelled:
                 self._close_idle()
             raise self._classify(failure, sent=sock is not None) from failure
-        if response.status == 429 or (response.status >= 500 and response.status != 501):
+        member_fails = response.status >= 500 and response.status != 501
+        if member_fails:  # for example, it is cut off, and a new connection may reach another one
+            self._close_idle()
+        if member_fails or response.status == 429:
             error = response.error()
             if isinstance(error, AuthError):  # too many wrong passwords
                 raise error

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import types
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -149,6 +150,7 @@ class EveryLine(Check):
 
         self.c.set("/" + self.name, "v")
         for step in itertools.count():
+            faulthandler.dump_traceback_later(LIMIT, exit=True)  # it shows a deadlock
             c = self.connect(timeout=3)
             name = new_name()
             c.lock(name, ttl=LONG_TTL)
@@ -168,6 +170,15 @@ class Signals(Check):
                 self.assertEqual(line_of(self.name), (0, 0))
             until(lambda: logs.output)
         self.assertIn("was in use", logs.output[0])
+
+    def test_close_just_before_a_thread_starts(self):
+        def close_and_start(thread):
+            self.c.close()
+            start(thread)
+
+        start = threading.Thread.start
+        with mock.patch("threading.Thread.start", close_and_start):
+            self.assertRaises(witan_kv.ClosedError, self.c.lock, self.name)
 
     def test_close_at_exit(self):
         program = "import atexit, sys, witan_kv; c = witan_kv.Client(); atexit.register(c.close); c.lock(sys.argv[1], ttl=600)"

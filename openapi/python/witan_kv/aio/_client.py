@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 from typing import Any, Callable, Iterable, List, Mapping, Sequence
 
-from .. import _client, _election, _services, _settings, _topic
+from .. import _client, _election, _lease, _services, _settings, _topic
 from .._client import Path
 from .._document import Parser
 from .._election import Leader
@@ -177,9 +177,10 @@ class Client:
         stop: Stop | None = None,
     ) -> Opening[Lease]:
         """Waits for a lock. It raises WaitTimeoutError, StoppedError, InvalidNameError and the errors of a wait."""
-        return Opening(acquire(
-            self._bridge, lambda trigger: self._client.lock(name, ttl=ttl, value=value, timeout=timeout, stop=trigger), stop
-        ))
+        def lock(trigger: Stop) -> _lease.Lease:
+            return self._client.lock(name, ttl=ttl, value=value, timeout=timeout, stop=trigger)
+
+        return Opening(acquire(self._bridge, lock, stop))
 
     async def barrier(self, name: str, count: int, *, timeout: float | None = None, stop: Stop | None = None) -> None:
         """Returns when count participants wait at the barrier.
@@ -213,10 +214,14 @@ class Election:
     def campaign(
         self, value: str | bytes, *, ttl: float = 15, timeout: float | None = None, stop: Stop | None = None
     ) -> Opening[Lease]:
-        """Waits until the caller leads. It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client)."""
-        return Opening(acquire(
-            self._bridge, lambda trigger: self._election.campaign(value, ttl=ttl, timeout=timeout, stop=trigger), stop
-        ))
+        """Waits until the caller leads, with a value such as its address. Releasing the lease resigns.
+
+        It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client).
+        """
+        def campaign(trigger: Stop) -> _lease.Lease:
+            return self._election.campaign(value, ttl=ttl, timeout=timeout, stop=trigger)
+
+        return Opening(acquire(self._bridge, campaign, stop))
 
     async def leader(self) -> Leader | None:
         """Returns the present leader, if there is one. It raises the errors of a read (see Client)."""
