@@ -10,30 +10,36 @@ import (
 
 const callsPerRound = 1000
 
-// caller makes one call after another, with its library or, if peer is an address, with python-etcd.
-type caller struct {
-	name   string
-	driver *drivers.Driver
-	peer   string
-}
-
-func (c caller) repeat(call string, count int) (seconds float64, _ error) {
-	args := drivers.Args{"call": call, "count": count, "key": "/bench/key", "value": strings.Repeat("v", 100), "peer": c.peer}
-	if err := c.driver.Send("repeat", args).Decode(patience, &seconds); err != nil {
-		return 0, fmt.Errorf("%s: %w", c.name, err)
+// repeat makes one call after another.
+func (s subject) repeat(call string, count int) (seconds float64, _ error) {
+	args := drivers.Args{"call": call, "count": count, "key": "/bench/key", "value": strings.Repeat("v", 100), "peer": s.peer}
+	if err := s.driver.Send("repeat", args).Decode(patience, &seconds); err != nil {
+		return 0, fmt.Errorf("%s: %w", s.name, err)
 	}
 	return seconds, nil
 }
 
-func measureSpeed(all []*drivers.Driver, url string) error {
-	var callers []caller
-	for _, d := range all {
-		callers = append(callers, caller{name: d.Language.Name, driver: d})
-		if d.Language.Name == "python" {
-			callers = append(callers, caller{name: "python-etcd", driver: d, peer: procs.Address(url)})
-		}
+// repeatMixed makes nine gets for each set.
+func (s subject) repeatMixed(count int) error {
+	if _, err := s.repeat("set", count/10); err != nil {
+		return err
 	}
-	// The callers take turns, so that noise affects all alike. The first round only warms them up.
+	_, err := s.repeat("get", count-count/10)
+	return err
+}
+
+func measureSpeed(all []subject, url string) error {
+	var callers []subject
+	for _, s := range all {
+		if err := s.repeatMixed(*warmUp); err != nil {
+			return err
+		}
+		callers = append(callers, s)
+	}
+	if python := all[0]; python.name == "python" {
+		callers = append(callers, subject{name: "python-etcd", driver: python.driver, peer: procs.Address(url)})
+	}
+	// The callers take turns, so that noise affects all alike. The first round is not counted.
 	rates := map[string][]float64{}
 	for round := range *rounds + 1 {
 		for _, c := range callers {
@@ -58,20 +64,20 @@ func measureSpeed(all []*drivers.Driver, url string) error {
 	return nil
 }
 
-// measureMemory makes nine gets for each set.
-func measureMemory(all []*drivers.Driver) error {
+// measureMemory shows whether a client grows, which needs no comparison with an earlier commit.
+func measureMemory(all []subject) error {
 	fmt.Printf("\n| client | MiB at the start | after %d calls | after %d calls |\n|---|---|---|---|\n", *calls/2, *calls)
-	for _, d := range all {
-		c := caller{name: d.Language.Name, driver: d}
-		fmt.Printf("| %s |", c.name)
+	for _, s := range all {
+		if s.isEarlier {
+			continue
+		}
+		fmt.Printf("| %s |", s.name)
 		for _, count := range []int{0, *calls / 2, *calls / 2} {
-			for call, share := range map[string]int{"set": count / 10, "get": count - count/10} {
-				if _, err := c.repeat(call, share); err != nil {
-					return err
-				}
+			if err := s.repeatMixed(count); err != nil {
+				return err
 			}
 			var bytes float64
-			if err := d.Send("memory", nil).Decode(patience, &bytes); err != nil {
+			if err := s.driver.Send("memory", nil).Decode(patience, &bytes); err != nil {
 				return err
 			}
 			fmt.Printf(" %.1f |", bytes/(1<<20))

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"iter"
 	"strconv"
 	"time"
 
@@ -14,64 +13,76 @@ import (
 // changeInterval exceeds the pause that a member keeps between two reads of one directory, as real changes do.
 const changeInterval = 100 * time.Millisecond
 
-// measureFollowers measures the time from sending a change of settings to the callback of one follower.
-func measureFollowers(ctx context.Context, all []*drivers.Driver, url string) error {
+// follower follows the settings in a directory of its own.
+type follower struct {
+	name   string
+	next   func() (arrived time.Time, _ error) // waits for the next version
+	delays []float64                           // in milliseconds
+}
+
+// measureFollowers measures the time from sending a change of settings to the callback. The followers take turns.
+func measureFollowers(ctx context.Context, all []subject, url string) error {
 	c, err := client.New(client.Config{Endpoints: []string{url}})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	fmt.Print("\n| follower | p50, ms | p99, ms |\n|---|---|---|\n")
+	directory := func(position int) string { return fmt.Sprint("/follower-", position) }
 
-	nextInGo, stop := iter.Pull2(c.FollowSettings(ctx, "/go", nil))
-	defer stop()
-	err = measureFollower(ctx, c, "go", func() (time.Time, error) {
-		_, err, _ := nextInGo()
-		return time.Now(), err
-	})
-	if err != nil {
-		return err
-	}
-	for _, d := range all {
-		settings := d.Send("settings", drivers.Args{"key": "/" + d.Language.Name})
-		err := measureFollower(ctx, c, d.Language.Name, func() (time.Time, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	followers := []*follower{followInGo(ctx, c, directory(0))}
+	for _, s := range all {
+		settings := s.driver.Send("settings", drivers.Args{"key": directory(len(followers))})
+		followers = append(followers, &follower{name: s.name, next: func() (time.Time, error) {
 			line, err := settings.Next(patience)
 			if err == nil && line.Error != "" {
-				err = fmt.Errorf("%s: %s", d.Language.Name, line.Message)
+				err = fmt.Errorf("%s: %s", s.name, line.Message)
 			}
 			return line.At, err
-		})
-		if err != nil {
+		}})
+	}
+	for _, f := range followers {
+		if _, err := f.next(); err != nil { // the first version
 			return err
 		}
+	}
+
+	pause := changeInterval / time.Duration(len(followers))
+	for version := range *changes {
+		for position, f := range followers {
+			time.Sleep(pause)
+			sent := time.Now()
+			if _, err := c.Set(ctx, directory(position)+"/version", strconv.Itoa(version), nil); err != nil {
+				return err
+			}
+			arrived, err := f.next()
+			if err != nil {
+				return err
+			}
+			f.delays = append(f.delays, arrived.Sub(sent).Seconds()*1000)
+		}
+	}
+	fmt.Print("\n| follower | p50, ms | p99, ms |\n|---|---|---|\n")
+	for _, f := range followers {
+		fmt.Printf("| %s | %.1f | %.1f |\n", f.name, quantile(f.delays, 0.5), quantile(f.delays, 0.99))
 	}
 	return nil
 }
 
-// measureFollower changes the directory /name. next waits for the follower's next version, and returns when it came.
-func measureFollower(ctx context.Context, c *client.Client, name string, next func() (time.Time, error)) error {
-	if _, err := next(); err != nil { // the first version
-		return err
+func followInGo(ctx context.Context, c *client.Client, directory string) *follower {
+	type version struct {
+		arrived time.Time
+		err     error
 	}
-	var delays []float64
-	for i := range *changes {
-		var arrived time.Time
-		received := make(chan error, 1)
-		go func() {
-			var err error
-			arrived, err = next()
-			received <- err
-		}()
-		time.Sleep(changeInterval)
-		sent := time.Now()
-		if _, err := c.Set(ctx, "/"+name+"/version", strconv.Itoa(i), nil); err != nil {
-			return err
+	versions := make(chan version, *changes+2) // with room for the first version, and for the error at the end
+	go func() {
+		for _, err := range c.FollowSettings(ctx, directory, nil) {
+			versions <- version{time.Now(), err}
 		}
-		if err := <-received; err != nil {
-			return err
-		}
-		delays = append(delays, arrived.Sub(sent).Seconds()*1000)
-	}
-	fmt.Printf("| %s | %.1f | %.1f |\n", name, quantile(delays, 0.5), quantile(delays, 0.99))
-	return nil
+	}()
+	return &follower{name: "go", next: func() (time.Time, error) {
+		v := <-versions
+		return v.arrived, v.err
+	}}
 }

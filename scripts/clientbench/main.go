@@ -8,11 +8,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -21,6 +19,8 @@ const patience = 10 * time.Minute
 
 var (
 	binary  = flag.String("binary", "bin/witan", "the server")
+	against = flag.String("against", "", "a commit whose libraries are measured too, in turns with these")
+	warmUp  = flag.Int("warm-up", 40_000, "how many calls come before any measurement, so that Java has compiled its code")
 	rounds  = flag.Int("rounds", 7, "how often the speed of calls is measured")
 	calls   = flag.Int("calls", 100_000, "after how many calls the memory is measured")
 	changes = flag.Int("changes", 300, "how many changes each follower receives")
@@ -49,17 +49,12 @@ func run(ctx context.Context) error {
 		return err
 	}
 	url := cluster.Members[0].Client
-	var all []*drivers.Driver
-	for _, l := range drivers.Languages() {
-		d, err := drivers.Start(l, ".", filepath.Join(dir, l.Name+".log"))
-		if err != nil {
-			return err
-		}
-		defer d.Kill()
-		if err := d.Send("open", drivers.Args{"endpoints": []string{url}}).Decode(patience, new(any)); err != nil {
-			return fmt.Errorf("%s: %w\n%s", l.Name, err, d.Log())
-		}
-		all = append(all, d)
+	all, err := startSubjects(dir, url)
+	for _, s := range all {
+		defer s.driver.Kill()
+	}
+	if err != nil {
+		return err
 	}
 	if err := measureSpeed(all, url); err != nil {
 		return err
