@@ -1,16 +1,21 @@
 import io.github.witan_kv.witan.*;
 import java.io.InputStream;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -33,6 +38,8 @@ final class ApiChecks {
             case "leases" -> leases(client);
             case "jobs" -> jobs(client);
             case "followers" -> followers(client);
+            case "exceptions" -> exceptions();
+            case "parser" -> parser(client);
             case "builder" -> builder(endpoint);
             default -> throw new IllegalArgumentException("unknown check " + name);
         }
@@ -131,7 +138,9 @@ final class ApiChecks {
         equal(true, Thread.interrupted());
         Job fourth = queue.claim(NO_WAIT);
         equal(4, fourth.attempt());
+        Thread.currentThread().interrupt(); // it must not keep a job from being settled
         fourth.fail("日本".repeat(500));
+        equal(true, Thread.interrupted());
         fails(WaitTimeoutException.class, () -> queue.claim(NO_WAIT));
     }
 
@@ -150,6 +159,36 @@ final class ApiChecks {
         }
         c.set("/file", "{\"A\\\"\":1E2}");
         equal(100.0, c.settingsFile("/file").getDouble("A\""));
+    }
+
+    /** A user's test can throw each exception, because this class is outside the library's package. */
+    private static void exceptions() {
+        List<Function<String, WitanException>> constructors = List.of(
+                WitanException::new, AuthException::new, CertificateException::new, ClosedException::new,
+                ClusterReplacedException::new, ConflictException::new, HistoryClearedException::new,
+                InvalidNameException::new, InvalidValueException::new, LeaseLostException::new, NotFoundException::new,
+                OutcomeUnknownException::new, UnavailableException::new, WaitInterruptedException::new,
+                WaitTimeoutException::new);
+        constructors.forEach(constructor -> equal("text", constructor.apply("text").getMessage()));
+        equal(409, new WaitTimeoutException("held", 409, 0, -1).status());
+    }
+
+    private static void parser(Client c) {
+        c.set("/parsed", "text");
+        Map<Object, Object> parsed = Map.of("big", BigInteger.TEN, "array", new Object[] {1}, "data", new byte[] {1}, "day", new Date(1));
+        try (Settings settings = c.settingsFile("/parsed", new SettingsOptions().parse(text -> parsed))) {
+            equal(List.of(10L, 1L), List.of(settings.getLong("big"), settings.getLong("array/0")));
+            ((Date) settings.snapshot().get("day")).setTime(2);
+            ((ByteBuffer) settings.snapshot().get("data")).put((byte) 2);
+            equal(new Date(1), settings.snapshot().get("day"));
+            equal(ByteBuffer.wrap(new byte[] {1}), settings.snapshot().get("data"));
+        }
+        Map<String, Object> cycle = new HashMap<>();
+        cycle.put("self", cycle);
+        fails(InvalidValueException.class, () -> c.settingsFile("/parsed", new SettingsOptions().parse(text -> cycle)));
+        SettingsOptions overflowing = new SettingsOptions().parse(text -> cycle.hashCode());
+        equal(null, fails(InvalidValueException.class, () -> c.settingsFile("/parsed", overflowing)).getCause());
+        fails(IllegalArgumentException.class, () -> c.settings("/parsed", overflowing));
     }
 
     private static void builder(String endpoint) {
