@@ -32,12 +32,16 @@ def not_plain(function: object) -> TypeError:
 
 
 def asks_to_exit(error: BaseException) -> bool:
-    """Tells a request to end the program or the greenlet from a failure, such as CancelledError or gevent's Timeout."""
-    if isinstance(error, Exception):
+    """Tells a request to end the program from a failure.
+
+    A class outside Exception is such a request, also the program's own, which its signal handler may raise. The two
+    exceptions are known by name, so that nothing need be imported: asyncio's CancelledError, and the Timeout of gevent
+    and eventlet.
+    """
+    if isinstance(error, Exception) or type(error).__name__ in ("CancelledError", "Timeout"):
         return False
-    if isinstance(error, (KeyboardInterrupt, SystemExit)) or type(error).__name__ == "GreenletExit":
-        return True
-    return any(map(asks_to_exit, getattr(error, "exceptions", ())))  # of a BaseExceptionGroup
+    members = getattr(error, "exceptions", None)  # of a BaseExceptionGroup
+    return members is None or any(map(asks_to_exit, members))
 
 
 def is_ctrl_c(error: BaseException) -> bool:

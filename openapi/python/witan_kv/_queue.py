@@ -144,7 +144,7 @@ class Queue:
         running job finish, whereas closing the client hands that job to another worker at once.
 
         It raises WaitTimeoutError, AuthError and CertificateError, and TypeError for an async handler. After
-        KeyboardInterrupt or SystemExit, it returns the job to the queue, and passes the exception on.
+        KeyboardInterrupt, SystemExit or a BaseException of your own, it returns the job, and passes the exception on.
         """
         self._session.check_process()
         _callback.check(handler)

@@ -196,7 +196,7 @@ class Mistakes(Check):
     def test_exit_ends_work_and_returns_the_job(self):
         queue = self.c.queue(self.name)
         queue.push("job")
-        for kind in (KeyboardInterrupt, SystemExit, type("GreenletExit", (BaseException,), {})):
+        for kind in (KeyboardInterrupt, SystemExit, type("Shutdown", (BaseException,), {})):
             self.assertRaises(kind, queue.work, mock.Mock(side_effect=kind), ttl=LONG_TTL, timeout=0)
             self.assertEqual(jobs_of(self.name)[0][0], "ready")
         self.assertEqual(self.reports, [])
