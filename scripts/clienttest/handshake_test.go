@@ -5,6 +5,7 @@ package clienttest
 import (
 	"crypto/tls"
 	"encoding/pem"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -12,8 +13,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -23,6 +26,22 @@ func caFileOf(t *testing.T, server *httptest.Server) string {
 	file := filepath.Join(t.TempDir(), "ca.crt")
 	must(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
 	return file
+}
+
+// doOnceConnected wants a command to end with this kind of error, or with none. It repeats the command after
+// Unavailable, because on a busy machine, a new JVM's first handshake can outlast the limit for connecting.
+func (p *program) doOnceConnected(op string, a args, kind string) {
+	p.t.Helper()
+	var line drivers.Line
+	poll.UntilNil(p.t, func() (err error) {
+		if line, err = p.do(op, a).Next(poll.Limit); line.Error == "Unavailable" {
+			return errors.New(line.Message)
+		}
+		return err
+	})
+	if line.Error != kind {
+		p.t.Fatalf("%s: %s %v: got the error %q (%s), want %q", p.name, op, a, line.Error, line.Message, kind)
+	}
 }
 
 // A write moves on after any failed handshake, because nothing was sent, but not if TLS fails after the request.
@@ -49,7 +68,9 @@ func TestE2EFailedHandshake(t *testing.T) {
 		writes = append(writes, connect(t, l, endpoints...).do("set", args{"key": "/k", "value": "v"}))
 	}
 
+	var received atomic.Int64
 	breaking := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		received.Add(1)
 		conn, _, _ := http.NewResponseController(w).Hijack()
 		raw := conn.(*tls.Conn).NetConn().(*net.TCPConn)
 		defer raw.Close()
@@ -67,7 +88,11 @@ func TestE2EFailedHandshake(t *testing.T) {
 		p := startProgram(t, l)
 		p.do("open", args{"endpoints": []string{breaking.URL}, "ca_file": caFileOf(t, breaking)}).ok()
 		for _, key := range []string{"/garbled", "/reset", "/notified", "/closed"} {
-			p.do("delete", args{"key": key}).fails("OutcomeUnknown")
+			received.Store(0)
+			p.doOnceConnected("delete", args{"key": key}, "OutcomeUnknown")
+			if count := received.Load(); count != 1 {
+				t.Errorf("%s has sent the write %s %d times", p.name, key, count)
+			}
 		}
 	}
 	for _, write := range writes {

@@ -89,7 +89,7 @@ func TestE2ETLSAndLimitedUser(t *testing.T) {
 			p.do("open", a).ok()
 		}
 		p.do("open", nil).ok()
-		p.do("set", args{"key": "/secret", "value": "v"}).ok()
+		p.doOnceConnected("set", args{"key": "/secret", "value": "v"}, "")
 
 		// The credentials of the environment belong to its endpoints.
 		front := newProxy(t, newSite(t, procs.Config{Members: 1}).last().Client)
@@ -182,6 +182,8 @@ func TestE2ECertificateOfAnotherHost(t *testing.T) {
 	working := newSite(t, procs.Config{Members: 1})
 	eachLanguage(t, func(t *testing.T, l drivers.Language) {
 		p := startProgram(t, l)
+		p.do("open", args{"endpoints": []string{server.URL}, "ca_file": s.dir + "/tls.crt"}).ok()
+		p.doOnceConnected("get", args{"key": "/k"}, "Certificate")
 		p.do("open", args{"endpoints": []string{server.URL, working.last().Client}, "ca_file": s.dir + "/tls.crt"}).ok()
 		p.do("set", args{"key": "/k", "value": "v"}).ok()
 		wantText(t, p.reported("Certificate"), server.URL)
