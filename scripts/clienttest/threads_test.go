@@ -17,7 +17,7 @@ import (
 )
 
 // A limit on the number of threads would not bind root. So the JVM's threads get stacks of 1 GiB, and the limit is on
-// its address space. The driver's own threads have small stacks, and the JVM starts its own at once.
+// its address space. The driver's commands and the JVM's compilers have small stacks, so their threads still start.
 const (
 	hugeStacks   = "JAVA_TOOL_OPTIONS=-Xss1g -Xlog:disable"
 	addressSpare = 900 << 20

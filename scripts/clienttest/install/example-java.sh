@@ -2,14 +2,14 @@
 # Installs the library with Maven, and builds the example in a project that depends on it. See examples_test.go.
 set -euo pipefail
 
-repository=$REPOSITORY/bin/tools/maven
-maven() { mvn --batch-mode --quiet "-Dmaven.repo.local=$repository" "$@"; }
+cache=$REPOSITORY/bin/tools/maven
+maven() { mvn --batch-mode --quiet "-Dmaven.repo.local=$cache" "$@"; }
 
 cp -R "$REPOSITORY/openapi/java" library
 rm -rf library/target
 maven --file library/pom.xml install
 version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' library/pom.xml)
-installed=$repository/io/github/witan-kv/witan-kv/$version/witan-kv-$version
+installed=$cache/io/github/witan-kv/witan-kv/$version/witan-kv-$version
 jar --list --file "$installed-sources.jar" | grep '/Client.java$'
 jar --list --file "$installed-javadoc.jar" | grep '/Client.html$'
 jar --list --file "$installed.jar" | grep '^META-INF/LICENSE$'
