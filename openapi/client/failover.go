@@ -102,10 +102,16 @@ func (c *Client) send(req *http.Request, endpoint *url.URL, last bool) (*http.Re
 		resp.Body = cancelOnClose{resp.Body, cancel}
 		c.raiseIndex(indexOf(resp.Header))
 		c.noteAdmission(req, resp)
+		if isServerFailure(resp.StatusCode) && resp.StatusCode != http.StatusTooManyRequests {
+			c.closeIdleConnections() // http.Transport also closes this one, once its body is read
+		}
 		return resp, nil
 	}
 	err = cmp.Or(req.Context().Err(), context.Cause(ctx), err)
 	cancel(nil)
+	if !connecting.Load() && !errors.Is(req.Context().Err(), context.Canceled) {
+		c.closeIdleConnections()
+	}
 	if isWrite(req) && !connecting.Load() {
 		err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}

@@ -69,6 +69,7 @@ func (w *watcher) open(loop, attempt context.Context, checked bool) (*watchConn,
 				return nil, err
 			}
 			w.client.demote(conn.endpoint)
+			w.client.closeIdleConnections()
 			if left == 0 {
 				w.client.reportFailure(err)
 				return nil, err
@@ -154,6 +155,7 @@ func (c *watchConn) replace(silence context.Context) (*watchConn, error) {
 			return nil, nil // this process was paused, and the heartbeats were waiting
 		}
 		c.watcher.client.demote(c.endpoint)
+		c.watcher.client.closeIdleConnections()
 		return nil, fmt.Errorf("nothing has arrived for %s", heartbeatLimit)
 	}
 	w := c.watcher
