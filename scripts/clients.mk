@@ -27,7 +27,7 @@ client-runtimes: clients-on-oldest clients-on-newest ## run the scenarios on the
 # Java's classes are compiled once, by the machine's JDK, as those of a released jar are.
 .PHONY: clients-on-oldest clients-on-newest
 clients-on-oldest clients-on-newest: clients-on-%:
-	@command -v micromamba >/dev/null || { echo "SKIPPED: micromamba is not installed"; exit; }; \
+	@command -v micromamba >/dev/null || { echo "$@ needs micromamba on the PATH, to install the runtimes" >&2; exit 1; }; \
 	dir=$(CURDIR)/bin/tools/runtimes/$$(tr ' =' '_-' <<<"$(RUNTIMES_$*)"); \
 	[ -e "$$dir/installed" ] || micromamba create --quiet --yes --prefix "$$dir" --override-channels --channel conda-forge $(RUNTIMES_$*); \
 	touch "$$dir/installed"; \

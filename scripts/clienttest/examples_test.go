@@ -44,7 +44,7 @@ func TestE2EManualQuotesTheExamples(t *testing.T) {
 
 // All examples do the same: they follow the setting /shop/color, register in the service shop, and post the color to
 // each URL in the queue webhooks. install/example-NAME.sh installs one, and writes the script "start".
-func TestE2EExamples(t *testing.T) {
+func TestE2EExamplePrograms(t *testing.T) {
 	t.Parallel()
 	for _, example := range []struct {
 		name, language string
