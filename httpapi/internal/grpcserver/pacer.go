@@ -41,9 +41,9 @@ const (
 	// laneFactor gives a lone lane four fifths of the window.
 	laneFactor = 4
 
-	// freePerBorrowed is how much of the heap must be free for each borrowed byte. The rest is left to the garbage
-	// collector, which would otherwise run so often that it delays small events.
-	freePerBorrowed = 4
+	// freePerBorrowed is how much of the heap must be free for each borrowed byte. A burst fills all borrowed turns
+	// at once, so a larger share delays small events (the benchmark's slow-bystander).
+	freePerBorrowed = 8
 
 	// promptTurn is the longest turn after which a stream does not count as lagging.
 	promptTurn = 250 * time.Millisecond
