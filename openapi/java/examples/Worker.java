@@ -15,16 +15,18 @@ public class Worker {
         AtomicBoolean stop = new AtomicBoolean();
         Thread main = Thread.currentThread();
         // The JVM exits when its hooks return, so this one waits until main has closed the client.
+        // Without a limit, a handler that calls System.exit would wait for ever.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             stop.set(true);
             try {
-                main.join();
+                main.join(Duration.ofSeconds(40).toMillis()); // longer than a job
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }));
 
-        try (Client c = Client.builder().build()) {
+        // java.util.logging, the default for errors, prints nothing once the JVM shuts down.
+        try (Client c = Client.builder().onError(Exception::printStackTrace).build()) {
             Settings settings = c.settings("/shop");
             c.register("shop", "127.0.0.1:" + System.getenv().getOrDefault("PORT", "8080"));
             JobQueue queue = c.queue("webhooks").withMaxTries(3);

@@ -260,7 +260,9 @@ func (e *envRun) follow(ctx context.Context, last variables, changes chan<- vari
 			}
 			return nil
 		},
-		warn:  func(err error) { e.app.WarnOfFailure("%s: %s; the command keeps its variables", e.dir, cli.Message(err)) },
+		warn: func(err error) {
+			e.app.WarnOfFailure("%s: %s; the command keeps its variables", e.dir, cli.Message(err))
+		},
 		delay: e.delay,
 	}
 	f.run(ctx)
