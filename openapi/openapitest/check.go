@@ -46,13 +46,25 @@ type Response struct {
 // forbids, or gave a response that the document does not describe. It is safe
 // for concurrent use.
 func Check(req Request, resp Response) error {
-	if err := check(req, resp); err != nil {
-		return fmt.Errorf("%s %.200s, answered with %d, is not as openapi.yaml says: %w", req.Method, req.Target, resp.Status, err)
-	}
-	return nil
+	accepted := resp.Status < http.StatusBadRequest
+	return describe(req, resp, check(req, resp, accepted))
 }
 
-func check(req Request, resp Response) error {
+// CheckResponse is [Check] for a request that may break the document's rules. It checks only the
+// response, because older routes ignore much of what they do not understand, as etcd does.
+func CheckResponse(req Request, resp Response) error {
+	return describe(req, resp, check(req, resp, false))
+}
+
+// describe adds the exchange to an error of check.
+func describe(req Request, resp Response, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %.200s, answered with %d, is not as openapi.yaml says: %w", req.Method, req.Target, resp.Status, err)
+}
+
+func check(req Request, resp Response, validateRequest bool) error {
 	router, err := loadRouter()
 	if err != nil {
 		return err
@@ -78,7 +90,7 @@ func check(req Request, resp Response) error {
 		return "/" + strings.Join(e.JSONPointer(), "/") + ": " + e.Reason
 	})
 	in := &openapi3filter.RequestValidationInput{Request: r, PathParams: params, Route: route, Options: options}
-	if resp.Status < http.StatusBadRequest {
+	if validateRequest {
 		// Indexes are unsigned 64-bit integers, for which OpenAPI has no format.
 		if err := openapi3filter.ValidateRequest(context.Background(), in); err != nil && !errors.Is(err, strconv.ErrRange) {
 			return err

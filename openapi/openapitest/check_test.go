@@ -32,3 +32,32 @@ func TestCheckFindsDrift(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckResponseIgnoresTheRequest(t *testing.T) {
+	req := openapitest.Request{Method: http.MethodGet, Target: "/livez?verbose=maybe"}
+	resp := openapitest.Response{Status: 200, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte(`{"status":"ok"}`)}
+	if openapitest.Check(req, resp) == nil {
+		t.Error("Check accepts the request")
+	}
+	if err := openapitest.CheckResponse(req, resp); err != nil {
+		t.Error(err)
+	}
+	resp.Status = http.StatusAccepted
+	if openapitest.CheckResponse(req, resp) == nil {
+		t.Error("CheckResponse accepts an undescribed status")
+	}
+}
+
+func TestCheckFindsUnknownFieldsInOneOf(t *testing.T) {
+	for body, valid := range map[string]bool{
+		`[{"targets":[],"labels":{}}]`:            true,
+		`[{"targets":[],"labels":{},"colour":1}]`: false,
+	} {
+		err := openapitest.Check(
+			openapitest.Request{Method: http.MethodGet, Target: "/v2/services?format=prometheus"},
+			openapitest.Response{Status: 200, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte(body)})
+		if (err == nil) != valid {
+			t.Errorf("%s: got %v, want valid = %v", body, err, valid)
+		}
+	}
+}

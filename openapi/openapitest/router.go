@@ -42,6 +42,20 @@ var loadRouter = sync.OnceValues(func() (routers.Router, error) {
 	return gorillamux.NewRouter(doc)
 })
 
+// OperationID returns the ID of the operation that a request is for, or "" if the document has none.
+func OperationID(req Request) string {
+	router, err := loadRouter()
+	r, ok := req.normalized()
+	if err != nil || !ok {
+		return ""
+	}
+	route, _, err := router.FindRoute(r)
+	if err != nil {
+		return ""
+	}
+	return route.Operation.OperationID
+}
+
 func forbidUnknownFields(ref *openapi3.SchemaRef) {
 	if ref == nil || ref.Value.AdditionalProperties.Has != nil { // this also ends the recursion of Node
 		return
@@ -52,6 +66,9 @@ func forbidUnknownFields(ref *openapi3.SchemaRef) {
 	}
 	forbidUnknownFields(s.Items)
 	forbidUnknownFields(s.AdditionalProperties.Schema)
+	for _, alternative := range s.OneOf {
+		forbidUnknownFields(alternative)
+	}
 	for _, property := range s.Properties {
 		forbidUnknownFields(property)
 	}
