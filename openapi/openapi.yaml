@@ -3316,6 +3316,8 @@ paths:
       tags: [v3]
       operationId: v3Lock
       summary: Wait for a lock and acquire it
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if the lease does not exist, or expires while you wait.
       x-grpc: /v3lockpb.Lock/Lock
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LockRequest' }, example: { name: ZXhhbXBsZS1qb2I= } } } }
       responses:
@@ -3326,6 +3328,8 @@ paths:
       tags: [v3]
       operationId: v3Unlock
       summary: Release a lock
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if `key` is empty (`etcdserver: key is not provided`).
       x-grpc: /v3lockpb.Lock/Unlock
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' }, example: { key: ZXhhbXBsZS1qb2IvMQ== } } } }
       responses:
@@ -3336,6 +3340,8 @@ paths:
       tags: [v3]
       operationId: v3Campaign
       summary: Wait to become the leader of an election
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if the lease does not exist.
       x-grpc: /v3electionpb.Election/Campaign
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' }, example: { name: ZXhhbXBsZS1tYWlu, value: aG9zdC1h } } } }
       responses:
@@ -3346,6 +3352,9 @@ paths:
       tags: [v3]
       operationId: v3Proclaim
       summary: Change the value of the leader
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if you are not the leader (`election: not leader`), if `leader`
+        is missing (`"leader" field must be provided`), or if its `key` is empty (`etcdserver: key is not provided`).
       x-grpc: /v3electionpb.Election/Proclaim
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' }, example: { leader: { name: ZXhhbXBsZS1tYWlu, key: ZXhhbXBsZS1tYWluLzE=, rev: '2', lease: '1' }, value: aG9zdC1i } } } }
       responses:
@@ -3356,6 +3365,8 @@ paths:
       tags: [v3]
       operationId: v3Leader
       summary: Show the leader of an election
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if the election has no leader (`election: no leader`).
       x-grpc: /v3electionpb.Election/Leader
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' }, example: { name: ZXhhbXBsZS1tYWlu } } } }
       responses:
@@ -3376,6 +3387,9 @@ paths:
       tags: [v3]
       operationId: v3Resign
       summary: Resign the leadership
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if `leader` is missing (`"leader" field must be provided`), or
+        if its `key` is empty (`etcdserver: key is not provided`).
       x-grpc: /v3electionpb.Election/Resign
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' }, example: { leader: { name: ZXhhbXBsZS1tYWlu, key: ZXhhbXBsZS1tYWluLzE=, rev: '2', lease: '1' } } } } }
       responses:
@@ -3581,6 +3595,8 @@ paths:
       tags: [v3]
       operationId: v3Authenticate
       summary: Log in, and get a token
+      description: >-
+        As in etcd, the call fails with 500 Internal Server Error and code 2 if the user was created with `no_password`.
       x-grpc: /etcdserverpb.Auth/Authenticate
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' }, example: { name: example-user, password: correct horse } } } }
       responses:
