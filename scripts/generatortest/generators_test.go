@@ -111,10 +111,11 @@ func buildTypeScript(p *project, story string) string {
 
 // The page recommends options for Java and Rust, but a user who omits them must still get a client that compiles.
 func TestDefaultOptionsCompile(t *testing.T) {
+	document := servedDocument(t)
 	generate := func(t *testing.T, g generator) *project {
 		p := newProject(t)
 		p.useOpenAPIGenerator()
-		p.write("openapi.yaml", read(t, repo+"openapi/openapi.yaml"))
+		p.write("openapi.yaml", document)
 		p.run("java -jar openapi-generator-cli.jar generate -i openapi.yaml -o witan -g " + g.name)
 		return p
 	}

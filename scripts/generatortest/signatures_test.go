@@ -83,7 +83,7 @@ func TestSignaturesKeepTheRelease(t *testing.T) {
 	}
 	checkout := project{t: t, dir: repo}
 	released := checkout.run("git show " + release + ":openapi/openapi.yaml")
-	current := read(t, repo+"openapi/openapi.yaml")
+	current := servedDocument(t)
 	for _, g := range generators {
 		t.Run(g.name, func(t *testing.T) {
 			before := g.syntax.signatures(g.generate(t, released))

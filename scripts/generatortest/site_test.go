@@ -28,6 +28,11 @@ type site struct {
 	password string // of root
 }
 
+// servedDocument returns the document that users download. Unlike its source, it has no YAML aliases.
+func servedDocument(t *testing.T) string {
+	return plainSite(t).curl(t, "/openapi.yaml")
+}
+
 func plainSite(t *testing.T) site {
 	return site{url: witantest.Start(t).URL, peerURL: "http://" + witantest.FreeAddr(t)}
 }

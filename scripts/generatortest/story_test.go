@@ -40,7 +40,7 @@ v3: app/a b+%颜色 ` + storyValue + ` ` + storyValue + `
 `
 
 func TestGeneratedClients(t *testing.T) {
-	document := plainSite(t).curl(t, "/openapi.yaml")
+	document := servedDocument(t)
 	for _, g := range generators {
 		t.Run(g.name, func(t *testing.T) {
 			p := g.generate(t, document)
