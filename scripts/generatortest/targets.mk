@@ -1,4 +1,4 @@
-# The targets for the clients that outside programs generate from the OpenAPI document. scripts/tests.mk includes this file.
+# The targets for the clients that outside programs generate from the OpenAPI document. The Makefile includes this file.
 
 .PHONY: generators
 generators: ## generate, compile and run the clients of docs/generators.md (ARGS="-run TestGeneratedClients/rust" for one)
