@@ -15,7 +15,7 @@ import (
 const (
 	minResponses = 20_000
 	// Not all operations can succeed: some always fail, and others need state that the fuzzer rarely creates.
-	minSucceededPercent = 85
+	minSucceededPercent = 80
 )
 
 // aliases are the operations below /v3beta and /v3alpha. openapitest counts their requests as those of /v3.

@@ -29,10 +29,11 @@ var (
 func TestSchemathesis(t *testing.T) {
 	requireOnlyLoopback(t)
 	cluster := witantest.StartCluster(t, 3, "--enable-pprof", "--bcrypt-cost", "4", "--election-timeout", "5000")
-	ids := createFixtures(t, cluster[0].URL)
+	placeholders := createFixtures(t, cluster[0].URL)
+	placeholders["EXAMPLES"] = *examples // --max-examples would also override the number of scenarios
 	p := newProxy(cluster[0].URL)
 	server := httptest.NewServer(p)
-	runSchemathesis(t, server.URL, writeConfig(t, ids))
+	runSchemathesis(t, server.URL, writeConfig(t, placeholders))
 	server.Close()
 
 	for _, kind := range slices.Sorted(maps.Keys(p.findings)) {
@@ -63,13 +64,13 @@ func requireOnlyLoopback(t *testing.T) {
 }
 
 // writeConfig returns the path of a copy of schemathesis.toml in which the placeholders are filled in.
-func writeConfig(t *testing.T, ids map[string]string) string {
+func writeConfig(t *testing.T, placeholders map[string]string) string {
 	t.Helper()
 	template, err := os.ReadFile("schemathesis.toml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := os.Expand(string(template), func(name string) string { return ids[name] })
+	config := os.Expand(string(template), func(name string) string { return placeholders[name] })
 	path := filepath.Join(t.TempDir(), "schemathesis.toml")
 	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
@@ -83,7 +84,7 @@ func runSchemathesis(t *testing.T, target, config string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"--config-file", config, "run", document, "--url", target, "--seed", *seed, "--max-examples", *examples}
+	args := []string{"--config-file", config, "run", document, "--url", target, "--seed", *seed}
 	for _, operation := range slices.Sorted(maps.Keys(leftOut)) {
 		args = append(args, "--exclude-operation-id", operation)
 	}
