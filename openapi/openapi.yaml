@@ -4060,7 +4060,7 @@ components:
       name: key
       in: path
       required: true
-      description: The key, without its leading slash. You can write `/` as `%2F`.
+      description: The key, without its leading slash, such as `app/color`. In the URL, its slashes may be percent-encoded.
       schema: { type: string, maxLength: 32768 }
       example: example-message
     recursive:

@@ -95,6 +95,7 @@ def services() -> None:
 
 def locks() -> None:
     api = witan.LocksApi(client)
+    assert api.acquire_lock("without-value", ttl="10m", body="").token
     holder = api.acquire_lock("nightly", ttl="10m", body="host-a")
     refused = failure(lambda: api.acquire_lock("nightly", ttl="10m", body="host-b"))
     api.release_lock("nightly", holder.id)
@@ -112,6 +113,8 @@ def queues() -> None:
 def flat_keys() -> None:
     api = witan.FlatKeysApi(client)
     api.put_flat_key("app/a b+%颜色", body=VALUE)
+    api.put_flat_key("file.json", body='{"a": true}')
+    assert api.get_flat_key("file.json", _headers={"Accept": "text/plain"}) == '{"a": true}'
     listed = api.get_flat_keys(key="app/a b", prefix=True).kvs[0]
     print("v3:", listed.key, listed.value, api.get_flat_key("app/a b+%颜色"))
 
