@@ -31,8 +31,9 @@ func init() {
 }
 `
 
-// withoutScripts matches the slow tests of that harness that run no script.
-const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*)$"
+// withoutScripts matches tests of that harness that run no script. They are slow, or they need the name server that only
+// the test binary has.
+const withoutScripts = "^Test(Session|Smoke|E2ELoad.*|E2EDoctor.*|E2EHealth.*|CertificateName.*)$"
 
 var failedLine = regexp.MustCompile(`FAIL: (testdata/\S+):(\d+): (.*)`)
 
