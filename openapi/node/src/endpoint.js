@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
 
-import { now, scheduleTimeout } from "./clock.js";
+import { scheduleTimeout } from "./clock.js";
 import { AuthError, CertificateError, OutcomeUnknownError, UnavailableError } from "./errors.js";
 import { Response } from "./response.js";
 import { Scope } from "./scope.js";
@@ -109,12 +109,12 @@ export class Endpoint {
       const attempt = new Scope(scope);
       return this.#exchange(attempt, outgoing, timeout).finally(() => attempt.cancel());
     };
-    const start = now();
+    const start = performance.now(); // the library's own clock reads the uptime, which would slow every request
     try {
       return await exchange();
     } catch (error) {
       const allAddressesHaveFailed = error instanceof UnavailableError && Array.isArray(Object(error.cause).errors);
-      if (allAddressesHaveFailed && now() - start >= ADDRESS_TIMEOUT) {
+      if (allAddressesHaveFailed && performance.now() - start >= ADDRESS_TIMEOUT) {
         return exchange();
       }
       throw error;
