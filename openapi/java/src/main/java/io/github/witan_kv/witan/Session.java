@@ -180,6 +180,8 @@ final class Session {
 
     void close() {
         scope.cancel();
+        // Otherwise a release could pass a lock to one of this client's own waiters, which is about to leave.
+        transport.awaitCancelled(Time.now() + RELEASE_TIMEOUT);
         releaseAll();
         transport.close();
         workers.drain(Time.now() + timeout); // a callback may block

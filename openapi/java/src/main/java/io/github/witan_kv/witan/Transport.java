@@ -6,7 +6,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -33,6 +36,7 @@ final class Transport {
     private final Connections connections;
     private final Workers workers;
     private final String authorization;
+    private final Map<CountDownLatch, Scope> running = new ConcurrentHashMap<>(); // each latch opens when its exchange ends
 
     /** tls and credentials may be null. */
     Transport(SSLContext tls, String credentials, double timeout, Workers workers) {
@@ -85,6 +89,15 @@ final class Transport {
         }
     }
 
+    /** Waits for the exchanges of cancelled scopes to end. Their connections close on their own threads. */
+    void awaitCancelled(double deadline) {
+        running.forEach((ended, scope) -> {
+            if (scope.isCancelled()) {
+                Scope.cleanup().block(() -> ended.await(Time.nanosUntil(deadline), TimeUnit.NANOSECONDS));
+            }
+        });
+    }
+
     void close() {
         connections.close();
     }
@@ -100,7 +113,7 @@ final class Transport {
     private Response exchange(HttpClient client, HttpRequest.Builder request, Scope scope, double timeout)
             throws ExecutionException, TimeoutException {
         double deadline = Time.now() + timeout;
-        FutureTask<Response> exchange = new FutureTask<>(() -> call(client, request.build()));
+        FutureTask<Response> exchange = new FutureTask<>(() -> call(client, request.build(), scope));
         Runnable abort = () -> exchange.cancel(true);
         scope.add(abort);
         try {
@@ -123,13 +136,18 @@ final class Transport {
         }
     }
 
-    private static Response call(HttpClient client, HttpRequest request) throws IOException {
+    private Response call(HttpClient client, HttpRequest request, Scope scope) throws IOException {
+        CountDownLatch ended = new CountDownLatch(1);
+        running.put(ended, scope);
         try {
             HttpResponse<byte[]> reply = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
             return new Response(reply.statusCode(), reply.headers(), reply.body(), false);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // it may be the caller's thread
             throw new IOException("interrupted", e);
+        } finally {
+            running.remove(ended);
+            ended.countDown();
         }
     }
 
