@@ -289,8 +289,11 @@ func testTopics(t *testing.T, s *site, p *program) {
 func testClose(t *testing.T, s *site, p *program) {
 	name := "closing-" + p.name
 	holder := p.do("lock", args{"name": name, "ttl": 600}).ok()
-	waiter := p.do("lock", args{"name": name, "ttl": 600})
-	s.await(t, "/v2/locks/"+name, `"waiterCount":1`)
+	// Another client holds this one. A lock that is granted just as its waiter leaves stays held until its TTL.
+	taken := name + "-taken"
+	s.request(t, "POST", "/v2/locks/"+taken+"?ttl=600", "")
+	waiter := p.do("lock", args{"name": taken, "ttl": 600})
+	s.await(t, "/v2/locks/"+taken, `"waiterCount":1`)
 	p.do("register", args{"name": name, "address": "http://a:1/x", "ttl": 600}).ok()
 	p.do("push", args{"name": name, "value": "job"}).ok()
 	p.do("claim", args{"name": name, "ttl": 600}).want("job")
@@ -299,7 +302,8 @@ func testClose(t *testing.T, s *site, p *program) {
 	if p.name == "python" {
 		settings := p.do("settings", args{"key": "/" + name}).ok()
 		p.do("fork", args{"lease": holder.ID, "settings": settings.ID}).want(0)
-		wantText(t, s.request(t, "GET", "/v2/locks/"+name, ""), `"holderCount":1,"waiterCount":1`)
+		wantText(t, s.request(t, "GET", "/v2/locks/"+name, ""), `"holderCount":1`)
+		wantText(t, s.request(t, "GET", "/v2/locks/"+taken, ""), `"waiterCount":1`)
 	}
 
 	p.do("close", nil).want(0)
@@ -309,6 +313,7 @@ func testClose(t *testing.T, s *site, p *program) {
 	p.do("lost", holder.of()).want(true)
 	p.do("get", args{"key": "/k"}).fails("Closed")
 	s.await(t, "/v2/locks/"+name, `"holderCount":0`)
+	s.await(t, "/v2/locks/"+taken, `"waiterCount":0`)
 	s.await(t, "/v2/services/"+name+"?quorum=true", `"instances":[]`)
 	s.await(t, "/v2/queues/"+name+"/jobs", `"state":"ready"`)
 	must(t, p.EndInput())
