@@ -104,6 +104,9 @@ func TestE2EOneCommandOnEachMachine(t *testing.T) {
 	t.Log("the first machine loses its disk")
 	awaitPromotions(t, 2, a, b, c)
 	a.Kill()
+	poll.Until(t, "the other two have a leader", func() bool {
+		return s.command(". ./root.env; WITANCTL_ENDPOINTS=https://$B:2379,https://$C:2379; witanctl endpoint health").Run() == nil
+	})
 	s.run("rm -r $A.*", "")
 	s.run("! witan init --from . --address $A --join $A,$B", "runs already")
 	s.run("witan init --from . --address $A; ! witan --cluster-key cluster.key --address $A --join $B", "has never had a peer")
