@@ -10,5 +10,4 @@ $(SCHEMATHESIS): scripts/schematest/requirements.txt
 .PHONY: schemathesis
 schemathesis: build $(SCHEMATHESIS) ## fuzz a cluster with requests derived from the OpenAPI document; needs root (ARGS="-seed 7 -examples 200")
 	WITANTEST_BIN="$(CURDIR)/bin" $(TEST_ENV) go test -count=1 -tags e2e -vet=off -v -timeout 0 -run '^TestSchemathesis$$' \
-	  -exec "unshare --net sh -ec 'ip link set lo up; exec \"\$$@\"' -" \
-	  ./scripts/schematest -schemathesis "$(CURDIR)/$(SCHEMATHESIS)" $(ARGS)
+	  $(WITHOUT_NETWORK) ./scripts/schematest -schemathesis "$(CURDIR)/$(SCHEMATHESIS)" $(ARGS)
