@@ -256,7 +256,7 @@ func TestBootstrapBehindSnapshot(t *testing.T) {
 				c.Stop(0)
 			}
 			c.Restart(0)
-			awaitSnapshot(t, c, groupid.MetaShard)
+			nodetest.AwaitSnapshot(t, c, groupid.MetaShard)
 			if len(dirs) == 1 {
 				joined := c.Join(0)
 				if got, want := identityOf(t, c, joined).BootstrapID, identityOf(t, c, 0).BootstrapID; got != want || got == 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
@@ -51,7 +52,7 @@ func TestJoinAfterDataDirMoved(t *testing.T) {
 			c.Stop(0)
 			c.Restart(0)
 		}
-		awaitSnapshot(t, c, groupid.MetaShard)
+		nodetest.AwaitSnapshot(t, c, groupid.MetaShard)
 		c.Stop(0)
 		c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
 		c.MoveData(0)

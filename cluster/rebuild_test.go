@@ -16,9 +16,9 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/groupid"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/internal/testutil/memnet"
-	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -38,16 +38,6 @@ func corruptTables(t *testing.T, c *clustertest.Cluster, member, group int) {
 		b[5] ^= 1
 		mustWrite(t, path, string(b))
 	}
-}
-
-// awaitSnapshot waits until member 0 has a snapshot of a shard. Snapshots are taken in the background.
-func awaitSnapshot(t *testing.T, c *clustertest.Cluster, shard int) {
-	t.Helper()
-	pattern := fmt.Sprintf("*/*/snapshot-%d-*/snapshot-*[0-9A-F]/*.gbsnap", shard)
-	poll.Until(t, "a snapshot is taken", func() bool {
-		files, _ := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), pattern))
-		return len(files) > 0
-	})
 }
 
 // A damaged store is rebuilt from another member's, even after the log was compacted. The member
@@ -103,7 +93,7 @@ func TestDamagedStoreOfSingleMember(t *testing.T) {
 					mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 				}
 				if compacted {
-					awaitSnapshot(t, c, int(groupid.Key(0).Shard))
+					nodetest.AwaitSnapshot(t, c, groupid.Key(0).Shard)
 				}
 				c.Stop(0)
 				corruptTables(t, c, 0, 0)
@@ -228,7 +218,7 @@ func TestDamagedRaftFiles(t *testing.T) {
 			c.Stop(0)
 			c.Restart(0)
 		}
-		awaitSnapshot(t, c, groupid.MetaShard)
+		nodetest.AwaitSnapshot(t, c, groupid.MetaShard)
 		stopped = *c.Config(0)
 	})
 	for _, tc := range []struct {

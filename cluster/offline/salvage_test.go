@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/groupid"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/durable"
@@ -22,7 +23,7 @@ import (
 )
 
 // lastCopy returns a stopped member with a key of each API and a role. Its log has a blob, and the role in
-// its write-ahead log.
+// its write-ahead log. With o.SnapshotCount, the v2 keys and the meta group have a snapshot.
 func lastCopy(t *testing.T, o clustertest.Options) *clustertest.Cluster {
 	t.Helper()
 	c := clustertest.Start(t, o)
@@ -30,10 +31,16 @@ func lastCopy(t *testing.T, o clustertest.Options) *clustertest.Cluster {
 	for range 20 {
 		mustPut(t, c.Nodes[0], "/k", "v")
 	}
+	if o.SnapshotCount > 0 {
+		nodetest.AwaitSnapshot(t, c, groupid.Key(0).Shard)
+	}
 	c.Stop(0)
 	c.Restart(0)
 	_, err := c.Nodes[0].ChangeFlatAuth(t.Context(), &v3auth.Command{Op: v3auth.OpAddRole, Role: "reader"}, nil)
 	must(t, err)
+	if o.SnapshotCount > 0 {
+		nodetest.AwaitSnapshot(t, c, groupid.MetaShard)
+	}
 	c.Stop(0)
 	return c
 }

@@ -24,6 +24,17 @@ func AwaitVersion(t *testing.T, c *clustertest.Cluster, version int) {
 	})
 }
 
+// AwaitSnapshot waits until member 0 has a snapshot of a shard. Snapshots are taken in the background, so a member
+// that is stopped right after its writes may have none.
+func AwaitSnapshot(t *testing.T, c *clustertest.Cluster, shard uint64) {
+	t.Helper()
+	pattern := fmt.Sprintf("*/*/*/snapshot-%d-*/snapshot-*[0-9A-F]/*.gbsnap", shard)
+	poll.Until(t, "a snapshot is taken", func() bool {
+		files, _ := filepath.Glob(filepath.Join(datadir.RaftDir(c.Config(0).DataDir), pattern))
+		return len(files) > 0
+	})
+}
+
 // RunTwice returns a stopped cluster of one member that has written in each of two runs. PutOldLog can take its
 // raft log back to the end of the first.
 func RunTwice(t *testing.T) *clustertest.Cluster {
