@@ -22,7 +22,7 @@ var (
 	errReplaced       = errors.New("the object was replaced meanwhile")
 )
 
-// Open begins to download the object at l. The error is fs.ErrNotExist if there is none.
+// Open begins to download the object at l. The error is fs.ErrNotExist if there is none, or if l is a folder.
 //
 // The download resumes after a connection has broken or stalled. If that fails, the error is no
 // kind of EOF, so that a reader does not take the object for truncated.
@@ -38,7 +38,18 @@ func (l *Location) Open(ctx context.Context) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, l.wrap("download", err)
 	}
+	// SeaweedFS serves a folder as an empty object, and some tools store one under a folder's name.
+	if d.object.Size == 0 && l.hasObjectsBelow(ctx) {
+		_ = d.Close()
+		return nil, l.wrap("download", fs.ErrNotExist)
+	}
 	return d, nil
+}
+
+// hasObjectsBelow reports whether l is known to be a folder. A user may be allowed to download, but not to list.
+func (l *Location) hasObjectsBelow(ctx context.Context) bool {
+	names, _ := l.List(ctx, "")
+	return len(names) > 0
 }
 
 // Get is Open for the object with the given name below l.

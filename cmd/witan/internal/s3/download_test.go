@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -162,6 +163,20 @@ func TestCommandsOutlastAnOutage(t *testing.T) {
 					t.Errorf("%s for %v, listing %t: %d warnings, and after %v: %v", c.fault, c.outage, listing, warnings, time.Since(start), err)
 				}
 			})
+		}
+	}
+}
+
+// SeaweedFS responds to the download of a folder with an empty object.
+func TestFolderIsNoObject(t *testing.T) {
+	s := newStore(t)
+	root := s.location(t, "s3://bucket?endpoint=store.test")
+	for _, name := range []string{"prod", "prod/a.wbk", "empty.wbk", "empty.wbk.keep"} {
+		must(t, root.Save(t.Context(), name, func(io.Writer) error { return nil }))
+	}
+	for path, want := range map[string]error{"prod": fs.ErrNotExist, "prod/": fs.ErrNotExist, "prod/a.wbk": nil, "empty.wbk": nil} {
+		if _, err := readAll(t, s.location(t, "s3://bucket/"+path+"?endpoint=store.test")); !errors.Is(err, want) {
+			t.Errorf("%s: %v, want %v", path, err, want)
 		}
 	}
 }
