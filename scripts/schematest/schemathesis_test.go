@@ -6,7 +6,6 @@ import (
 	"context"
 	"flag"
 	"maps"
-	"net"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/scripts/internal/sandbox"
 )
 
 var (
@@ -27,7 +27,9 @@ var (
 
 // TestSchemathesis passes the arguments after "--" on to Schemathesis.
 func TestSchemathesis(t *testing.T) {
-	requireOnlyLoopback(t)
+	if err := sandbox.CheckOnlyLoopback(); err != nil {
+		t.Fatal(err)
+	}
 	cluster := witantest.StartCluster(t, 3, "--enable-pprof", "--bcrypt-cost", "4", "--election-timeout", "5000")
 	placeholders := createFixtures(t, cluster[0].URL)
 	placeholders["EXAMPLES"] = *examples // --max-examples would also override the number of scenarios
@@ -46,20 +48,6 @@ func TestSchemathesis(t *testing.T) {
 	t.Logf("checked %d responses; these operations never succeeded: %s", p.total(), p.neverSucceeded(fuzzed))
 	for _, m := range cluster {
 		m.AwaitHealthy()
-	}
-}
-
-func requireOnlyLoopback(t *testing.T) {
-	t.Helper()
-	interfaces, err := net.Interfaces()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, i := range interfaces {
-		// Some kernels put tunnel devices, which are down, into every new namespace.
-		if i.Flags&net.FlagUp != 0 && i.Flags&net.FlagLoopback == 0 {
-			t.Fatalf("this network namespace has the interface %s; use make schemathesis, which creates one with only loopback", i.Name)
-		}
 	}
 }
 
