@@ -25,7 +25,8 @@ type V3Caller struct {
 	v3Login
 	v2 auth.Caller // in place of v3Login, while only v2 has auth enabled
 
-	forBackup bool // its call has passed orOwnCopy, and so goes on while the member is cut off
+	token     string // that proved v3Login, if one did
+	forBackup bool   // its call has passed orOwnCopy, and so goes on while the member is cut off
 }
 
 // v3Login is a user of v3 as a request has proved it. The zero v3Login has shown no credentials.
@@ -72,6 +73,9 @@ func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
 		user, err := g.config.Tokens.Verify(t.v3, credential)
 		c.v3Login = loginOf(t.v3, user)
 		c.rejected = err
+		if err == nil {
+			c.token = credential
+		}
 	default:
 		c.rejected = c.usePassword(ctx, t, credential)
 		if t, err = g.currentTables(ctx); err != nil { // checking a password can block
@@ -82,6 +86,17 @@ func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
 		RecordOf(ctx).SetUser(c.Name())
 	}
 	return c, c.rightsUnder(t), nil
+}
+
+// UseToken counts a later request of a stream as a use of the token with which the stream was opened, as etcd does.
+// Otherwise, the token of a client that only renews a lease would expire, and its next call would fail.
+// It does not revive an expired token.
+func (c *V3Caller) UseToken() {
+	if c.token == "" {
+		return
+	}
+	t, _ := c.guard.localTables()
+	_, _ = c.guard.config.Tokens.Verify(t.v3, c.token) // the stream goes on even if the token has expired
 }
 
 // Name returns the verified user of either API, or "".

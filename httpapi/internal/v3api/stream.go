@@ -45,6 +45,9 @@ func (g *guardedStream) RecvMsg(m any) error {
 	if err := g.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
+	if g.manyRequests {
+		g.call.caller.UseToken()
+	}
 	if g.audit != nil {
 		g.record(m)
 	}
