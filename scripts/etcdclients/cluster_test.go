@@ -25,12 +25,12 @@ import (
 const (
 	repo = "../../"
 
-	// password is that of root, and of the user app, who may use all keys from "/" up to "~".
+	// password is that of root, and of the users app and renewer, who may use all keys from "/" up to "~".
 	password = "story"
 	// newsKey is the key that the test writes and the stories watch.
 	newsKey = "news"
 	// shortTokenTTL is how long a member that has been restarted keeps an unused token.
-	shortTokenTTL = 5 * time.Second
+	shortTokenTTL = 10 * time.Second
 	// requestTimeout limits one attempt of a request that the test repeats.
 	requestTimeout = 10 * time.Second
 )
@@ -94,16 +94,16 @@ func (c *cluster) enableAuth(ctx context.Context) {
 	c.t.Cleanup(func() { _ = root.Close() })
 	c.root = root
 
-	for _, name := range []string{"root", "app"} {
-		_, err = root.UserAdd(ctx, name, password)
-		must(c.t, err)
-		_, err = root.RoleAdd(ctx, name)
-		must(c.t, err)
-		_, err = root.UserGrantRole(ctx, name, name)
-		must(c.t, err)
-	}
+	_, err = root.RoleAdd(ctx, "app")
+	must(c.t, err)
 	_, err = root.RoleGrantPermission(ctx, "app", "/", "~", clientv3.PermissionType(clientv3.PermReadWrite))
 	must(c.t, err)
+	for user, role := range map[string]string{"root": "root", "app": "app", "renewer": "app"} {
+		_, err = root.UserAdd(ctx, user, password)
+		must(c.t, err)
+		_, err = root.UserGrantRole(ctx, user, role)
+		must(c.t, err)
+	}
 	_, err = root.AuthEnable(ctx)
 	must(c.t, err)
 

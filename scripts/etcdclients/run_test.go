@@ -63,7 +63,7 @@ func runStory(t *testing.T, c client, kind procs.Kind, control outcomes) outcome
 	for _, crash := range crashes {
 		t.Error(crash)
 	}
-	t.Logf("%d steps, of which %d are gaps", len(r.outcomes), len(c.gaps))
+	t.Logf("steps: %d, gaps: %d", len(r.outcomes), len(c.gaps))
 	return r.outcomes
 }
 

@@ -102,7 +102,7 @@ func (r *run) crossFailure() (killed *procs.Member) {
 }
 
 // crossTokenExpiry uses only one member, because witan accepts a token for longer at a member that has not seen it.
-// The program logs in once for each of the last four steps, so that each begins with an expired token.
+// The program logs in once for each of the last five steps, so that no step renews the token of another.
 func (r *run) crossTokenExpiry(killed *procs.Member) {
 	r.cluster.restartWithShortTokens(killed)
 	r.step("prepare-expiry", "ready", r.url(killed))
@@ -113,4 +113,7 @@ func (r *run) crossTokenExpiry(killed *procs.Member) {
 	// Open a new watch from the revision that the test names.
 	r.step("watch-after-expiry", "expired", strconv.FormatInt(r.cluster.newsRevision(), 10))
 	r.step("renewal-after-expiry", "300")
+	// This client has only renewed a lease, on one stream. Make a call for which the library would not log in again.
+	// Its user is renewer, because witan gives the logins of one user in the same second the same token.
+	r.step("token-kept-by-renewals", "accepted")
 }

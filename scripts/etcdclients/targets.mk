@@ -6,8 +6,10 @@ ETCD_STORIES := scripts/etcdclients/testdata
 # The libraries, in the test's names for them.
 LIBRARIES ?= jetcd etcd3 etcd-client aetcd etcd3gw
 
+# go list downloads and compiles the server, which the test links when it has no network.
 .PHONY: etcd-clients
 etcd-clients: bin/test/etcd-3.7 $(LIBRARIES:%=install-%) ## run etcd's clients for Java, Node, Rust and Python on etcd and witan (LIBRARIES="jetcd aetcd" for some)
+	$(TEST_ENV) go list -export ./cmd/witan >/dev/null
 	BUILD_FLAGS= $(TEST_ENV) go test -count=1 -timeout 30m -tags e2e -vet=off -v -parallel 3 $(WITHOUT_NETWORK) \
 	  -run "TestStory/^($$(tr ' ' '|' <<<"$(strip $(LIBRARIES))"))\$$" ./scripts/etcdclients $(ARGS)
 

@@ -4,7 +4,6 @@ import static story.Support.*;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.support.Observers;
@@ -22,6 +21,7 @@ final class Disruptions {
     private Client idleWatcher;
     private Client idleRenewer;
     private long idleLease;
+    private Client busyRenewer;
 
     Disruptions() throws Exception {
         client = builder("app").build();
@@ -37,7 +37,8 @@ final class Disruptions {
     }
 
     String compactedRead() throws Exception {
-        return refusal(() -> await(client.getKVClient().get(bytes("news"), GetOption.builder().withRevision(2).build())));
+        GetOption compacted = GetOption.builder().withRevision(2).build();
+        return refusal(() -> await(client.getKVClient().get(bytes("news"), compacted)));
     }
 
     String compactedWatch() throws Exception {
@@ -51,9 +52,13 @@ final class Disruptions {
             followNews();
         }
         long lease = grant(client, 30);
-        client.getLeaseClient().keepAlive(lease, Observers.<LeaseKeepAliveResponse>observer(renewal -> renewals.release()));
+        keepAlive(client, lease, renewals::release);
         heldKey = await(client.getLockClient().lock(bytes("held"), lease)).getKey();
         return "ready";
+    }
+
+    private static void keepAlive(Client client, long lease, Runnable onRenewal) {
+        client.getLeaseClient().keepAlive(lease, Observers.observer(renewal -> onRenewal.run()));
     }
 
     String putAfterFailure() throws Exception {
@@ -73,6 +78,8 @@ final class Disruptions {
         idleWatcher = logIn(url);
         idleRenewer = logIn(url);
         idleLease = grant(idleRenewer, 300);
+        busyRenewer = builder("renewer").endpoints(url).build();
+        keepAlive(busyRenewer, grant(busyRenewer, 9), () -> {});
         client = logIn(url);
         return followNews();
     }
@@ -93,5 +100,10 @@ final class Disruptions {
 
     String renewalAfterExpiry() throws Exception {
         return refusal(() -> await(idleRenewer.getLeaseClient().keepAliveOnce(idleLease)).getTTL());
+    }
+
+    String tokenKeptByRenewals() throws Exception {
+        var renewal = busyRenewer.getLeaseClient().keepAliveOnce(idleLease);
+        return refusal(() -> await(renewal.thenApply(response -> "accepted")));
     }
 }

@@ -28,7 +28,8 @@ final class Feed implements AutoCloseable {
 
     /** Returns once the watch is created. */
     Feed(Client client, String key, WatchOption.Builder options) throws Exception {
-        watcher = client.getWatchClient().watch(bytes(key), options.withCreateNotify(true).build(), queue::add, this::onError);
+        WatchOption option = options.withCreateNotify(true).build();
+        watcher = client.getWatchClient().watch(bytes(key), option, queue::add, this::onError);
         try {
             memberId = next().getHeader().getMemberId();
         } catch (ExecutionException e) {

@@ -26,6 +26,7 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -75,7 +76,8 @@ final class Steps {
     String largeValue() throws Exception {
         await(kv.put(bytes("large"), MIB));
         boolean intact = await(kv.get(bytes("large"))).getKvs().get(0).getValue().equals(MIB);
-        return words(intact ? "intact" : "damaged", refusal(() -> await(kv.put(bytes("large"), allByteValues(7 << 18)))));
+        String tooLarge = refusal(() -> await(kv.put(bytes("large"), allByteValues(7 << 18))));
+        return words(intact ? "intact" : "damaged", tooLarge);
     }
 
     String pages() throws Exception {
@@ -94,7 +96,8 @@ final class Steps {
         put(client, "txn", "first");
         TxnResponse first = swap("second");
         TxnResponse second = swap("third");
-        return words(first.isSucceeded(), second.isSucceeded(), second.getGetResponses().get(0).getKvs().get(0).getValue());
+        KeyValue read = second.getGetResponses().get(0).getKvs().get(0);
+        return words(first.isSucceeded(), second.isSucceeded(), read.getValue());
     }
 
     private TxnResponse swap(String value) throws Exception {
@@ -134,8 +137,7 @@ final class Steps {
     String election() throws Exception {
         Election elections = client.getElectionClient();
         var name = bytes("election");
-        String before = await(elections.leader(name).handle(
-            (leader, error) -> error != null && error.getCause() instanceof NoLeaderException ? "none" : words(leader, error)));
+        String before = leaderOf("election");
         Observer observer = new Observer();
         elections.observe(name, observer);
 
@@ -148,6 +150,17 @@ final class Steps {
         await(second);
         observer.awaitChange();
         return words(before, commas(observer.seen));
+    }
+
+    private String leaderOf(String election) throws Exception {
+        try {
+            return await(client.getElectionClient().leader(bytes(election))).getKv().getValue().toString();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof NoLeaderException) {
+                return "none";
+            }
+            throw e;
+        }
     }
 
     private static final class Observer implements Election.Listener {

@@ -55,7 +55,8 @@ final class Watches {
             await(kv.put(bytes(key), MIB));
         }
         // The watch may be on a member that has yet to apply the puts.
-        try (var feed = new Feed(client, "big/", WatchOption.builder().isPrefix(true).withNoPut(true).withPrevKV(true))) {
+        WatchOption.Builder deletes = WatchOption.builder().withNoPut(true);
+        try (var feed = new Feed(client, "big/", deletes.isPrefix(true).withPrevKV(true))) {
             await(kv.delete(bytes("big/"), DeleteOption.builder().isPrefix(true).build()));
             return feed.events(3).stream().filter(event -> event.getPrevKV().getValue().equals(MIB)).count();
         }

@@ -3,13 +3,14 @@
 
 const { once } = require("node:events");
 
-const { Feed, connect, eventually, firstValue, refusal } = require("./support");
+const { Feed, connect, eventually, firstValue, password, refusal } = require("./support");
 
 // What one step prepares for later ones.
 let client = connect();
 let news;
 let heldLease;
 let idle;
+let renewingLease;
 
 async function followNews() {
   news = await Feed.open(client.watch().key("news"));
@@ -60,6 +61,8 @@ module.exports = {
     idle = { reader: await logIn(), watcher: await logIn() };
     idle.lease = connect({ hosts: url }).lease(300, { autoKeepAlive: false });
     await idle.lease.grant();
+    renewingLease = connect({ hosts: url, auth: { username: "renewer", password } }).lease(9);
+    await once(renewingLease, "keepaliveSucceeded");
     client = await logIn();
     return followNews();
   },
@@ -67,4 +70,5 @@ module.exports = {
   getAfterExpiry: () => refusal(idle.reader.get("news")),
   watchAfterExpiry: (revision) => refusal(firstValue(idle.watcher.watch().key("news").startRevision(revision))),
   renewalAfterExpiry: () => refusal(idle.lease.keepaliveOnce().then((renewal) => renewal.TTL)),
+  tokenKeptByRenewals: () => refusal(renewingLease.keepaliveOnce().then(() => "accepted")),
 };

@@ -1,7 +1,7 @@
 // How the steps connect and wait.
 "use strict";
 
-const { on } = require("node:events");
+const { on, once } = require("node:events");
 const { readFileSync } = require("node:fs");
 const { setTimeout: delay } = require("node:timers/promises");
 const { Etcd3 } = require("etcd3");
@@ -42,7 +42,7 @@ async function eventually(call) {
 class Feed {
   static async open(builder) {
     const feed = new Feed(builder.watcher());
-    feed.created = await new Promise((resolve, reject) => feed.watcher.once("connected", resolve).once("error", reject));
+    [feed.created] = await once(feed.watcher, "connected");
     return feed;
   }
 

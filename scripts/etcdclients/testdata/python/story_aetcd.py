@@ -229,6 +229,9 @@ class Story:
     async def renewal_after_expiry(self):
         return await refusal(self.idle_lease.refresh())
 
+    async def token_kept_by_renewals(self):
+        return lacking([*dir(self.client), *dir(self.idle_lease)], "alive")
+
 
 async def main():
     story = Story(await connect())

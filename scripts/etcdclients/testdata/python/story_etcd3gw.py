@@ -243,6 +243,9 @@ class Story:
     def renewal_after_expiry(self):
         return refusal(self.idle_lease.refresh)
 
+    def token_kept_by_renewals(self):
+        return lacking([*dir(self.client), *dir(self.idle_lease)], "alive")
+
 
 def main():
     story = Story(connect())

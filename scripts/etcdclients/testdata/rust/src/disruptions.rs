@@ -2,6 +2,8 @@
 //!
 //! The library leaves it to its user to repeat a call, to resume a watch and to renew a lease.
 
+use std::time::Duration;
+
 use etcd_client::{Client, Error, GetOptions, LockOptions, WatchOptions, WatchStream};
 
 use crate::support::*;
@@ -17,6 +19,8 @@ pub struct Disruptions {
     held_key: Vec<u8>,
     /// Clients that have logged in. Each step after the expiry takes one.
     idle: Vec<Client>,
+    /// A client that only renews a lease.
+    busy: Option<Client>,
 }
 
 /// Repeats an idempotent call while the cluster elects a leader, or the library picks the dead member.
@@ -30,9 +34,21 @@ async fn eventually<T>(mut call: impl AsyncFnMut() -> Result<T, Error>) -> T {
     }
 }
 
+/// Grants a lease, and renews it on one stream until that fails.
+async fn keep_alive(client: &mut Client) -> Result<(), Error> {
+    let lease = grant(client, 60).await?;
+    let (mut keeper, mut renewals) = client.lease_keep_alive(lease).await?;
+    tokio::spawn(async move {
+        while keeper.keep_alive().await.is_ok() && renewals.message().await.is_ok() {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    });
+    Ok(())
+}
+
 impl Disruptions {
     pub fn new(client: Client) -> Self {
-        Self { client, news: None, next_revision: 0, lease: 0, held_key: Vec::new(), idle: Vec::new() }
+        Self { client, news: None, next_revision: 0, lease: 0, held_key: Vec::new(), idle: Vec::new(), busy: None }
     }
 
     /// Opens the watch, and returns the member that serves it.
@@ -94,6 +110,10 @@ impl Disruptions {
             get(&mut client, "news").await?;
             self.idle.push(client);
         }
+        // As by default, this client does not log in again.
+        let mut busy = Client::connect([url], Some(options("renewer").with_auto_token_refresh(false))).await?;
+        keep_alive(&mut busy).await?;
+        self.busy = Some(busy);
         self.client = Client::connect([url], Some(options("app"))).await?;
         self.lease = grant(&mut self.client, 300).await?;
         self.follow_news().await
@@ -116,5 +136,9 @@ impl Disruptions {
             Ok(ttl) => ttl.to_string(),
             failed => refusal(failed),
         })
+    }
+
+    pub async fn token_kept_by_renewals(&mut self) -> Outcome {
+        Ok(refusal(get(self.busy.as_mut().ok_or("no client")?, "news").await))
     }
 }

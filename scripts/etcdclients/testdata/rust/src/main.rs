@@ -49,6 +49,7 @@ async fn perform(line: &str, client: &mut Client, disruptions: &mut Disruptions)
         ["get-after-expiry"] => disruptions.get_after_expiry().await,
         ["watch-after-expiry", revision] => disruptions.watch_after_expiry(revision.parse()?).await,
         ["renewal-after-expiry"] => disruptions.renewal_after_expiry().await,
+        ["token-kept-by-renewals"] => disruptions.token_kept_by_renewals().await,
         _ => Ok("lacking".into()),
     }
 }

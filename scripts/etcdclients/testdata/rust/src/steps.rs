@@ -122,7 +122,7 @@ pub async fn election(client: &mut Client) -> Outcome {
 
     let won = client.campaign("election", "one", first_lease).await?;
     let first = won.leader().ok_or("no leader")?;
-    // This call returns only with the first response, so there must be a leader.
+    // This call waits for the headers of the response, which a member may send only once there is a leader.
     let mut observer = client.observe("election").await?;
     let mut seen = vec![next_leader(&mut observer).await?];
     let mut rival = client.clone();
