@@ -6,7 +6,7 @@ check: generated check-source check-processes check-torture test-large test-whol
 # These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
 check-source:
-	@BASE=$(RELEASE) scripts/parts.sh fmt shellcheck console lint-clients lint-generators lint lint-modules spec
+	@BASE=$(RELEASE) scripts/parts.sh fmt shellcheck console lint-clients lint-generators lint-etcd-clients lint lint-modules spec
 
 # The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
 .PHONY: check-processes check-torture
@@ -20,7 +20,8 @@ WEEKLY := every-step firefox fuzz torture-soak
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
 # CI runs quick.
-PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest generators schemathesis programs \
+PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest generators schemathesis \
+  etcd-clients programs \
   test-bench kubernetes deploytest deadclients simulate mutants \
   $$(bin/torture list | awk '$$1 != "soak" && $$1 != "quick" { print "torture-" $$1 }')
 

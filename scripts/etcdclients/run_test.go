@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/sandbox"
 )
 
 // detail matches the part of an outcome that depends on the library, such as the class of an error in
@@ -18,6 +19,7 @@ var detail = regexp.MustCompile(`\[[^]]*]`)
 type outcomes map[string]string
 
 func TestStory(t *testing.T) {
+	must(t, sandbox.CheckOnlyLoopback())
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
