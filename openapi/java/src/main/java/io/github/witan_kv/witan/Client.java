@@ -198,7 +198,7 @@ public final class Client implements AutoCloseable {
     /**
      * Follows a file that is stored in one key, with a cache, a callback or a parser.
      *
-     * @throws NotFoundException if the key does not exist, and there is no cache
+     * @throws NotFoundException if the key does not exist, is not optional, and there is no cache
      * @throws InvalidValueException if the file cannot be parsed into a mapping, and there is no cache
      * @throws InvalidNameException if the server would change the key
      * @throws UnavailableException if no endpoint can serve the request, and there is no cache
@@ -242,6 +242,17 @@ public final class Client implements AutoCloseable {
             }
         }
         return services.get(selection);
+    }
+
+    /**
+     * Returns the names of the services that the user may read, in both APIs.
+     *
+     * @throws UnavailableException if no endpoint can serve the request
+     * @throws WitanException for the {@linkplain Client errors of any request}
+     */
+    public List<String> serviceNames() {
+        Fields listing = session.send(new Request("GET", "/v2/services").with("quorum", true)).json();
+        return listing.objects("services").stream().map(service -> service.text("name")).toList();
     }
 
     /**

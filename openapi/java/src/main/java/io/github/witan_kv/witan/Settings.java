@@ -239,10 +239,13 @@ public final class Settings implements AutoCloseable {
         try {
             accept(source.fetch());
         } catch (UnavailableException | NotFoundException | InvalidValueException e) {
-            boolean isNewDirectory = e instanceof NotFoundException && !isFile;
+            boolean mayComeLater = e instanceof NotFoundException && (!isFile || options.isOptional);
             boolean hasCache = loadCache(e instanceof UnavailableException);
-            if (!hasCache && !isNewDirectory) {
+            if (!hasCache && !mayComeLater) {
                 throw e;
+            }
+            if (!hasCache && options.isOptional) {
+                saveCache(new byte[0]);
             }
             session.report(e);
         }
@@ -254,7 +257,8 @@ public final class Settings implements AutoCloseable {
         }
         try {
             SettingsCache cache = SettingsCache.load(options.cache, source.path());
-            values = parse(cache.body());
+            boolean wasMissing = options.isOptional && cache.body().length == 0;
+            values = wasMissing ? Map.of() : parse(cache.body());
             if (keepPosition) { // so that an older state is noticed
                 poller.cluster = cache.cluster();
                 poller.index = cache.index();
@@ -297,6 +301,10 @@ public final class Settings implements AutoCloseable {
             throw new NotFoundException("the settings " + key + " do not exist");
         }
         values = parse(body);
+        saveCache(body);
+    }
+
+    private void saveCache(byte[] body) {
         if (options.cache != null) {
             try {
                 new SettingsCache(source.path(), poller.cluster, poller.index, body).save(options.cache);

@@ -21,21 +21,23 @@ public final class SettingsOptions {
     final Path cache;
     final Consumer<Settings> onChange;
     final Parser parser;
+    final boolean isOptional;
 
     /** Creates the defaults: no cache, no callback, and JSON for a file. */
     public SettingsOptions() {
-        this(null, settings -> {}, null);
+        this(null, settings -> {}, null, false);
     }
 
-    private SettingsOptions(Path cache, Consumer<Settings> onChange, Parser parser) {
+    private SettingsOptions(Path cache, Consumer<Settings> onChange, Parser parser, boolean isOptional) {
         this.cache = cache;
         this.onChange = onChange;
         this.parser = parser;
+        this.isOptional = isOptional;
     }
 
     /** Keeps the settings in a file, so that your program can start while the cluster is down. */
     public SettingsOptions cache(Path file) {
-        return new SettingsOptions(file.toAbsolutePath(), onChange, parser);
+        return new SettingsOptions(file.toAbsolutePath(), onChange, parser, isOptional);
     }
 
     /**
@@ -43,7 +45,7 @@ public final class SettingsOptions {
      * next change waits until it returns. Whatever it throws goes to {@link ClientBuilder#onError}.
      */
     public SettingsOptions onChange(Consumer<Settings> callback) {
-        return new SettingsOptions(cache, Objects.requireNonNull(callback, "callback"), parser);
+        return new SettingsOptions(cache, Objects.requireNonNull(callback, "callback"), parser, isOptional);
     }
 
     /**
@@ -51,6 +53,14 @@ public final class SettingsOptions {
      * receives text without a byte order mark, once for each version. The cache keeps the file as it is.
      */
     public SettingsOptions parse(Parser parser) {
-        return new SettingsOptions(cache, onChange, Objects.requireNonNull(parser, "parser"));
+        return new SettingsOptions(cache, onChange, Objects.requireNonNull(parser, "parser"), isOptional);
+    }
+
+    /**
+     * Starts without values if a file does not exist yet, reports that, and follows its key. The cache
+     * then records that the file or directory is missing, so your program also starts during an outage.
+     */
+    public SettingsOptions optional() {
+        return new SettingsOptions(cache, onChange, parser, true);
     }
 }
