@@ -32,11 +32,11 @@ cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their da
 lived-in: build bin/torture ## run a secure cluster with an application, an archive and Prometheus, for an hour (ARGS="--duration 10m")
 	exec bin/torture lived-in $(ARGS)
 
-EXAMPLES := settings service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete
+EXAMPLES := settings service-discovery publish-subscribe load-balancing coordination locks-queues leader-election mistaken-delete spring
 EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
 
 .PHONY: example
-example: $(if $(EXAMPLE),build) ## run one of the examples (NAME=locks-queues); without NAME, list them
+example: $(if $(EXAMPLE),build) $(if $(filter spring,$(EXAMPLE)),spring-example) ## run one of the examples (NAME=locks-queues); without NAME, list them
 ifeq ($(EXAMPLE),)
 	@printf 'make example NAME=%s\n' $(EXAMPLES)
 	@$(if $(filter command line,$(origin NAME)),echo "NAME must be one of these" >&2; exit 2)

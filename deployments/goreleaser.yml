@@ -10,7 +10,7 @@ snapshot:
 before:
   hooks:
     - rm -rf bin/packages
-    - make client-packages
+    - make client-packages package-spring
     - make packages ARCH=amd64 VERSION={{ .Version }}
     - make packages ARCH=arm64 VERSION={{ .Version }}
 

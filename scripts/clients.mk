@@ -1,9 +1,9 @@
-# The targets for the client libraries in Python, JavaScript and Java. The Makefile includes this file.
+# The targets for the client libraries in Python, JavaScript and Java, and the Spring Boot starter. The Makefile includes this file.
 
-include openapi/python/targets.mk openapi/node/targets.mk openapi/java/targets.mk
+include openapi/python/targets.mk openapi/node/targets.mk openapi/java/targets.mk openapi/spring/targets.mk
 
 .PHONY: lint-clients
-lint-clients: lint-python lint-node lint-java ## check the types and the style of the client libraries
+lint-clients: lint-python lint-node lint-java lint-spring ## check the types and the style of the client libraries
 
 .PHONY: client-packages
 client-packages: package-python package-node package-java ## build the wheel, the npm tarball and the jar into bin/packages

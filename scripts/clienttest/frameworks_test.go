@@ -28,7 +28,9 @@ func TestE2EFrameworksPage(t *testing.T) {
 		chmod +x java dotnet
 	`
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-		script += block[1]
+		if !strings.Contains(block[1], "spring.tmpl") { // scripts/springtest runs that one
+			script += block[1]
+		}
 	}
 	script = strings.Replace(script, "witanctl template", "witanctl template --once", 1) + "cmp appsettings.json appsettings.Production.json"
 	cmd := exec.Command("sh", "-ec", script)

@@ -18,14 +18,14 @@ func read(t *testing.T, name string) string {
 	return string(b)
 }
 
-// names returns the examples that the Makefile offers.
+// names returns the examples that the Makefile offers, except spring, which scripts/springtest runs in make long.
 func names(t *testing.T) []string {
 	t.Helper()
 	m := regexp.MustCompile(`(?m)^EXAMPLES := (.+)$`).FindStringSubmatch(read(t, "../../Makefile"))
 	if m == nil {
 		t.Fatal("the Makefile has no list EXAMPLES")
 	}
-	return strings.Fields(m[1])
+	return slices.DeleteFunc(strings.Fields(m[1]), func(name string) bool { return name == "spring" })
 }
 
 // guided returns the examples that have a guide. The page of mistaken-delete is run with the operators' pages.

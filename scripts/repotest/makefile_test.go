@@ -39,9 +39,11 @@ func TestMakefileAndChangelogKnowTheVersion(t *testing.T) {
 		t.Errorf("Chart.yaml lacks %q", want)
 	}
 	for file, format := range map[string]string{
-		"openapi/python/pyproject.toml": `version = "%s"`,
-		"openapi/node/package.json":     `"version": "%s"`,
-		"openapi/java/pom.xml":          "<version>%s</version>",
+		"openapi/python/pyproject.toml":  `version = "%s"`,
+		"openapi/node/package.json":      `"version": "%s"`,
+		"openapi/spring/pom.xml":         "<version>%s</version>",
+		"openapi/spring/example/pom.xml": "<version>%s</version>",
+		"openapi/java/pom.xml":           "<version>%s</version>",
 	} {
 		if want := fmt.Sprintf(format, buildinfo.Version); !strings.Contains(read(t, file), want) {
 			t.Errorf("%s lacks %s", file, want)

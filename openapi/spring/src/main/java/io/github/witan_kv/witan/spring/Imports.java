@@ -1,0 +1,47 @@
+package io.github.witan_kv.witan.spring;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import org.apache.commons.logging.Log;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * The imports of one application. They live in its bootstrap context, which Spring Cloud passes to
+ * every refresh, so a refresh opens no connection for an import that it already knows.
+ */
+final class Imports implements AutoCloseable {
+    private final Map<ImportResource, Follower> opened = new ConcurrentHashMap<>();
+    private final Semaphore changes = new Semaphore(0);
+    private volatile ConfigurableEnvironment live;
+
+    Follower open(ImportResource resource, Log log) {
+        return opened.computeIfAbsent(resource, unused -> new Follower(resource, log, changes::release));
+    }
+
+    Collection<Follower> all() {
+        return opened.values();
+    }
+
+    /** Remembers the application's own environment. A refresh reads the configuration into a copy. */
+    void attach(ConfigurableEnvironment environment) {
+        live = environment;
+    }
+
+    /** Returns the application's environment, or null until Spring has read the imports once. */
+    ConfigurableEnvironment live() {
+        return live;
+    }
+
+    /** Waits until any import has changed since the last call, or since it was opened. */
+    void awaitChange() throws InterruptedException {
+        changes.acquire();
+        changes.drainPermits();
+    }
+
+    @Override
+    public void close() {
+        opened.values().forEach(Follower::close);
+    }
+}

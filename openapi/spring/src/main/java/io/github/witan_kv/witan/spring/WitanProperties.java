@@ -1,0 +1,95 @@
+package io.github.witan_kv.witan.spring;
+
+import io.github.witan_kv.witan.Client;
+import io.github.witan_kv.witan.ClientBuilder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.StringUtils;
+
+/**
+ * The starter's properties. A refresh never rebinds a record, so they keep their first values.
+ *
+ * @param endpoints Addresses of the members, as HOST:PORT or as URLs. The default is the variable
+ *     WITANCTL_ENDPOINTS, or else 127.0.0.1:2379.
+ * @param username Name of the user, if the cluster requires authentication.
+ * @param password Password of the user.
+ * @param caFile Path of the PEM file with the cluster's CA certificate. It turns on TLS.
+ * @param cacheDirectory Directory for the last good version of each import, with which the service
+ *     can start during an outage.
+ */
+@ConfigurationProperties("witan")
+record WitanProperties(
+        @DefaultValue List<String> endpoints,
+        String username,
+        String password,
+        String caFile,
+        String cacheDirectory,
+        @DefaultValue Discovery discovery) {
+
+    /**
+     * The registration of this instance.
+     *
+     * @param register Whether to register this instance under spring.application.name.
+     * @param host Host to register. The default is server.address, or else the machine's IP address.
+     * @param port Port to register. The default is the port of the web server.
+     * @param shutdownDelay How long to keep serving after deregistering, before the graceful shutdown.
+     */
+    record Discovery(
+            @DefaultValue("false") boolean register,
+            String host,
+            Integer port,
+            @DefaultValue("2s") Duration shutdownDelay) {}
+
+    static WitanProperties bind(Binder binder) {
+        return binder.bindOrCreate("witan", WitanProperties.class);
+    }
+
+    ClientBuilder clientBuilder() {
+        ClientBuilder builder = Client.builder();
+        if (!endpoints.isEmpty()) {
+            builder.endpoints(endpoints.toArray(String[]::new));
+        }
+        if (StringUtils.hasLength(username) != StringUtils.hasLength(password)) {
+            throw new IllegalArgumentException("Set both witan.username and witan.password, or neither");
+        }
+        if (StringUtils.hasLength(username)) {
+            builder.credentials(username, password);
+        }
+        if (StringUtils.hasLength(caFile)) {
+            builder.caFile(Path.of(caFile));
+        }
+        return builder;
+    }
+
+    /** Returns the endpoints that the client uses, for a message. */
+    String describeEndpoints() {
+        if (!endpoints.isEmpty()) {
+            return String.join(",", endpoints);
+        }
+        String variable = System.getenv("WITANCTL_ENDPOINTS");
+        return StringUtils.hasLength(variable) ? variable : "127.0.0.1:2379";
+    }
+
+    /** Returns the names of the properties that an import uses, and in which other differs. */
+    List<String> differences(WitanProperties other) {
+        Map<String, Boolean> isEqual = Map.of(
+                "witan.endpoints", endpoints.equals(other.endpoints),
+                "witan.username", Objects.equals(username, other.username),
+                "witan.password", Objects.equals(password, other.password),
+                "witan.ca-file", Objects.equals(caFile, other.caFile),
+                "witan.cache-directory", Objects.equals(cacheDirectory, other.cacheDirectory));
+        return isEqual.keySet().stream().filter(name -> !isEqual.get(name)).sorted().toList();
+    }
+
+    /** A record's own text would include the password. */
+    @Override
+    public String toString() {
+        return "WitanProperties";
+    }
+}

@@ -1,0 +1,123 @@
+package shop;
+
+import io.github.witan_kv.witan.Client;
+import io.github.witan_kv.witan.Lease;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.context.ApplicationContext;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Added to the example's shop, it shows the tests what the application sees. */
+@RestController
+@EnableConfigurationProperties({Probe.Mutable.class, Probe.Fixed.class})
+class Probe {
+    @ConfigurationProperties("shop")
+    public static class Mutable {
+        private int pool = 1;
+        private List<String> hosts = new ArrayList<>();
+        private Map<String, String> limits = new TreeMap<>();
+
+        public int getPool() {
+            return pool;
+        }
+
+        public void setPool(int pool) {
+            this.pool = pool;
+        }
+
+        public List<String> getHosts() {
+            return hosts;
+        }
+
+        public void setHosts(List<String> hosts) {
+            this.hosts = hosts;
+        }
+
+        public Map<String, String> getLimits() {
+            return limits;
+        }
+
+        public void setLimits(Map<String, String> limits) {
+            this.limits = limits;
+        }
+    }
+
+    @ConfigurationProperties("shop")
+    record Fixed(String color) {}
+
+    private final ApplicationContext context;
+    private final Mutable mutable;
+    private final Client client;
+
+    Probe(ApplicationContext context, Mutable mutable, Client client) {
+        this.context = context;
+        this.mutable = mutable;
+        this.client = client;
+    }
+
+    @GetMapping("/property")
+    String property(@RequestParam String name) {
+        return context.getEnvironment().getProperty(name, "unset");
+    }
+
+    @GetMapping("/bean")
+    String bean() {
+        return mutable.getPool() + " " + mutable.getHosts() + " " + mutable.getLimits();
+    }
+
+    @GetMapping("/record")
+    String fixed() {
+        return context.getBean(Fixed.class).color();
+    }
+
+    @GetMapping("/level")
+    String level(@RequestParam String name) {
+        return ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(name)).getEffectiveLevel().toString();
+    }
+
+    @GetMapping("/lock")
+    String lock() {
+        try (Lease lease = client.lock("nightly")) {
+            return "locked";
+        }
+    }
+
+    /** Counts the library's threads that follow a key. A leaked client would add one. */
+    @GetMapping("/followers")
+    long followers() {
+        return Thread.getAllStackTraces().values().stream()
+                .filter(stack -> Arrays.toString(stack).contains("witan.Poller.follow"))
+                .count();
+    }
+
+    @GetMapping("/services")
+    String services() {
+        return context.getBean(DiscoveryClient.class).getServices().toString();
+    }
+
+    @GetMapping("/instances")
+    String instances(@RequestParam String name) {
+        return context.getBean(DiscoveryClient.class).getInstances(name).stream()
+                .map(instance -> instance.getUri().toString())
+                .sorted()
+                .toList()
+                .toString();
+    }
+
+    @GetMapping("/readiness")
+    String readiness(@RequestParam ReadinessState state) {
+        AvailabilityChangeEvent.publish(context, state);
+        return "published";
+    }
+}

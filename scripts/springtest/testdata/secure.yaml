@@ -1,0 +1,4 @@
+witan:
+  ca-file: ca.crt
+  username: shop
+  password: ${SHOP_PASSWORD}
