@@ -3,6 +3,7 @@
 package springtest
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -23,6 +24,9 @@ import (
 
 // startLimit is for a JVM on a busy machine.
 const startLimit = 5 * time.Minute
+
+// started is in the line that Spring logs when an application has started.
+const started = " seconds (process running for "
 
 const quickJVM = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m"
 
@@ -92,14 +96,22 @@ func (s site) launch(t *testing.T, name string, settings ...string) *app {
 func (s site) start(t *testing.T, name string, settings ...string) *app {
 	t.Helper()
 	a := s.launch(t, name, settings...)
-	a.awaitLog(t, " seconds (process running for ")
+	a.awaitLog(t, started)
 	return a
 }
 
 // wantFailure waits until the application has failed, and checks its log.
 func (a *app) wantFailure(t *testing.T, texts ...string) {
 	t.Helper()
-	a.awaitLog(t, "Application run failed")
+	must(t, poll.For(startLimit, func() error {
+		if a.Exited() || strings.Contains(a.Log(), started) {
+			return nil
+		}
+		return errors.New("the application has neither failed nor started")
+	}))
+	if !a.Exited() {
+		t.Fatal("the application has started")
+	}
 	if status := a.AwaitExit(t); status.ExitStatus() != 1 {
 		t.Errorf("the exit status is %d, want 1", status.ExitStatus())
 	}

@@ -65,7 +65,7 @@ func TestDiscovery(t *testing.T) {
 		t.Run("the user's properties win", func(t *testing.T) {
 			s.set(t, directory+"spring.cloud.loadbalancer.configurations", "default")
 			blocking := s.start(t, "probe", "--spring.config.import=witan:"+directory,
-				"--spring.cloud.loadbalancer.cache.enabled=true", "--spring.cloud.discovery.reactive.enabled=false")
+				"DEFAULT_PROPERTY=spring.cloud.loadbalancer.cache.enabled=true", "--spring.cloud.discovery.reactive.enabled=false")
 			awaitShares(t, blocking, map[string]int{a: 4, b: 4})
 			blocking.want(t, "/property?name=spring.cloud.loadbalancer.cache.enabled", "true")
 		})
@@ -138,6 +138,16 @@ func TestRegistration(t *testing.T) {
 		if strings.Contains(shop.Log(), "graceful shutdown") {
 			t.Error("the graceful shutdown has begun before the end of the delay")
 		}
+	})
+}
+
+func TestSpringsSwitches(t *testing.T) {
+	eachVersion(t, func(t *testing.T, s site) {
+		s.set(t, shopFile, "shop.color: blue\n")
+		shop := s.start(t, "probe", "--witan.discovery.register=true",
+			"--spring.cloud.discovery.enabled=false", "--spring.cloud.refresh.enabled=false")
+		shop.want(t, "/property?name=shop.color", "blue")
+		shop.want(t, "/beans", "[witanClient, witanLoggingLevels, witanPasswordSanitizer, witanRefresher]")
 	})
 }
 

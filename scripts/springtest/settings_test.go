@@ -10,7 +10,7 @@ import (
 
 const (
 	propertiesFile = "/production/shop/texts.properties"
-	optionalFile   = "/production/shop/later.yml"
+	optionalFile   = "/production/shop/later.YML"
 	directory      = "/production/shop/single/"
 	bom            = "\ufeff"
 )
@@ -110,6 +110,12 @@ func (s settingsTest) documents(t *testing.T) {
 
 	s.deploy(t, "black", "")
 	s.shop.want(t, "/property?name=zone", "unset")
+
+	// The third document leaves while the second appears, and must still win when it returns.
+	s.deploy(t, "red", forProfile+"us\nzone: us\n---\nzone: third\n")
+	s.deploy(t, "green", "---\nzone: second\n")
+	s.deploy(t, "pink", "---\nzone: second\n---\nzone: third\n")
+	s.shop.want(t, "/property?name=zone", "third")
 }
 
 func (s settingsTest) levels(t *testing.T) {
@@ -189,6 +195,13 @@ func (s settingsTest) wrongType(t *testing.T) {
 
 	s.deploy(t, "pink", "shop.pool: 10\n")
 	s.shop.want(t, "/bean", "10 [] {}")
+
+	s.deploy(t, "red", "retries: many\n")
+	if body, err := fetch("http://" + s.shop.address + "/retries"); err == nil {
+		t.Errorf("a @Value of the wrong type gives %q", body)
+	}
+	s.deploy(t, "green", "retries: 4\n")
+	s.shop.want(t, "/retries", "4")
 }
 
 func (s settingsTest) nested(t *testing.T) {

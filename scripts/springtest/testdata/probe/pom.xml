@@ -7,6 +7,9 @@
     <version>1</version>
   </parent>
   <artifactId>probe</artifactId>
+  <properties>
+    <start-class>shop.Probe</start-class>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -8,11 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -56,6 +59,18 @@ class Probe {
     @ConfigurationProperties("shop")
     record Fixed(String color) {}
 
+    @RestController
+    @RefreshScope
+    static class Retries {
+        @Value("${retries:1}")
+        private int retries;
+
+        @GetMapping("/retries")
+        int retries() {
+            return retries;
+        }
+    }
+
     private final ApplicationContext context;
     private final Mutable mutable;
     private final Client client;
@@ -64,6 +79,21 @@ class Probe {
         this.context = context;
         this.mutable = mutable;
         this.client = client;
+    }
+
+    /** Default properties have the lowest precedence that a user can choose. */
+    public static void main(String[] args) {
+        String property = System.getenv().getOrDefault("DEFAULT_PROPERTY", "unused=");
+        new SpringApplicationBuilder(Shop.class).properties(property).run(args);
+    }
+
+    @GetMapping("/beans")
+    String beans() {
+        return Arrays.stream(context.getBeanDefinitionNames())
+                .filter(name -> name.matches("witan[A-Z].*"))
+                .sorted()
+                .toList()
+                .toString();
     }
 
     @GetMapping("/property")

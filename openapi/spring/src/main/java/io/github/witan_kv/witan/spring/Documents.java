@@ -15,6 +15,7 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
+import org.springframework.util.StringUtils;
 
 /** Turns a file or a directory into Spring's properties. */
 final class Documents {
@@ -23,11 +24,12 @@ final class Documents {
     private Documents() {}
 
     static boolean isYaml(String key) {
-        return key.endsWith(".yaml") || key.endsWith(".yml");
+        return StringUtils.endsWithIgnoreCase(key, ".yaml")
+                || StringUtils.endsWithIgnoreCase(key, ".yml");
     }
 
     static boolean isProperties(String key) {
-        return key.endsWith(".properties");
+        return StringUtils.endsWithIgnoreCase(key, ".properties");
     }
 
     /** Returns the properties of each document. For a broken file, it throws what the parser throws. */

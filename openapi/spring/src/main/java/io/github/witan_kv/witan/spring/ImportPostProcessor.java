@@ -68,7 +68,13 @@ final class ImportPostProcessor implements EnvironmentPostProcessor, Ordered {
         }
         for (PropertySource<?> source : live) {
             String name = source.getName();
-            if (subject.owns(name) && !fresh.contains(name)) {
+            if (!subject.owns(name)) {
+                continue;
+            }
+            if (source instanceof MapPropertySource document && document.getSource().isEmpty()) {
+                // Otherwise a document that returns would take this place, which may now be too low.
+                live.remove(name);
+            } else if (!fresh.contains(name)) {
                 fresh.addLast(new MapPropertySource(name, Map.of()));
             }
         }
