@@ -3,7 +3,7 @@
 
 # Maven runs for seconds, so the optimising compiler never pays off.
 SPRING_MAVEN := MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC $${MAVEN_OPTS-}" \
-  mvn --batch-mode --quiet --strict-checksums "-Dmaven.repo.local=$(CURDIR)/bin/tools/maven" \
+  mvn --batch-mode --no-transfer-progress --strict-checksums "-Dmaven.repo.local=$(CURDIR)/bin/tools/maven" \
   -Dmaven.wagon.http.retryHandler.class=standard -Dmaven.wagon.http.serviceUnavailableRetryStrategy.class=standard
 
 # $(call SPRING_BUILD,NAME,ARGUMENTS) runs Maven on a fresh copy of the library and the starter in
@@ -15,23 +15,24 @@ tar -c -C openapi --exclude target pom.xml java spring | tar -x -C bin/spring/$(
 $(SPRING_MAVEN) --file bin/spring/$(1)/pom.xml $(2)
 endef
 
+# With --quiet, Maven would fail without showing the warning.
 .PHONY: lint-spring
 lint-spring:
 	$(call SPRING_BUILD,lint,-Dmaven.compiler.failOnWarning compile)
 
 .PHONY: package-spring
 package-spring:
-	$(call SPRING_BUILD,package,-Dmaven.javadoc.skip package)
+	$(call SPRING_BUILD,package,--quiet -Dmaven.javadoc.skip package)
 	mkdir -p $(PACKAGES)
 	cp bin/spring/package/spring/target/witan-kv-spring-boot-starter-$(JAVA_VERSION).jar $(PACKAGES)
 
 .PHONY: install-spring
 install-spring:
-	$(call SPRING_BUILD,install,-Dmaven.javadoc.skip install)
+	$(call SPRING_BUILD,install,--quiet -Dmaven.javadoc.skip install)
 
 .PHONY: spring-example
 spring-example: install-spring
-	$(SPRING_MAVEN) --file bin/spring/install/spring/example/pom.xml package
+	$(SPRING_MAVEN) --quiet --file bin/spring/install/spring/example/pom.xml package
 
 # The versions of Spring Boot that the tests run, each with its release train of Spring Cloud.
 SPRING_VERSIONS := 4.2.0_2026.0.0 4.1.3_2025.1.5
@@ -47,7 +48,7 @@ $(SPRING_VERSIONS:%=bin/spring/boot-%): bin/spring/boot-%: install-spring
 	sed -i -e '/spring-boot-starter-parent/{n;s/>.*</>$(firstword $(subst _, ,$*))</}' \
 	  -e '/spring-cloud-dependencies/{n;s/>.*</>$(lastword $(subst _, ,$*))</}' \
 	  -e 's|<module>shop</module>|<module>probe</module><module>plain</module>|' $@/pom.xml $@/plain/pom.xml
-	$(SPRING_MAVEN) --file $@/pom.xml package
+	$(SPRING_MAVEN) --quiet --file $@/pom.xml package
 
 .PHONY: spring
 spring: spring-example $(SPRING_VERSIONS:%=bin/spring/boot-%) ## test the Spring Boot starter and its example; it needs root and Maven

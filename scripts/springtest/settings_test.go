@@ -111,11 +111,12 @@ func (s settingsTest) documents(t *testing.T) {
 	s.deploy(t, "black", "")
 	s.shop.want(t, "/property?name=zone", "unset")
 
-	// The third document leaves while the second appears, and must still win when it returns.
-	s.deploy(t, "red", forProfile+"us\nzone: us\n---\nzone: third\n")
-	s.deploy(t, "green", "---\nzone: second\n")
-	s.deploy(t, "pink", "---\nzone: second\n---\nzone: third\n")
-	s.shop.want(t, "/property?name=zone", "third")
+	// The fifth document leaves while the fourth is active for the first time, and must still win when it returns.
+	const inactive = forProfile + "us\n"
+	s.deploy(t, "red", inactive+inactive+inactive+"---\nzone: fifth\n")
+	s.deploy(t, "green", inactive+inactive+"---\nzone: fourth\n")
+	s.deploy(t, "pink", inactive+inactive+"---\nzone: fourth\n---\nzone: fifth\n")
+	s.shop.want(t, "/property?name=zone", "fifth")
 }
 
 func (s settingsTest) levels(t *testing.T) {
@@ -139,9 +140,9 @@ func (s settingsTest) levels(t *testing.T) {
 func (s settingsTest) directory(t *testing.T) {
 	const load = "witanctl load --prune --syntax yaml - " + directory
 	s.shop.want(t, "/property?name=db.host", "db1")
-	s.run(t, "shop: {hosts: [a,b,c,d,e,f,g,h,i,j,k], limits: {404: x}}\nroutes: [{path: /a}]\n", load)
+	s.run(t, "shop: {hosts: [a,b,c,d,e,f,g,h,i,j,k], limits: {404: x}}\nroutes: [{basePath: /a}]\n", load)
 	s.shop.await(t, "/bean", "1 [a, b, c, d, e, f, g, h, i, j, k] {404=x}")
-	s.shop.want(t, "/property?name=routes%5B0%5D.path", "/a")
+	s.shop.want(t, "/property?name=routes%5B0%5D.basePath", "/a") // Spring looks up such a name literally
 	s.shop.want(t, "/property?name=db.host", "unset")
 
 	s.run(t, "shop: {hosts: [z]}\n", load)

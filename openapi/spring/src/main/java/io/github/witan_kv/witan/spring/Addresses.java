@@ -1,6 +1,7 @@
 package io.github.witan_kv.witan.spring;
 
 import java.net.InetAddress;
+import java.util.Map;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
@@ -38,7 +39,8 @@ final class Addresses {
     /** As in Spring Boot, any property of server.ssl turns TLS on, unless enabled is false. */
     private static boolean servesTls(Environment environment) {
         Binder binder = Binder.get(environment);
-        boolean isConfigured = binder.bind("server.ssl", Bindable.mapOf(String.class, Object.class)).isBound();
+        Bindable<Map<String, Object>> anything = Bindable.mapOf(String.class, Object.class);
+        boolean isConfigured = binder.bind("server.ssl", anything).isBound();
         return binder.bind("server.ssl.enabled", Boolean.class).orElse(isConfigured);
     }
 }

@@ -67,8 +67,8 @@ final class Follower implements AutoCloseable {
             String name = resource + DOCUMENT + sources.size() + ")";
             sources.add(new OriginTrackedMapPropertySource(name, document, true));
         }
-        // A refresh inserts a new source after the preceding one that it knows. Without this empty
-        // source, that could be the command line, and a new document would override the variables.
+        // This empty source is active even if no document is. It keeps the import's place for new
+        // documents, and shows ImportPostProcessor that a refresh has read the import.
         sources.add(new MapPropertySource(resource.location(), Map.of()));
         return sources;
     }
