@@ -20,7 +20,7 @@ WEEKLY := every-step firefox fuzz torture-soak
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
 # CI runs quick.
-PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest generators schemathesis \
+PARTS = actionlint spec race-short race e2e clients-on-oldest clients-on-newest spring generators schemathesis \
   etcd-clients programs \
   test-bench kubernetes deploytest deadclients simulate mutants \
   $$(bin/torture list | awk '$$1 != "soak" && $$1 != "quick" { print "torture-" $$1 }')
