@@ -50,5 +50,5 @@ has_color blue
 
 step "Stop orders. It leaves witan before it stops serving"
 stop orders
-run "grep -oE 'Deregistered.*|Graceful shutdown.*' orders.log"
-assert "it has left first" "[[ ${out@Q} == Deregistered*Graceful* ]]"
+run "grep -oE 'Deregistering.*|Graceful shutdown.*' orders.log"
+assert "it has left first" "[[ ${out@Q} == Deregistering*Graceful* ]]"

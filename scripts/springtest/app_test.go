@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
+	"github.com/witan-kv/witan/scripts/internal/sandbox"
 )
 
 // startLimit is for a JVM on a busy machine.
@@ -40,6 +41,7 @@ type site struct {
 func eachVersion(t *testing.T, test func(*testing.T, site)) {
 	t.Helper()
 	t.Parallel()
+	must(t, sandbox.CheckOnlyLoopback())
 	versions := strings.Fields(os.Getenv("SPRING_VERSIONS"))
 	if len(versions) == 0 {
 		t.Fatal("run these tests with make spring, which builds the applications")

@@ -141,6 +141,17 @@ func TestRegistration(t *testing.T) {
 	})
 }
 
+func TestFailedDeregistrationIsReported(t *testing.T) {
+	eachVersion(t, func(t *testing.T, s site) {
+		s.run(t, "", "witanctl role grant shop --path '/services/orders/*' --write")
+		orders := s.startOrders(t)
+		s.killAll()
+		orders.Stop(t, syscall.SIGTERM)
+		_, afterwards, _ := strings.Cut(orders.Log(), "Deregistering orders")
+		wantTexts(t, afterwards, "no endpoint can serve the request")
+	})
+}
+
 func TestSpringsSwitches(t *testing.T) {
 	eachVersion(t, func(t *testing.T, s site) {
 		s.set(t, shopFile, "shop.color: blue\n")

@@ -131,6 +131,7 @@ func (s settingsTest) levels(t *testing.T) {
 	s.shop.want(t, inGroup, "WARN")
 
 	s.deploy(t, "pink", "logging.level.root: loud\n")
+	s.shop.awaitLog(t, "The service cannot restart until")
 	s.shop.want(t, mixedCase, "WARN")
 
 	s.deploy(t, "black", "")
@@ -155,6 +156,7 @@ func (s settingsTest) directory(t *testing.T) {
 }
 
 func (s settingsTest) optional(t *testing.T) {
+	s.shop.awaitLog(t, optionalFile+" does not exist, and will be imported")
 	s.set(t, optionalFile, "late: true\nowner: file\n")
 	s.shop.await(t, "/property?name=late", "true")
 	s.shop.want(t, "/property?name=owner", "variable")
@@ -207,8 +209,11 @@ func (s settingsTest) wrongType(t *testing.T) {
 
 func (s settingsTest) nested(t *testing.T) {
 	const key = "/production/shop/nested.yaml"
+	s.set(t, shopFile, "shop.color: red\nspring.config.import: witan:"+key+"\n")
+	s.shop.awaitLog(t, "Cannot import witan:"+key)
+	s.shop.want(t, "/color", "blue")
 	s.set(t, key, "inner: 1\n")
-	s.deploy(t, "red", "spring.config.import: witan:"+key+"\n")
+	s.shop.await(t, "/color", "red")
 	s.shop.want(t, "/property?name=inner", "1")
 	s.set(t, key, "inner: 2\n")
 	s.shop.await(t, "/property?name=inner", "2")

@@ -28,6 +28,8 @@ func TestFailedStarts(t *testing.T) {
 			{"no password", "unset WITAN_PASSWORD", []string{"Set both witan.username and witan.password"}},
 			{"no certificate", "WITAN_CAFILE=missing.crt", []string{"missing.crt"}},
 			{"cache is a file", "--witan.cache-directory=ca.crt", []string{"Set witan.cache-directory to a directory"}},
+			{"no ca-file", "unset WITAN_CAFILE", []string{"set witan.ca-file"}},
+			{"dynamic property", "LATE_ENDPOINTS=127.0.0.1:1", []string{"the final value of witan.endpoints"}},
 			{"property of a profile", "--spring.profiles.active=prod", []string{"the final value of witan.cache-directory"}},
 		} {
 			t.Run(c.name, func(t *testing.T) { s.launch(t, "probe", c.setting).wantFailure(t, c.want...) })

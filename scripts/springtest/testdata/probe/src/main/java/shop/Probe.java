@@ -17,6 +17,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
@@ -84,7 +86,16 @@ class Probe {
     /** Default properties have the lowest precedence that a user can choose. */
     public static void main(String[] args) {
         String property = System.getenv().getOrDefault("DEFAULT_PROPERTY", "unused=");
-        new SpringApplicationBuilder(Shop.class).properties(property).run(args);
+        new SpringApplicationBuilder(Shop.class).properties(property).initializers(Probe::addLate).run(args);
+    }
+
+    /** It overrides the endpoints when Spring has read all configuration, as @DynamicPropertySource does. */
+    private static void addLate(ConfigurableApplicationContext context) {
+        String endpoints = System.getenv("LATE_ENDPOINTS");
+        if (endpoints != null) {
+            MapPropertySource late = new MapPropertySource("late", Map.of("witan.endpoints", endpoints));
+            context.getEnvironment().getPropertySources().addFirst(late);
+        }
     }
 
     @GetMapping("/beans")

@@ -138,8 +138,12 @@ final class Follower implements AutoCloseable {
         if (error instanceof NotFoundException) {
             wasReportedMissing = true;
         }
+        // Nothing is lost if an optional key is missing at the start, before settings is assigned.
+        boolean isExpected = error instanceof NotFoundException && resource.mayBeMissing && settings == null;
         if (error instanceof IOException) {
             log.warn("Cannot use witan.cache-directory for " + resource + ": " + error);
+        } else if (isExpected) {
+            log.info(resource + " does not exist, and will be imported when it is created");
         } else {
             log.warn("Keeping the last good version of " + resource + ", if any: " + describe(error));
         }
@@ -151,10 +155,10 @@ final class Follower implements AutoCloseable {
         return error instanceof WitanException ? error.getMessage() + position : error.toString();
     }
 
-    private IllegalStateException failure(Exception cause) {
+    private ImportException failure(Exception cause) {
         String subject = resource + " from " + resource.properties.describeEndpoints();
         String message = "Cannot import " + subject + ": " + describe(cause) + ". " + cure(cause);
-        return new IllegalStateException(message, cause);
+        return new ImportException(message, cause);
     }
 
     private String cure(Exception cause) {
@@ -165,7 +169,8 @@ final class Follower implements AutoCloseable {
             return "Correct the file, or revert the change with witanctl undo";
         }
         if (cause instanceof AuthException) {
-            return "Check witan.username and witan.password, and that the user may read the key. "
+            return "Check witan.username and witan.password, that their ${placeholders} have values,"
+                    + " and that the user may read the key. "
                     + WHERE_TO_SET;
         }
         if (cause instanceof CertificateException) {
@@ -180,6 +185,6 @@ final class Follower implements AutoCloseable {
                     : "To start during an outage, set witan.cache-directory. ";
             return "Check witan.endpoints and witan.ca-file. " + cache + WHERE_TO_SET;
         }
-        return "Check the location in spring.config.import";
+        return "Check the location in spring.config.import. If the cluster uses TLS, set witan.ca-file";
     }
 }

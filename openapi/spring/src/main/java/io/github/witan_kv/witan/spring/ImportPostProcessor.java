@@ -1,6 +1,5 @@
 package io.github.witan_kv.witan.spring;
 
-import java.util.List;
 import java.util.Map;
 import org.springframework.boot.EnvironmentPostProcessor;
 import org.springframework.boot.SpringApplication;
@@ -33,28 +32,12 @@ final class ImportPostProcessor implements EnvironmentPostProcessor, Ordered {
         }
         Imports imports = bootstrap.get(Imports.class);
         if (imports.live() == null) {
-            checkSameConnection(imports, WitanProperties.bind(Binder.get(environment)));
+            imports.checkSameConnection(WitanProperties.bind(Binder.get(environment)));
             imports.attach(environment);
             return;
         }
         for (Follower each : imports.all()) {
             clearVanished(each, imports.live().getPropertySources(), environment.getPropertySources());
-        }
-    }
-
-    /**
-     * Spring resolves an import before it reads the files of profiles. If one of those named other
-     * endpoints, the service would silently run in production with the settings of staging.
-     */
-    private static void checkSameConnection(Imports imports, WitanProperties complete) {
-        for (Follower each : imports.all()) {
-            List<String> names = each.resource.properties.differences(complete);
-            if (!names.isEmpty()) {
-                imports.close();
-                throw new IllegalStateException("Spring has imported " + each.resource
-                        + " before it read the final value of " + String.join(" and ", names)
-                        + ", for example from a profile. " + Follower.WHERE_TO_SET);
-            }
         }
     }
 

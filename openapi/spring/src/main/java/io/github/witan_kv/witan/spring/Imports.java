@@ -1,9 +1,12 @@
 package io.github.witan_kv.witan.spring;
 
+import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.apache.commons.logging.Log;
 import org.springframework.core.env.ConfigurableEnvironment;
 
@@ -38,6 +41,29 @@ final class Imports implements AutoCloseable {
     void awaitChange() throws InterruptedException {
         changes.acquire();
         changes.drainPermits();
+    }
+
+    /** Is like {@link #awaitChange()}, but also returns after the timeout. */
+    void awaitChange(Duration timeout) throws InterruptedException {
+        changes.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        changes.drainPermits();
+    }
+
+    /**
+     * Spring resolves an import before it reads the files of profiles, or a test's dynamic properties.
+     * If one of those named other endpoints, the service would silently use another cluster's settings.
+     */
+    void checkSameConnection(WitanProperties complete) {
+        for (Follower each : all()) {
+            List<String> names = each.resource.properties.differences(complete);
+            if (!names.isEmpty()) {
+                close();
+                throw new IllegalStateException("Spring has imported " + each.resource
+                        + " before it read the final value of " + String.join(" and ", names)
+                        + ", for example from a profile or @DynamicPropertySource. "
+                        + Follower.WHERE_TO_SET);
+            }
+        }
     }
 
     @Override

@@ -46,7 +46,8 @@ final class LoggingLevels {
         try {
             levels = read();
         } catch (BindException e) {
-            LOG.warn(e.getMessage() + ". Use one of " + system.getSupportedLogLevels());
+            LOG.error(e.getMessage() + ". The service cannot restart until you use one of "
+                    + system.getSupportedLogLevels());
             return;
         }
         for (String logger : applied.keySet()) {

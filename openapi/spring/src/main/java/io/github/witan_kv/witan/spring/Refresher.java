@@ -1,5 +1,6 @@
 package io.github.witan_kv.witan.spring;
 
+import java.time.Duration;
 import java.util.Set;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -12,10 +13,14 @@ import org.springframework.context.event.EventListener;
 /** Has Spring Cloud refresh the application after an import has changed, and closes the imports. */
 final class Refresher implements AutoCloseable {
     private static final Log LOG = LogFactory.getLog(Refresher.class);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private final ApplicationContext context;
     private final Imports imports;
     private volatile Thread thread;
+
+    /** Why the last refresh could not open a new import, or null. Only the thread uses it. */
+    private String importFailure;
 
     Refresher(ApplicationContext context, Imports imports) {
         this.context = context;
@@ -55,7 +60,12 @@ final class Refresher implements AutoCloseable {
     private void follow(ContextRefresher refresher) {
         try {
             while (true) {
-                imports.awaitChange();
+                // Nothing follows an import that could not be opened, so no change would announce it.
+                if (importFailure == null) {
+                    imports.awaitChange();
+                } else {
+                    imports.awaitChange(RETRY_INTERVAL);
+                }
                 refresh(refresher);
             }
         } catch (InterruptedException closed) {
@@ -63,13 +73,21 @@ final class Refresher implements AutoCloseable {
         }
     }
 
-    private static void refresh(ContextRefresher refresher) {
+    private void refresh(ContextRefresher refresher) {
+        String previousFailure = importFailure;
+        importFailure = null;
         try {
             Set<String> names = refresher.refresh();
             LOG.info("Refreshed the settings from witan. Changed: " + names);
+        } catch (ImportException e) {
+            importFailure = e.getMessage();
+            if (!importFailure.equals(previousFailure)) {
+                LOG.error(importFailure + ". All settings keep their old values until then");
+            }
         } catch (RuntimeException | LinkageError e) {
-            LOG.error("Spring cannot apply the settings from witan, so some beans keep their old values."
-                    + " Correct the settings, or revert the change with witanctl undo", e);
+            LOG.error("Spring cannot apply the settings from witan, so some beans keep their old values,"
+                    + " and a restart can fail. Correct the settings, or revert the change with"
+                    + " witanctl undo", e);
         }
     }
 }

@@ -95,9 +95,9 @@ final class Registrar implements AutoCloseable {
         if (isWanted && registration == null) {
             register();
         } else if (!isWanted && registration != null) {
-            registration.close();
+            LOG.info("Deregistering " + service + " from witan");
+            registration.close(); // it reports a failure
             registration = null;
-            LOG.info("Deregistered " + service + " from witan");
         }
     }
 

@@ -1,6 +1,9 @@
 package io.github.witan_kv.witan.spring;
 
 import io.github.witan_kv.witan.Client;
+import io.github.witan_kv.witan.WitanException;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -33,14 +36,26 @@ public final class WitanAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     Client witanClient(WitanProperties properties) {
-        return properties.clientBuilder().build();
+        return properties.clientBuilder().onError(WitanAutoConfiguration::log).build();
+    }
+
+    /** The library logs through java.util.logging, which drops all messages while the JVM shuts down. */
+    private static void log(Exception error) {
+        Log log = LogFactory.getLog(Client.class);
+        if (error instanceof WitanException) {
+            log.warn(error.toString());
+        } else {
+            log.warn("A callback has failed", error);
+        }
     }
 
     @Bean
     @Lazy(false)
-    Refresher witanRefresher(ApplicationContext context, ObjectProvider<BootstrapContext> bootstrap) {
+    Refresher witanRefresher(
+            ApplicationContext context, ObjectProvider<BootstrapContext> bootstrap, WitanProperties properties) {
         Imports imports = bootstrap.getIfAvailable(DefaultBootstrapContext::new)
                 .getOrElseSupply(Imports.class, Imports::new);
+        imports.checkSameConnection(properties); // again, because initializers can add properties
         return new Refresher(context, imports);
     }
 

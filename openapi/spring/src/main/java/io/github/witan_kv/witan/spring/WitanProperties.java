@@ -56,7 +56,8 @@ record WitanProperties(
             builder.endpoints(endpoints.toArray(String[]::new));
         }
         if (StringUtils.hasLength(username) != StringUtils.hasLength(password)) {
-            throw new IllegalArgumentException("Set both witan.username and witan.password, or neither");
+            throw new IllegalArgumentException(
+                    "Set both witan.username and witan.password, or neither. " + Follower.WHERE_TO_SET);
         }
         if (StringUtils.hasLength(username)) {
             builder.credentials(username, password);
