@@ -113,6 +113,15 @@ func NewerThan(got *archive.Replayed, names []string) (name string, sameFounding
 	return "", false
 }
 
+// Newest returns the path of the newest backup in target, of any member or cluster, or "" if it lists none.
+func Newest(ctx context.Context, target archive.Target) string {
+	names, _ := target.List(ctx, "") // the caller only adds advice to another error
+	if paths := newestBackups(names, time.Now(), target.Path); len(paths) > 0 {
+		return paths[0]
+	}
+	return ""
+}
+
 // Count returns how many of the names are those of backups.
 func Count(names []string) (n int) {
 	for _, name := range names {

@@ -125,6 +125,7 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 		{"--pre-vote --pre-vote true", "", ""},
 		{"--pre-vote=false", "", "--pre-vote"},
 		{"--backup-interval 1h", "", "no backups are made"},
+		{"--backup-dir s3://bucket/prod", "", "use --backup-to"},
 		{"--name -a", "", ""},
 		{"", "ETCD_NAME=a WITAN_NAME=b", "ETCD_NAME has no effect, because WITAN_NAME"},
 		{"", "ETCD_ENABLE_V2=false", "ETCD_ENABLE_V2"},

@@ -57,6 +57,9 @@ func (c *Config) Validate() error {
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
 	warnings := slices.Concat(c.tlsWarnings(), c.V3.warnings(), c.GRPC.warnings(), c.dnsWarnings(), c.spaceWarnings(), c.recipientWarnings())
+	if s3.IsURL(c.BackupDir) {
+		warnings = append(warnings, "--backup-dir is a local path, so backups stay on this machine, in a directory named s3:; for a bucket, use --backup-to")
+	}
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) && c.ClusterKey == "" {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}

@@ -38,18 +38,12 @@ func (l *Location) Open(ctx context.Context) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, l.wrap("download", err)
 	}
-	// SeaweedFS serves a folder as an empty object, and some tools store one under a folder's name.
-	if d.object.Size == 0 && l.hasObjectsBelow(ctx) {
+	// SeaweedFS serves a folder as an empty object without an ETag.
+	if d.object.Size == 0 && d.object.ETag == "" {
 		_ = d.Close()
 		return nil, l.wrap("download", fs.ErrNotExist)
 	}
 	return d, nil
-}
-
-// hasObjectsBelow reports whether l is known to be a folder. A user may be allowed to download, but not to list.
-func (l *Location) hasObjectsBelow(ctx context.Context) bool {
-	names, _ := l.List(ctx, "")
-	return len(names) > 0
 }
 
 // Get is Open for the object with the given name below l.

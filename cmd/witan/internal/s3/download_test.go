@@ -167,16 +167,17 @@ func TestCommandsOutlastAnOutage(t *testing.T) {
 	}
 }
 
-// SeaweedFS responds to the download of a folder with an empty object.
+// SeaweedFS responds to the download of a folder with an empty object. Unlike an empty file, it has no ETag.
 func TestFolderIsNoObject(t *testing.T) {
 	s := newStore(t)
-	root := s.location(t, "s3://bucket?endpoint=store.test")
-	for _, name := range []string{"prod", "prod/a.wbk", "empty.wbk", "empty.wbk.keep"} {
-		must(t, root.Save(t.Context(), name, func(io.Writer) error { return nil }))
-	}
-	for path, want := range map[string]error{"prod": fs.ErrNotExist, "prod/": fs.ErrNotExist, "prod/a.wbk": nil, "empty.wbk": nil} {
-		if _, err := readAll(t, s.location(t, "s3://bucket/"+path+"?endpoint=store.test")); !errors.Is(err, want) {
-			t.Errorf("%s: %v, want %v", path, err, want)
+	for etag, want := range map[string]error{`""`: fs.ErrNotExist, `"d41d8cd98f00b204e9800998ecf8427e"`: nil} {
+		s.setIntercept(func(w http.ResponseWriter, _ *http.Request) bool {
+			w.Header().Set("ETag", etag)
+			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
+			return true
+		})
+		if _, err := readAll(t, s.location(t, "s3://bucket/prod?endpoint=store.test&region=here")); !errors.Is(err, want) {
+			t.Errorf("with the ETag %s: %v, want %v", etag, err, want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -41,6 +42,15 @@ func AsBackup(ctx context.Context, app *cli.App, file io.Reader, read func(io.Re
 		return readErr
 	}
 	return err
+}
+
+// WarnIfBucket warns of a destination that is written like a bucket. The server accepts such URLs, but witanctl
+// takes one for a local path, and a script may rely on that.
+func WarnIfBucket(app *cli.App, path string) {
+	if strings.HasPrefix(path, "s3://") {
+		app.Warnf("witanctl cannot upload to S3, and takes %s for a path on this machine. "+
+			"Upload the file yourself, or start a member with --backup-to.", path)
+	}
 }
 
 // Stale is the flag --stale.

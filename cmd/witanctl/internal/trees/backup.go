@@ -57,6 +57,7 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 				return err
 			}
 			file := cli.Arg(args, 0, "")
+			snapfile.WarnIfBucket(app, cmp.Or(dir, file))
 			if len(recipients) == 0 && filepath.Ext(file) == agefile.Suffix {
 				app.Warnf("the backup is not encrypted without --recipient or --recipients-file.")
 			}

@@ -47,6 +47,7 @@ if you pass --stale.`,
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
+			snapfile.WarnIfBucket(app, args[0])
 			version, err := save(cmd.Context(), app, args[0], stale)
 			if err != nil {
 				return cli.Failf(exitNotSaved, "%w", err)
