@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 const (
@@ -171,9 +173,9 @@ func changeCPU(ctx context.Context, t *target, u turn, of *cluster) (sample, err
 		if err := pause(ctx, min(u.duration, restPause)); err != nil {
 			return sample{}, err
 		}
-		before, errBefore := total(of, processCPU)
+		before, errBefore := total(of, procstat.CPU)
 		_, err := t.showChange(ctx)
-		after, errAfter := total(of, processCPU)
+		after, errAfter := total(of, procstat.CPU)
 		if err := errors.Join(errBefore, err, errAfter); err != nil {
 			return sample{}, err
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 const (
@@ -132,9 +134,9 @@ func (t *target) diskUseOf(syncDelay time.Duration, work func() (units float64, 
 // processes. The process's own counter is the fallback. That counter charges a whole large folio for a write(2),
 // although only the changed blocks go to the disk, and so can overstate small appends seven times.
 func (t *target) bytesWritten() (int64, error) {
-	written, err := deviceWrites(t.Members[0].DataDir)
+	written, err := procstat.DeviceWrites(t.Members[0].DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return total(t.cluster, processWrites)
+		return total(t.cluster, procstat.Writes)
 	}
 	return written, err
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // measureMemory measures the resident memory and its anonymous part in bytes, after a pause as long as a round.
@@ -23,7 +25,7 @@ func measureMemory(ctx context.Context, t *target, u turn) (sample, error) {
 // system cannot take back, in bytes.
 func measureAnonMemory(_ context.Context, t *target, _ turn) (sample, error) {
 	held, err := total(t.cluster, func(pid int) (int64, error) {
-		m, err := processMemory(pid)
+		m, err := procstat.Memory(pid)
 		return m.Anon, err
 	})
 	return sample{Cost: float64(held)}, err
@@ -54,7 +56,7 @@ func measureIdleCPU(ctx context.Context, t *target, u turn) (sample, error) {
 // measureDiskWrites measures the bytes written to disk for each byte of a value. It stores a fixed
 // amount, because the figure grows with the compactions that the amount causes.
 func measureDiskWrites(ctx context.Context, t *target, u turn) (sample, error) {
-	before, err := total(t.cluster, processWrites)
+	before, err := total(t.cluster, procstat.Writes)
 	if err != nil {
 		return sample{}, err
 	}
@@ -74,6 +76,6 @@ func measureDiskWrites(ctx context.Context, t *target, u turn) (sample, error) {
 	if err := errors.Join(pause(ctx, u.duration), t.settle(ctx)); err != nil {
 		return sample{}, err
 	}
-	after, err := total(t.cluster, processWrites)
+	after, err := total(t.cluster, procstat.Writes)
 	return sample{Cost: float64(after-before) / float64(puts*u.valueSize)}, err
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // useLightly creates the keys, and then reads and overwrites each once, through all members.
@@ -31,7 +33,7 @@ func measurePeakMemory(ctx context.Context, t *target, u turn) (s sample, err er
 		return s, err
 	}
 	for _, m := range t.Members {
-		held, err := processMemory(m.Pid())
+		held, err := procstat.Memory(m.Pid())
 		if err != nil {
 			return s, m.WithLog(err)
 		}

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // target is a running cluster, with what the workloads have stored in it.
@@ -106,7 +108,7 @@ type cpuTimes struct {
 	at      time.Time
 	members []time.Duration
 	client  time.Duration
-	machine machineTimes
+	machine procstat.MachineTimes
 }
 
 // settledTimes reads the CPU times once the cluster is quiet.
@@ -115,16 +117,16 @@ func (c *cluster) settledTimes(ctx context.Context) (m cpuTimes, err error) {
 		return m, err
 	}
 	for _, member := range c.Members {
-		used, err := processCPU(member.Pid())
+		used, err := procstat.CPU(member.Pid())
 		if err != nil {
 			return m, member.WithLog(err)
 		}
 		m.members = append(m.members, used)
 	}
-	if m.client, err = processCPU(os.Getpid()); err != nil {
+	if m.client, err = procstat.CPU(os.Getpid()); err != nil {
 		return m, err
 	}
-	m.machine, err = machineCPU()
+	m.machine, err = procstat.MachineCPU()
 	m.at = time.Now()
 	return m, err
 }
@@ -150,8 +152,8 @@ func newLoadSample(latency *histogram, elapsed time.Duration, before, after cpuT
 		P50:     microseconds(latency.quantile(0.5)),
 		P90:     microseconds(p90),
 		P99:     microseconds(latency.quantile(0.99)),
-		Others:  max(0, float64(after.machine.busy-before.machine.busy-servers-client)/machine),
-		Stolen:  float64(after.machine.stolen-before.machine.stolen) / machine,
+		Others:  max(0, float64(after.machine.Busy-before.machine.Busy-servers-client)/machine),
+		Stolen:  float64(after.machine.Stolen-before.machine.Stolen) / machine,
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 	"github.com/witan-kv/witan/store/backup"
 )
 
@@ -155,7 +156,7 @@ func (r *replacement) awaitServing(ctx context.Context, t *target, fresh *procs.
 		serves := getOnce(attempt, procs.Address(fresh.Client)) == nil
 		cancel()
 		for _, m := range t.Members {
-			held, err := processMemory(m.Pid())
+			held, err := procstat.Memory(m.Pid())
 			if err != nil {
 				return m.WithLog(err)
 			}

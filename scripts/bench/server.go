@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
@@ -157,7 +158,7 @@ func total[T ~int64](c *cluster, of func(pid int) (T, error)) (sum T, err error)
 // resident returns the resident memory of all members together, in bytes.
 func (c *cluster) resident() (int64, error) {
 	return total(c, func(pid int) (int64, error) {
-		held, err := processMemory(pid)
+		held, err := procstat.Memory(pid)
 		return held.RSS, err
 	})
 }
@@ -183,14 +184,14 @@ func (c *cluster) settle(ctx context.Context) error {
 
 // cpuShare waits for d, and returns the share of one core that all members used meanwhile.
 func (c *cluster) cpuShare(ctx context.Context, d time.Duration) (float64, error) {
-	before, err := total(c, processCPU)
+	before, err := total(c, procstat.CPU)
 	if err != nil {
 		return 0, err
 	}
 	if err := pause(ctx, d); err != nil {
 		return 0, err
 	}
-	after, err := total(c, processCPU)
+	after, err := total(c, procstat.CPU)
 	return float64(after-before) / float64(d), err
 }
 

@@ -9,6 +9,8 @@ import (
 	"io"
 	"path/filepath"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // sample is the result of one server in one round.
@@ -59,7 +61,7 @@ type session struct {
 
 func (s *session) runAll(ctx context.Context) (err error) {
 	for _, p := range s.products {
-		if err := evictFromPageCache(p.binary); err != nil {
+		if err := procstat.EvictFromPageCache(p.binary); err != nil {
 			return fmt.Errorf("evict %s from the page cache: %w", p.binary, err)
 		}
 	}

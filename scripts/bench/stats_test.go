@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 func TestSpread(t *testing.T) {
@@ -102,7 +104,7 @@ func TestNewLoadSample(t *testing.T) {
 	}
 	before := cpuTimes{at: time.Now(), members: []time.Duration{time.Second, 0}}
 	after := cpuTimes{at: before.at.Add(4 * time.Second), members: []time.Duration{1020 * time.Millisecond, 30 * time.Millisecond},
-		client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
+		client: 10 * time.Millisecond, machine: procstat.MachineTimes{Busy: 80 * time.Millisecond, Stolen: 40 * time.Millisecond}}
 	s := newLoadSample(latency, 2*time.Second, before, after)
 	if s.Rate != 500 || s.Cost != 50 || s.Busiest != 30 || s.P50 < 99 || s.P50 > 101 || s.P99 != s.P50 {
 		t.Errorf("got %+v", s)

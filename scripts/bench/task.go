@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // memoryInterval is the time between two readings of a task's memory.
@@ -31,7 +33,7 @@ func observe(pid int, work func() error) (found task, _ error) {
 	started, done := time.Now(), make(chan error, 1)
 	go func() { done <- work() }()
 	for {
-		if held, err := processMemory(pid); err == nil { // a process that has exited has no memory
+		if held, err := procstat.Memory(pid); err == nil { // a process that has exited has no memory
 			found.Anon, found.RSS = max(found.Anon, float64(held.Anon)), max(found.RSS, float64(held.RSS))
 		}
 		select {
@@ -46,10 +48,10 @@ func observe(pid int, work func() error) (found task, _ error) {
 // observeMember is observe for the only member, with its CPU time and its memory before.
 func (t *target) observeMember(work func() error) (task, error) {
 	pid := t.Members[0].Pid()
-	held, errMemory := processMemory(pid)
-	before, errBefore := processCPU(pid)
+	held, errMemory := procstat.Memory(pid)
+	before, errBefore := procstat.CPU(pid)
 	found, err := observe(pid, work)
-	after, errAfter := processCPU(pid)
+	after, errAfter := procstat.CPU(pid)
 	found.CPU, found.Before = (after - before).Seconds(), float64(held.Anon)
 	return found, cmp.Or(err, errMemory, errBefore, errAfter)
 }

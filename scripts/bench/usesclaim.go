@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 // queueDir has the keys of the shared queue.
@@ -128,7 +129,7 @@ func (m *claimTimes) add(t *target, c *client, valueSize int) error {
 	if _, err := addBatch(c, queueDir+"/jobs", claimsInARow, valueSize); err != nil {
 		return err
 	}
-	before, err := total(t.cluster, processCPU)
+	before, err := total(t.cluster, procstat.CPU)
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func (m *claimTimes) add(t *target, c *client, valueSize int) error {
 		m.latency.add(took)
 		m.elapsed += took
 	}
-	after, err := total(t.cluster, processCPU)
+	after, err := total(t.cluster, procstat.CPU)
 	m.cpu += after - before
 	for i := 0; i < len(ids) && err == nil; i++ {
 		err = c.end(claimRoute, ids[i])

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/scripts/internal/procstat"
 )
 
 const (
@@ -107,6 +109,6 @@ func measureFirstCount(ctx context.Context, t *target, u turn) (sample, error) {
 	if err := countPods(ctx, cs.callers(1, u.parameters, u.round)[0]); err != nil {
 		return sample{}, err
 	}
-	used, err := total(t.cluster, processCPU)
+	used, err := total(t.cluster, procstat.CPU)
 	return sample{Cost: used.Seconds()}, err
 }

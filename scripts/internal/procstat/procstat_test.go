@@ -1,4 +1,4 @@
-package main
+package procstat
 
 import (
 	"os"
@@ -17,7 +17,7 @@ func TestParseProcessWrites(t *testing.T) {
 
 func TestParseProcessMemory(t *testing.T) {
 	got, err := parseProcessMemory("Name:\tetcd\nVmHWM:\t    3072 kB\nVmRSS:\t    2048 kB\nRssAnon:\t     512 kB\nRssFile:\t 1536 kB\n")
-	if want := (memory{RSS: 2 << 20, Anon: 512 << 10, Peak: 3 << 20}); got != want || err != nil {
+	if want := (Resident{RSS: 2 << 20, Anon: 512 << 10, Peak: 3 << 20}); got != want || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	if _, err := parseProcessMemory("Name:\tetcd\nState:\tZ (zombie)\n"); err == nil {
@@ -28,7 +28,7 @@ func TestParseProcessMemory(t *testing.T) {
 func TestParseMachineCPU(t *testing.T) {
 	// user nice system idle iowait irq softirq steal guest guest_nice
 	got, err := parseMachineCPU("cpu  1 2 4 1000 1000 8 16 32 500 500\ncpu0 0 0\n")
-	if want := (machineTimes{busy: 31 * clockTick, stolen: 32 * clockTick}); got != want || err != nil {
+	if want := (MachineTimes{Busy: 31 * clockTick, Stolen: 32 * clockTick}); got != want || err != nil {
 		t.Errorf("got %v, %v, want %v", got, err, want)
 	}
 	if _, err := parseMachineCPU("intr 1 2 3"); err == nil {
@@ -40,11 +40,11 @@ func TestThisProcess(t *testing.T) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("SKIPPED: no /proc here")
 	}
-	held, err := processMemory(os.Getpid())
+	held, err := Memory(os.Getpid())
 	if err != nil || held.Anon <= 0 || held.RSS < held.Anon {
 		t.Errorf("memory of this process: %+v, %v", held, err)
 	}
-	if used, err := processCPU(os.Getpid()); used <= 0 || err != nil {
+	if used, err := CPU(os.Getpid()); used <= 0 || err != nil {
 		t.Errorf("CPU time of this process: %v, %v", used, err)
 	}
 }

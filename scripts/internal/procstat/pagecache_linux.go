@@ -1,4 +1,4 @@
-package main
+package procstat
 
 import (
 	"os"
@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// evictFromPageCache makes the next process read a program from disk, as after a reboot. On a virtual machine,
+// EvictFromPageCache makes the next process read a program from disk, as after a reboot. On a virtual machine,
 // a quiet server can use a fifth more CPU if it runs from the pages that the linker or cp has just written.
 // A comparison would then favour whichever program is older.
-func evictFromPageCache(path string) error {
+func EvictFromPageCache(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err

@@ -1,4 +1,5 @@
-package main
+// Package procstat reads what the benchmarks measure: the CPU time, memory and disk writes of processes and of the machine.
+package procstat
 
 import (
 	"errors"
@@ -14,16 +15,16 @@ import (
 // clockTick is the unit of CPU times in /proc, the same on all of Linux.
 const clockTick = 10 * time.Millisecond
 
-// memory is the resident memory of a process, in bytes.
-type memory struct {
+// Resident is the resident memory of a process, in bytes.
+type Resident struct {
 	RSS  int64
 	Anon int64 // the part of RSS that is not backed by files
 	Peak int64 // the highest RSS so far
 }
 
-// processCPU returns the user and system time that a process has used. Its CPU clock counts in
+// CPU returns the user and system time that a process has used. Its CPU clock counts in
 // nanoseconds, where /proc has only ticks.
-func processCPU(pid int) (time.Duration, error) {
+func CPU(pid int) (time.Duration, error) {
 	var used unix.Timespec
 	clock := int32(^pid<<3 | 2) // what clock_getcpuclockid(3) returns on Linux
 	if err := unix.ClockGettime(clock, &used); err != nil {
@@ -32,8 +33,8 @@ func processCPU(pid int) (time.Duration, error) {
 	return time.Duration(used.Nano()), nil
 }
 
-// processWrites returns the bytes that a process has caused to be written to disk.
-func processWrites(pid int) (int64, error) {
+// Writes returns the bytes that a process has caused to be written to disk.
+func Writes(pid int) (int64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
 		return 0, err
@@ -41,8 +42,8 @@ func processWrites(pid int) (int64, error) {
 	return parseProcessWrites(string(text))
 }
 
-// deviceWrites flushes the page cache, and returns the bytes written to the block device that holds dir.
-func deviceWrites(dir string) (int64, error) {
+// DeviceWrites flushes the page cache, and returns the bytes written to the block device that holds dir.
+func DeviceWrites(dir string) (int64, error) {
 	var info unix.Stat_t
 	if err := unix.Stat(dir, &info); err != nil {
 		return 0, err
@@ -72,16 +73,16 @@ func parseProcessWrites(io string) (int64, error) {
 	return dirtied - cancelled, nil
 }
 
-// processMemory returns the memory that a process holds now.
-func processMemory(pid int) (memory, error) {
+// Memory returns the memory that a process holds now.
+func Memory(pid int) (Resident, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
-		return memory{}, err
+		return Resident{}, err
 	}
 	return parseProcessMemory(string(text))
 }
 
-func parseProcessMemory(status string) (m memory, err error) {
+func parseProcessMemory(status string) (m Resident, err error) {
 	found := 0
 	for line := range strings.Lines(status) {
 		name, value, _ := strings.Cut(line, ":")
@@ -109,39 +110,40 @@ func parseProcessMemory(status string) (m memory, err error) {
 	return m, nil
 }
 
-// machineTimes are CPU times of the whole machine since it started.
-type machineTimes struct {
-	busy   time.Duration // used by any process
-	stolen time.Duration // steal time
+// MachineTimes are CPU times of the whole machine since it started.
+type MachineTimes struct {
+	Busy   time.Duration // used by any process
+	Stolen time.Duration // steal time
 }
 
-func machineCPU() (machineTimes, error) {
+// MachineCPU returns the CPU times of the whole machine.
+func MachineCPU() (MachineTimes, error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return machineTimes{}, err
+		return MachineTimes{}, err
 	}
 	return parseMachineCPU(string(text))
 }
 
-func parseMachineCPU(stat string) (machineTimes, error) {
+func parseMachineCPU(stat string) (MachineTimes, error) {
 	line, _, _ := strings.Cut(stat, "\n")
 	fields := strings.Fields(line)
 	// cpu user nice system idle iowait irq softirq steal; what follows is counted in user.
 	if len(fields) < 9 || fields[0] != "cpu" {
-		return machineTimes{}, errors.New("/proc/stat does not begin with the CPU")
+		return MachineTimes{}, errors.New("/proc/stat does not begin with the CPU")
 	}
-	var m machineTimes
+	var m MachineTimes
 	for i, field := range fields[1:9] {
 		n, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
-			return machineTimes{}, err
+			return MachineTimes{}, err
 		}
 		switch used := time.Duration(n) * clockTick; i {
 		case 3, 4: // idle
 		case 7:
-			m.stolen += used
+			m.Stolen += used
 		default:
-			m.busy += used
+			m.Busy += used
 		}
 	}
 	return m, nil
