@@ -111,4 +111,4 @@ test: compile ## run the unit tests, the simulated clusters and a short run of t
 compile:
 	$(TEST_ENV) go list -export $(PKG) >/dev/null
 
-include scripts/outside.mk scripts/lint.mk scripts/tests.mk scripts/bench.mk scripts/clients.mk scripts/generatortest/targets.mk scripts/schematest/targets.mk deployments/targets.mk
+include scripts/outside.mk scripts/lint.mk scripts/tests.mk scripts/bench.mk scripts/clients.mk scripts/generatortest/targets.mk scripts/schematest/targets.mk scripts/v3test/controlplane/targets.mk deployments/targets.mk

@@ -2,7 +2,7 @@
 // module of its own, so that witan depends on none of them.
 //
 //	kubernetes    Kubernetes' storage layer, with the tests that it exports
-//	controlplane  an API server through a kill, restarts and an export into etcd
+//	controlplane  API servers through a kill, restarts and an export into etcd; make kube-apiserver runs the real one
 //	apiserver     that server (make bin/test/apiserver)
 //	goclient      etcd's Go client with its recipes
 //	etcd          etcd's server, as the reference (make bin/etcd-3.7)

@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
@@ -22,10 +21,13 @@ import (
 	"github.com/witan-kv/witan/scripts/v3test/internal/servers"
 )
 
-// apiServer is a running API server. Nothing starts it a second time.
+// apiServer is a client of a running API server.
 type apiServer struct {
 	url    string
 	client *http.Client
+
+	// comparesOften is set if a test can wait for comparedCache. kube-apiserver compares only every five minutes.
+	comparesOften bool
 }
 
 func startAPIServer(t *testing.T, c *cluster) *apiServer {
@@ -33,12 +35,11 @@ func startAPIServer(t *testing.T, c *cluster) *apiServer {
 	address, cert := freeport.Address(t), c.ca.Issue("kube-apiserver")
 	host, port, err := net.SplitHostPort(address)
 	check(t, err)
-	process := launch.ForTest(t, exec.Command(filepath.Join(*bin, "test/apiserver"),
-		"--bind-address="+host, "--secure-port="+port, "--tls-cert-file="+cert.File, "--tls-private-key-file="+cert.KeyFile,
-		"--etcd-servers="+strings.Join(servers.Endpoints(c.Cluster), ","), "--etcd-compaction-interval=2s",
-		"--etcd-cafile="+c.ca.File, "--etcd-certfile="+c.cert.File, "--etcd-keyfile="+c.cert.KeyFile))
+	flags := append(c.storageFlags(), "--etcd-compaction-interval=2s",
+		"--bind-address="+host, "--secure-port="+port, "--tls-cert-file="+cert.File, "--tls-private-key-file="+cert.KeyFile)
+	process := launch.ForTest(t, exec.Command(filepath.Join(*bin, "test/apiserver"), flags...))
 	transport := &http.Transport{TLSClientConfig: c.ca.ClientConfig(tlstest.Cert{}), ForceAttemptHTTP2: true}
-	s := &apiServer{url: "https://" + address, client: &http.Client{Transport: transport}}
+	s := &apiServer{url: "https://" + address, client: &http.Client{Transport: transport}, comparesOften: true}
 	process.Await(t, "the API server is ready", func() bool { return s.ready(t.Context()) == nil })
 	return s
 }
@@ -62,7 +63,7 @@ func (s *apiServer) comparedCache(ctx context.Context) error {
 	return err
 }
 
-// object is a ConfigMap or an Event. The zero value stands for an object that does not exist.
+// object is a ConfigMap, a Secret or an Event. The zero value stands for an object that does not exist.
 type object struct {
 	metadata `json:"metadata"`
 }
@@ -82,11 +83,15 @@ type annotations struct {
 type resource struct {
 	client *http.Client
 	url    string
+	fields string // a field selector for lists and watches; may be empty
 }
 
 func (s *apiServer) resource(plural string) resource {
-	return resource{s.client, s.url + "/api/v1/namespaces/default/" + plural}
+	return resource{client: s.client, url: s.url + "/api/v1/namespaces/default/" + plural}
 }
+
+// selected returns the URL of a list or a watch, to which the caller appends parameters.
+func (r resource) selected() string { return r.url + "?fieldSelector=" + url.QueryEscape(r.fields) }
 
 // get reads from the store, never from the watch cache.
 func (r resource) get(ctx context.Context, name string) (o object, err error) {
@@ -124,7 +129,7 @@ func (r resource) list(ctx context.Context) (objects map[string]object, version 
 			}
 			Items []object
 		}
-		if err := call(ctx, r.client, http.MethodGet, r.url+"?limit=25&continue="+url.QueryEscape(next), nil, &page); err != nil {
+		if err := call(ctx, r.client, http.MethodGet, r.selected()+"&limit=25&continue="+url.QueryEscape(next), nil, &page); err != nil {
 			return nil, 0, err
 		}
 		if next != "" && page.Metadata.Version != version {
@@ -145,7 +150,7 @@ func (r resource) list(ctx context.Context) (objects map[string]object, version 
 
 // watch calls handle for each event after a version, until the watch ends. It always returns an error.
 func (r resource) watch(ctx context.Context, after int64, handle func(kind string, o object)) error {
-	body, err := open(ctx, r.client, http.MethodGet, fmt.Sprintf("%s?watch=true&allowWatchBookmarks=true&resourceVersion=%d", r.url, after), nil)
+	body, err := open(ctx, r.client, http.MethodGet, fmt.Sprintf("%s&watch=true&allowWatchBookmarks=true&resourceVersion=%d", r.selected(), after), nil)
 	if err != nil {
 		return err
 	}
@@ -190,10 +195,11 @@ func call(ctx context.Context, client *http.Client, method, target string, in, o
 		return err
 	}
 	defer body.Close()
-	if out == nil {
-		return nil
+	text, err := io.ReadAll(body) // to the end, or the server would log an aborted request
+	if err != nil || out == nil {
+		return err
 	}
-	return json.NewDecoder(body).Decode(out)
+	return json.Unmarshal(text, out)
 }
 
 // open returns the body of a successful response.
@@ -209,6 +215,9 @@ func open(ctx context.Context, client *http.Client, method, target string, in an
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
+		req.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,12 +37,12 @@ type cluster struct {
 }
 
 // startCluster starts one member as kubeadm init does, and adds two as kubeadm join does.
-func startCluster(t *testing.T) *cluster {
+func startCluster(t *testing.T, binary string) *cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &cluster{command: filepath.Join(dir, "etcd"), ca: tlstest.NewCA(t), probes: map[string]string{}}
 	c.cert = c.ca.Issue("kube-apiserver-etcd-client", tlstest.ClientOnly)
-	c.install(t, servers.Binary())
+	c.install(t, binary)
 	c.Cluster = servers.New(t, procs.Config{Binary: c.command, Dir: dir, HTTPS: true, Args: c.kubeadmFlags})
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -65,7 +66,7 @@ func (c *cluster) install(t *testing.T, binary string) {
 	check(t, os.Symlink(target, c.command))
 }
 
-// kubeadmFlags returns the flags of kubeadm's static pod for etcd 3.6 and later (getEtcdCommand in its source).
+// kubeadmFlags returns the flags of kubeadm's static pod for etcd 3.6 and later. TestKubeadmFlags compares them.
 func (c *cluster) kubeadmFlags(m *procs.Member) []string {
 	return append([]string{
 		"--name=" + m.Name, "--data-dir=" + m.DataDir, "--initial-cluster=" + m.Initial,
@@ -90,19 +91,66 @@ func (c *cluster) join(t *testing.T) {
 		c.start(t, m)
 		return
 	}
-	ctx, first := servers.Context(t), c.client(t, c.Members[0].Client)
+	c.admit(t, m, c.client(t, c.Members[0].Client))
+}
+
+// admit adds a member without data as a learner, starts it, and promotes it.
+func (c *cluster) admit(t *testing.T, m *procs.Member, through *clientv3.Client) {
+	t.Helper()
+	ctx := servers.Context(t)
 	var added *clientv3.MemberAddResponse
 	servers.Eventually(t, func() (err error) {
-		added, err = first.MemberAddAsLearner(ctx, []string{m.Peer})
+		added, err = through.MemberAddAsLearner(ctx, []string{m.Peer})
 		return err
 	})
-	m.Flags = append(m.Flags, "--initial-cluster-state=existing")
+	const existing = "--initial-cluster-state=existing"
+	if !slices.Contains(m.Flags, existing) {
+		m.Flags = append(m.Flags, existing)
+	}
 	check(t, m.Start())
 	servers.Eventually(t, func() error {
-		_, err := first.MemberPromote(ctx, added.Member.ID)
+		_, err := through.MemberPromote(ctx, added.Member.ID)
 		return err
 	})
 	c.awaitReady(t, m)
+}
+
+// replace kills a member and deletes its data. It then removes the member and adds a new one at the same URLs,
+// as kubeadm reset and kubeadm join do.
+func (c *cluster) replace(t *testing.T, m *procs.Member) {
+	t.Helper()
+	ctx, other := servers.Context(t), c.client(t, c.others(m)[0].Client)
+	status, err := other.Status(ctx, m.Client)
+	check(t, err)
+	check(t, m.Kill())
+	check(t, os.RemoveAll(m.DataDir))
+	servers.Eventually(t, func() error {
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second) // etcd never answers if it has asked the dead leader
+		defer cancel()
+		_, err := other.MemberRemove(attempt, status.Header.MemberId)
+		if errors.Is(err, rpctypes.ErrMemberNotFound) { // an attempt that timed out has taken effect
+			return nil
+		}
+		return err
+	})
+	m.Initial = c.Initial()
+	c.admit(t, m, other)
+}
+
+// others returns all members but one.
+func (c *cluster) others(except *procs.Member) []*procs.Member {
+	return slices.DeleteFunc(slices.Clone(c.Members), func(m *procs.Member) bool { return m == except })
+}
+
+// stopLeaderLast stops all members and returns the leader, whose data directory then has every write.
+func (c *cluster) stopLeaderLast(t *testing.T) *procs.Member {
+	t.Helper()
+	leader := c.leader(t)
+	for _, m := range c.others(leader) {
+		check(t, m.Stop())
+	}
+	check(t, leader.Stop())
+	return leader
 }
 
 // start starts members, and waits until they are ready.
@@ -123,6 +171,14 @@ func (c *cluster) awaitReady(t *testing.T, m *procs.Member) {
 		check(t, m.Await(servers.Context(t), 20*time.Millisecond, func(ctx context.Context) error {
 			return call(ctx, http.DefaultClient, http.MethodGet, c.probes[m.Name]+path, nil, nil)
 		}))
+	}
+}
+
+// storageFlags returns the flags that connect an API server to the members.
+func (c *cluster) storageFlags() []string {
+	return []string{
+		"--etcd-servers=" + strings.Join(servers.Endpoints(c.Cluster), ","),
+		"--etcd-cafile=" + c.ca.File, "--etcd-certfile=" + c.cert.File, "--etcd-keyfile=" + c.cert.KeyFile,
 	}
 }
 

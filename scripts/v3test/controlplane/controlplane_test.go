@@ -18,7 +18,7 @@ type controlPlane struct {
 
 func startControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
-	p := &controlPlane{cluster: startCluster(t), t: t}
+	p := &controlPlane{cluster: startCluster(t, servers.Binary()), t: t}
 	p.server = startAPIServer(t, p.cluster)
 	// ConfigMaps are listed and watched in the server's cache. Events are not, and have leases.
 	for _, plural := range []string{"configmaps", "events"} {
@@ -56,7 +56,9 @@ func (p *controlPlane) verify() error {
 	for _, w := range p.workloads {
 		failures = append(failures, w.verify()...)
 	}
-	servers.Eventually(p.t, func() error { return p.server.comparedCache(p.t.Context()) })
+	if p.server.comparesOften {
+		servers.Eventually(p.t, func() error { return p.server.comparedCache(p.t.Context()) })
+	}
 	return errors.Join(failures...)
 }
 
@@ -104,14 +106,7 @@ func TestExportIntoEtcd(t *testing.T) {
 		},
 		// A leader that stops last has every write, so etcd can go on from the same revision.
 		"directory": func(t *testing.T, c *cluster) {
-			leader := c.leader(t)
-			for _, m := range c.Members {
-				if m != leader {
-					check(t, m.Stop())
-				}
-			}
-			check(t, leader.Stop())
-			c.replaceByEtcd(t, leader.DataDir)
+			c.replaceByEtcd(t, c.stopLeaderLast(t).DataDir)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
