@@ -1,8 +1,11 @@
 package controlplane
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -21,6 +24,7 @@ var (
 	rounds   = flag.Int("rounds", 0, "the rounds of TestBenchmark, which is skipped without them")
 	objects  = flag.Int("objects", 10_000, "how many objects the benchmark stores")
 	duration = flag.Duration("duration", time.Minute, "how long a round of the benchmark measures")
+	profiles = flag.String("profiles", "", "after each round, profile the leader, and save the profiles in this `directory`")
 )
 
 const warmUp = 5 * time.Second
@@ -74,11 +78,15 @@ func TestBenchmark(t *testing.T) {
 // measureStore starts and fills a control plane, and measures its store under a steady load.
 func measureStore(t *testing.T, binary string) (s sample) {
 	spans := startSpanCollector(t)
-	k := startKubernetes(t, binary, kubeOptions{nodes: benchNodes, managers: 1, apiFlags: []string{
+	options := kubeOptions{nodes: benchNodes, managers: 1, apiFlags: []string{
 		"--tracing-config-file=" + spans.config,
-		"--etcd-compaction-interval=20s", // instead of 5 minutes, so that each round has compactions
-		"--enable-priority-and-fairness=false",
-	}})
+		"--etcd-compaction-interval=20s",       // instead of 5 minutes, so that each round has compactions
+		"--enable-priority-and-fairness=false", // it would reject requests after a stall of the machine
+	}}
+	if *profiles != "" {
+		options.storeFlags = []string{"--enable-pprof"}
+	}
+	k := startKubernetes(t, binary, options)
 	load := k.fill(*objects)
 	stop := load.start()
 	pause(t.Context(), warmUp)
@@ -95,6 +103,9 @@ func measureStore(t *testing.T, binary string) (s sample) {
 		}
 	}
 	after := k.readCounters()
+	if *profiles != "" {
+		k.saveProfiles()
+	}
 	stop()
 
 	members, seconds := float64(len(k.Members)), after.at.Sub(before.at).Seconds()
@@ -113,6 +124,20 @@ func measureStore(t *testing.T, binary string) (s sample) {
 	s.readP99, s.writeP99 = quantile(reads, 0.99), quantile(writes, 0.99)
 	k.awaitAPIServer() // no program has exited
 	return s
+}
+
+// saveProfiles saves a CPU profile and a heap profile of the leader.
+func (k *kubernetes) saveProfiles() {
+	t := k.t
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: k.clientTLS()}}
+	base := k.leader(t).Client + "/debug/pprof/"
+	for name, path := range map[string]string{"cpu": "profile?seconds=30", "heap": "heap?gc=1"} {
+		body, err := open(servers.Context(t), client, http.MethodGet, base+path, nil)
+		check(t, err)
+		profile, err := io.ReadAll(body)
+		check(t, errors.Join(err, body.Close()))
+		check(t, os.WriteFile(filepath.Join(*profiles, filepath.Base(t.Name())+"."+name), profile, 0o600))
+	}
 }
 
 // counters has what the members and the machine have used so far.

@@ -1,7 +1,6 @@
 package controlplane
 
 import (
-	"debug/buildinfo"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -73,9 +72,7 @@ func report(t *testing.T, binaries map[string]string, witan, etcd []sample) stri
 		version, err := exec.Command(program, "--version").Output()
 		check(t, err)
 		first, _, _ := strings.Cut(string(version), "\n")
-		build, err := buildinfo.ReadFile(program)
-		check(t, err)
-		lines = append(lines, fmt.Sprintf("- %s, made with %s", first, build.GoVersion))
+		lines = append(lines, "- "+first)
 	}
 	lines = append(lines, fmt.Sprintf("- %d rounds of %v", len(witan), *duration))
 	for _, f := range benchConditions {

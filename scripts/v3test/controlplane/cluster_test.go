@@ -37,13 +37,14 @@ type cluster struct {
 }
 
 // startCluster starts one member as kubeadm init does, and adds two as kubeadm join does.
-func startCluster(t *testing.T, binary string) *cluster {
+func startCluster(t *testing.T, binary string, moreFlags ...string) *cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &cluster{command: filepath.Join(dir, "etcd"), ca: tlstest.NewCA(t), probes: map[string]string{}}
 	c.cert = c.ca.Issue("kube-apiserver-etcd-client", tlstest.ClientOnly)
 	c.install(t, binary)
-	c.Cluster = servers.New(t, procs.Config{Binary: c.command, Dir: dir, HTTPS: true, Args: c.kubeadmFlags})
+	flags := func(m *procs.Member) []string { return append(c.kubeadmFlags(m), moreFlags...) }
+	c.Cluster = servers.New(t, procs.Config{Binary: c.command, Dir: dir, HTTPS: true, Args: flags})
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, m := range c.Members {

@@ -75,8 +75,9 @@ func onEtcdThenWitan(t *testing.T, test func(t *testing.T, binary string)) {
 
 // kubeOptions has what the tests set differently.
 type kubeOptions struct {
-	apiFlags []string // they override the usual ones
-	nodes    int
+	apiFlags   []string // they override the usual ones
+	storeFlags []string // beside kubeadm's
+	nodes      int
 
 	// managers is the number of controller managers. With one, its lease and the scheduler's outlast every outage.
 	managers int
@@ -95,7 +96,7 @@ type kubernetes struct {
 // startKubernetes starts three members that run binary, the programs of the control plane, and imitated nodes.
 func startKubernetes(t *testing.T, binary string, options kubeOptions) *kubernetes {
 	t.Helper()
-	k := &kubernetes{controlPlane: &controlPlane{cluster: startCluster(t, binary), t: t}}
+	k := &kubernetes{controlPlane: &controlPlane{cluster: startCluster(t, binary, options.storeFlags...), t: t}}
 	k.admin = k.ca.Issue("admin", tlstest.ClientOnly, func(c *x509.Certificate) {
 		c.Subject.Organization = []string{"system:masters"}
 	})
