@@ -31,13 +31,14 @@ const warmUp = 5 * time.Second
 
 // sample has the figures of one store in one round.
 type sample struct {
-	cpu                  float64 // of all members, as a share of one core
-	resident, anonymous  float64 // bytes per member, averaged over the round
-	toDevice, byMembers  float64 // bytes written a second, per member
-	p50, p99             float64 // seconds
-	readP99, writeP99    float64
-	requests             float64 // a second
-	objects, machineBusy float64
+	cpu                         float64 // of all members, as a share of one core
+	resident, anonymous         float64 // bytes per member, averaged over the round
+	toDevice, byMembers         float64 // bytes written a second, per member
+	p50, p99, readP99, writeP99 float64 // of the storage requests, in seconds
+
+	requests    float64 // a second
+	objects     float64 // at the end
+	machineBusy float64 // a share of all cores
 }
 
 // TestBenchmark measures witan and etcd in turn under the same control plane and load, and prints a table for

@@ -68,18 +68,29 @@ func report(t *testing.T, binaries map[string]string, witan, etcd []sample) stri
 		lines = append(lines, f.row(witan, etcd))
 	}
 	lines = append(lines, "")
-	for _, program := range []string{binaries["etcd"], binaries["witan"], kubeProgram(t, "kube-apiserver")} {
-		version, err := exec.Command(program, "--version").Output()
-		check(t, err)
-		first, _, _ := strings.Cut(string(version), "\n")
-		lines = append(lines, "- "+first)
-	}
+	lines = append(lines,
+		"- "+versionLine(t, binaries["etcd"], "etcd"),
+		"- "+versionLine(t, binaries["witan"], "witan"),
+		"- "+versionLine(t, kubeProgram(t, "kube-apiserver"), "Kubernetes"))
 	lines = append(lines, fmt.Sprintf("- %d rounds of %v", len(witan), *duration))
 	for _, f := range benchConditions {
 		format := "- %s: " + f.format + " with witan, " + f.format + " with etcd"
 		lines = append(lines, fmt.Sprintf(format, f.name, median(f.values(witan)), median(f.values(etcd))))
 	}
 	return strings.Join(lines, "\n") + "\n"
+}
+
+// versionLine returns the line of a program's --version that has a name. witan prints a version of etcd too.
+func versionLine(t *testing.T, program, name string) string {
+	out, err := exec.Command(program, "--version").Output()
+	check(t, err)
+	for line := range strings.Lines(string(out)) {
+		if strings.Contains(line, name) {
+			return strings.TrimSpace(line)
+		}
+	}
+	t.Fatalf("%s --version does not name %s: %s", program, name, out)
+	return ""
 }
 
 func TestRowOfTheBenchmark(t *testing.T) {

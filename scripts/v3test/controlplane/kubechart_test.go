@@ -67,7 +67,8 @@ var documentedChanges = []struct{ flags, shows string }{
 	{"--set backup.existingClaim=,backup.to=s3://bucket/witan,backup.existingSecret=s3", "--backup-to=s3://bucket/witan"},
 	{"--set backup.continuous=true,backup.recipients={age1example}", "--backup-recipient=age1example"},
 	{"--set serviceAccountName=backups", "serviceAccountName: backups"},
-	{"--set podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null", "runAsNonRoot: true"},
+	{"--set podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null",
+		"securityContext:\n    fsGroupChangePolicy: OnRootMismatch\n    runAsNonRoot: true\n    seccompProfile:"},
 	{"--set extraArgs={--tls-san=kv.example.com}", "--tls-san=kv.example.com"},
 	{`--set-json 'extraEnv=[{"name":"TZ","value":"Europe/Paris"}]'`, "Europe/Paris"},
 }
@@ -119,9 +120,7 @@ func testHelm(k *kubernetes, s *shell) {
 	s.run("helm install witan deployments/helm/witan -f values.yaml")
 	s.awaitMembers(3, 3)
 	s.expect(listClaims, claims)
-	s.run("kubectl scale statefulset/witan --replicas=0")
-	s.run("kubectl delete pvc --selector app.kubernetes.io/name=witan")
-	s.runTask("restore.yaml", "witan-restore")
+	s.restoreWith("restore.yaml")
 }
 
 const upgradeCommand = "helm upgrade witan deployments/helm/witan -f values.yaml "
@@ -131,14 +130,6 @@ func (s *shell) upgrade(flags string) {
 	s.t.Helper()
 	s.run(upgradeCommand + flags)
 	s.run("helm get values witan -o yaml > values.yaml")
-}
-
-// runTask creates a temporary pod, waits until it was scheduled with its volume, and deletes it.
-func (s *shell) runTask(file, pod string) {
-	s.t.Helper()
-	s.run("kubectl create -f " + file)
-	s.run("kubectl wait --for=jsonpath='{.status.phase}'=Succeeded --timeout=5m pod/" + pod)
-	s.run("kubectl delete pod/" + pod)
 }
 
 // countServing watches the three pods of a namespace. The function that it returns stops watching, and tells how few
@@ -231,7 +222,9 @@ func (s *shell) restoreWith(file string) {
 	s.t.Helper()
 	s.run("kubectl scale statefulset/witan --replicas=0")
 	s.run("kubectl delete pvc --selector app.kubernetes.io/name=witan")
-	s.runTask(file, "witan-restore")
+	s.run("kubectl create -f " + file)
+	s.run("kubectl wait --for=jsonpath='{.status.phase}'=Succeeded --timeout=5m pod/witan-restore")
+	s.run("kubectl delete pod/witan-restore")
 	s.run("kubectl scale statefulset/witan --replicas=3")
 	s.awaitMembers(3, 3)
 }
