@@ -70,7 +70,7 @@ func report(t *testing.T, binaries map[string]string, witan, etcd []sample) stri
 	lines = append(lines, "")
 	lines = append(lines,
 		"- "+versionLine(t, binaries["etcd"], "etcd"),
-		"- "+versionLine(t, binaries["witan"], "witan"),
+		"- "+versionLine(t, binaries["witan"], "Witan"),
 		"- "+versionLine(t, kubeProgram(t, "kube-apiserver"), "Kubernetes"))
 	lines = append(lines, fmt.Sprintf("- %d rounds of %v", len(witan), *duration))
 	for _, f := range benchConditions {
