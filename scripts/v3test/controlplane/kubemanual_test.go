@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -84,8 +86,7 @@ func TestKubeRestore(t *testing.T) {
 			return o
 		}
 		kept := createConfigMap("kept")
-		const listPods = "kubectl get pods -o jsonpath={.items[*].metadata.uid}"
-		pods := s.retry(listPods)
+		pods := k.storedPods()
 		k.runOn(s, backUp, k.Members[0])
 
 		s.retry("kubectl delete --ignore-not-found deployment/web secret/database widget/first")
@@ -99,11 +100,11 @@ func TestKubeRestore(t *testing.T) {
 			k.stopLeaderLast(t)
 			k.runOn(s, restore, k.Members...)
 			k.start(t, k.Members...)
+			check(t, compare("the restored store", k.storedPods(), pods)) // before a controller can change them
 		})
 
 		s.retry(inspect)
 		s.expect("kubectl get deployments,widgets -o name", "deployment.apps/web\nwidget.example.com/first")
-		s.expect(listPods, pods)
 		k.checkEncryption(s)
 		observer.await(t, map[string]object{"kept": kept})
 		if next := createConfigMap("next"); next.Version <= lost.Version {
@@ -112,9 +113,18 @@ func TestKubeRestore(t *testing.T) {
 		// The controller manager had seen the deletion of this Deployment. It must now know the Deployment and its pods.
 		s.retry("kubectl scale deployment/web --replicas=5")
 		s.awaitPods("web", "web:1", 5)
-		s.expect("kubectl get replicasets,pods --selector app=later -o name", "")
+		s.await("kubectl get replicasets,pods --selector app=later -o name", "")
 		logs.check(t, binary, k.apiProcess.Log())
 	})
+}
+
+// storedPods returns the revision at which each pod was created.
+func (k *kubernetes) storedPods() map[string]int64 {
+	pods := map[string]int64{}
+	for _, kv := range k.read("/registry/pods/", clientv3.WithPrefix()).Kvs {
+		pods[string(kv.Key)] = kv.CreateRevision
+	}
+	return pods
 }
 
 // runOn runs a block of the manual as if on the machine of each member, with its own addresses and files.

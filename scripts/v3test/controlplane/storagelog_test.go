@@ -18,10 +18,12 @@ const (
 	cacheRefilled  = "cacher.go: Terminating all watchers from cacher"
 )
 
-// occasionalOnEtcd has the kinds that etcd causes in some runs and not in others, so that one control run may lack them.
+// occasionalOnEtcd has the kinds that depend on timing, so that one control run may lack them. Add only what a run on
+// etcd has logged. callerGaveUp is the exception, because it does not come from the store.
 var occasionalOnEtcd = []string{
 	connectionLost, callerGaveUp, cacheRefilled,
 	"etcdserver: leader changed",
+	"etcdserver: no leader",
 	"etcdserver: request timed out",
 	"etcdserver: mvcc: required revision has been compacted",
 }
