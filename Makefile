@@ -112,4 +112,5 @@ compile:
 	$(TEST_ENV) go list -export $(PKG) >/dev/null
 
 include scripts/outside.mk scripts/lint.mk scripts/tests.mk scripts/bench.mk scripts/clients.mk deployments/targets.mk
-include scripts/generatortest/targets.mk scripts/schematest/targets.mk scripts/programtest/targets.mk scripts/etcdclients/targets.mk
+include scripts/generatortest/targets.mk scripts/schematest/targets.mk scripts/programtest/targets.mk
+include scripts/etcdclients/targets.mk scripts/v3test/controlplane/targets.mk
