@@ -54,7 +54,7 @@ jobs:
           echo "DOCKER_HOST=$DOCKER_HOST" >>"$GITHUB_ENV"
           dockerd --host "$DOCKER_HOST" >/var/log/dockerd.log 2>&1 &
           timeout 60 sh -c 'until docker info; do sleep 1; done'
-      - if: startsWith(matrix.part, 'clients-on-')
+      - if: startsWith(matrix.part, 'clients-on-') || matrix.part == 'programs' || matrix.part == 'kube-apiserver'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -23,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/internal/testutil/freeport"
 	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
+	"github.com/witan-kv/witan/scripts/internal/sandbox"
 	"github.com/witan-kv/witan/scripts/v3test/internal/servers"
 )
 
@@ -40,14 +41,7 @@ func needKubernetes(t *testing.T) {
 	if *kubePath == "" {
 		t.Skip("it needs Kubernetes' programs: run make kube-apiserver")
 	}
-	interfaces, err := net.Interfaces()
-	check(t, err)
-	for _, i := range interfaces {
-		isUp, isLoopback := i.Flags&net.FlagUp != 0, i.Flags&net.FlagLoopback != 0
-		if isUp && !isLoopback {
-			t.Fatalf("the interface %s is up: run the test in a network namespace, as make kube-apiserver does", i.Name)
-		}
-	}
+	check(t, sandbox.CheckOnlyLoopback())
 }
 
 // kubeProgram returns the path of a program in -kube-path.
