@@ -16,7 +16,7 @@ kube-apiserver: build bin/test/etcd-3.7 bin/test/etcdutl-3.7 $(KUBE_SERVER)/inst
 	$(KUBE_TEST) -parallel 4 -run '^TestKube' $(ARGS)
 
 .PHONY: bench-kube
-bench-kube: build bin/etcd-3.7 $(KUBE_SERVER)/installed ## compare with etcd 3.7 under Kubernetes' control plane, in about 11 minutes; it needs root and micromamba
+bench-kube: build bin/etcd-3.7 $(KUBE_SERVER)/installed ## compare with etcd 3.7 under Kubernetes' control plane, in about 10 minutes; it needs root and micromamba
 	$(KUBE_TEST) -run '^TestBenchmark$$' -rounds 3 $(ARGS)
 
 # Most of the time goes into compiling Kubernetes' libraries, which is faster without optimisation.
