@@ -6,6 +6,7 @@ import { fill, h } from "../../core/dom.js";
 import { errorNotice, notice } from "../../core/widgets.js";
 import { parseTTL } from "./fields.js";
 import { errorInJSON, formatJSON, isCompactJSON, isJSON, spacedLike } from "./json.js";
+import { withLineNumbers } from "./linenumbers.js";
 import { review, version } from "./save.js";
 import { sameValue } from "./store.js";
 import { fromEditable, toEditable } from "./text.js";
@@ -102,7 +103,7 @@ export function editor(api, key, draft, done) {
   showExpiry();
   const compact = h("input", { type: "checkbox", checked: draft.compact });
   compact.onchange = () => (draft.compact = compact.checked);
-  const element = h("form", { class: "stack editor", onsubmit: save }, warning, area, syntaxNotice(draft, area), failure,
+  const element = h("form", { class: "stack editor", onsubmit: save }, warning, withLineNumbers(area), syntaxNotice(draft, area), failure,
     draft.compact !== undefined && h("label", {}, compact, "Save on one line, like the stored value"),
     h("div", { class: "row spread" },
       h("div", { class: "row" }, expiry, ttl),
