@@ -15,7 +15,7 @@ check-processes:
 	@scripts/parts.sh e2e-main conformance v3test
 check-torture: torture
 
-# These parts run weekly, and when their subject changes (CONTRIBUTING.md).
+# These parts run weekly, and when their subject changes (docs/internals/contributing.md).
 WEEKLY := every-step firefox fuzz torture-soak
 
 # The parts of make long. The scenarios come from torture's own table, so that none can be forgotten.
