@@ -76,7 +76,7 @@ const (
 )
 
 // GroupDir returns a top-level directory that witan stores in the given key group. A name of 20
-// digits belongs to the group of that number (docs/internals/design.md §3).
+// digits belongs to the group of that number (cluster/DETAILS.md, "Key groups").
 func GroupDir(group int) string { return fmt.Sprintf("/%020d", group) }
 
 // workers is a set of goroutines that are stopped together.

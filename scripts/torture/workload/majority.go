@@ -27,7 +27,7 @@ const (
 	largeValue = 512 << 10
 	largePause = 60 * time.Millisecond // about 8 MB a second
 	// keptValues are the history that the clients need. They are far below the sixteenth of a disk that
-	// docs/internals/design.md promises.
+	// cluster/DETAILS.md promises.
 	keptValues = 4
 	largeKey   = "large"
 	visitsKey  = "visits/"
