@@ -20,6 +20,10 @@ bench-dns: build bin/bench ## measure DNS with 1,000 services, in under a minute
 bench-uses: build bin/bench bin/etcd-3.7 ## measure locks and queues over HTTP, in about five minutes (needs nats-server)
 	bin/bench --uses $(ARGS)
 
+.PHONY: bench-waiting
+bench-waiting: build ## count the waiting clients that fit in 256 MiB, in about a minute
+	CGO_ENABLED=0 go run -trimpath ./scripts/waitbench $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)
