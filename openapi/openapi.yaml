@@ -504,7 +504,7 @@ paths:
         $ curl -X PUT 'http://127.0.0.1:2379/v2/settings/example?dryRun=true' -H 'Content-Type: application/json' -d '{"color":"green","db":{"pool":9}}'
         {"dryRun":true,"index":0,"view":"…","changes":[{"key":"/example/db/pool","action":"add","new":{"value":"9"}}]}
       description: |
-        Writes the same keys as `witanctl load --plain`. Objects and lists become directories, numbers and booleans become text, and `null` becomes
+        Names the keys as `witanctl load --plain` does. Objects and lists become directories, numbers and booleans become text, and `null` becomes
         an empty value. A name can be a path such as `db/host`, so you can send back the `values` of a GET. A name that is not a clean path is
         changed, and listed in `renamed`. Not in etcd.
 

@@ -69,7 +69,9 @@ run_fails "$create"
 expect 412
 
 step "Promote a tested change. A second deployment from the same download is refused"
-run 'sed s/9/20/ app.json | curl -fsS -T - "$staging"'
+cp app.json first.json
+echo '{"debug":false,"pool":20}' >app.json
+run 'curl -fsS -T app.json "$staging"'
 run 'curl -fsS -o tested.json "$staging"'
 run 'curl -fsS -o live.json --etag-save etag "$production"'
 run_fails 'diff live.json tested.json'
@@ -81,7 +83,7 @@ expect 412
 
 step "Undo the deployment"
 run 'curl -fsS -X POST "$url/v2/undo/production/shop?index=$(jq .node.modifiedIndex result.json)"'
-has_file app.json
+has_file first.json
 run 'curl -fsS "$url/v2/history/production/shop/app.json"'
 expect 'pool.":20'
 stop file
