@@ -55,6 +55,8 @@ func TestQueuesPage(t *testing.T) { runCurlPage(t, "../../docs/queues.md", 5) }
 
 func TestPubSubPage(t *testing.T) { runCurlPage(t, "../../docs/pubsub.md", 2) }
 
+func TestServicesPage(t *testing.T) { runCurlPage(t, "../../docs/services.md", 2) }
+
 // TestV3Page does the same for the page about the v3 API.
 func TestV3Page(t *testing.T) { runCurlPage(t, "../../docs/v3.md", 15) }
 
