@@ -47,9 +47,12 @@ func TestCertificateNameAfterSRVLookup(t *testing.T) {
 		// As in etcdctl v3, --insecure-discovery is the default.
 		{"v3 get k -d domain.test --cacert ca.crt --user root:secret", srvTarget, srvDomain},
 		{"v3 get k -d domain.test --cluster-key cluster.key", srvTarget, srvDomain},
+		{"v3 put k v --discovery-srv domain.test --cacert ca.crt", srvTarget, srvDomain},
 
 		{"v3 get k -d domain.test --cacert ca.crt --insecure-discovery=false", srvDomain, srvTarget},
 		{"v3 tree -D domain.test --ca-file ca.crt", srvDomain, srvTarget},
+		{"--api 3 env /app -D domain.test --ca-file ca.crt --once -- /bin/sh", srvDomain, srvTarget},
+		{"--api 3 env /app -D domain.test --ca-file ca.crt --insecure-discovery --once -- /bin/sh", srvTarget, srvDomain},
 
 		// srv_domain in confd.toml trusts DNS, as it does in confd.
 		{"template --confdir . --once", srvTarget, srvDomain},
