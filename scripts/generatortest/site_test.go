@@ -79,6 +79,9 @@ func laterSite(t *testing.T) site {
 }
 
 func addField(response *http.Response) error {
+	if !strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
+		return nil // a stored value can look like JSON too
+	}
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		return err
