@@ -343,6 +343,7 @@ func TestRejectedMemberKeepsItsKeys(t *testing.T) {
 		c.PutData(0, "")
 		mustRestore(t, cfg, file)
 		kept("holds a restored backup, and is left as it is")
+		kept("start with --initial-cluster-state=existing")
 	})
 }
 

@@ -804,7 +804,7 @@ paths:
       description: |
         To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
         again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-        drained.
+        drained until it expires.
       parameters:
         - name: ttl
           in: query

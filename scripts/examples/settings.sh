@@ -72,6 +72,7 @@ step "Promote a tested change. A second deployment from the same download is ref
 cp app.json first.json
 echo '{"debug":false,"pool":20}' >app.json
 run 'curl -fsS -T app.json "$staging"'
+run 'rm -f tested.json etag'
 run 'curl -fsS -o tested.json "$staging"'
 run 'curl -fsS -o live.json --etag-save etag "$production"'
 run_fails 'diff live.json tested.json'

@@ -14,7 +14,8 @@ const joinAdvice = "to join that one add this member to it (witanctl member add 
 	"and an empty data directory; move the old directory aside, because it may hold keys"
 
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
-	"move their data directories away, restore it on each with the same settings, and start this member again; to join them instead, move this directory away"
+	"move their data directories away, restore it on each with the same settings, and start this member again; " +
+	"to join them instead, move this directory away, and start with --initial-cluster-state=existing, after witanctl member add if they do not list this member"
 
 // foreignMember is an expected member whose URL responds with another cluster id or number of groups.
 // This happens when initial members are started with different settings.

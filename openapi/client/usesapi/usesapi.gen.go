@@ -3024,7 +3024,7 @@ func (c *Client) UpdateInstance(ctx context.Context, name string, id string, par
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3045,7 +3045,7 @@ func (c *Client) RegisterInstanceWithBody(ctx context.Context, name string, id s
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3066,7 +3066,7 @@ func (c *Client) RegisterInstance(ctx context.Context, name string, id string, p
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes a body of the `text/plain` content type.
 //
@@ -14276,7 +14276,7 @@ func (c *ClientWithResponses) UpdateInstanceWithResponse(ctx context.Context, na
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14293,7 +14293,7 @@ func (c *ClientWithResponses) RegisterInstanceWithBodyWithResponse(ctx context.C
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14310,7 +14310,7 @@ func (c *ClientWithResponses) RegisterInstanceWithResponse(ctx context.Context, 
 //
 // To stay registered, repeat the request before `ttl` expires. If the instance has already expired, the same request registers it
 // again. A renewal updates only the fields in the request body. It never changes the weight, so a drained instance (weight 0) stays
-// drained.
+// drained until it expires.
 //
 // Takes a body of the `text/plain` content type, and returns a wrapper object for the known response body format(s).
 //
