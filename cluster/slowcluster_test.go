@@ -17,6 +17,7 @@ import (
 
 func TestSlowDisksFailNoRequest(t *testing.T) {
 	t.Parallel()
+	const slowestPut, slowestRead = 5 * time.Second, 7 * time.Second
 	for name, load := range map[string]struct {
 		pause time.Duration
 		slow  []int
@@ -28,7 +29,10 @@ func TestSlowDisksFailNoRequest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				c := clustertest.Start(t, clustertest.Options{Members: 3})
+				c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+				// Adding a user takes a quorum read and then a write, within one timeout.
+				c.Config(1).RequestTimeout = slowestRead + slowestPut
+				c.Restart(0, 1, 2)
 				c.JoinLearner(0)
 				enableV3Auth(t, c.Nodes[0])
 				letLeadAll(t, c.Nodes[0])
@@ -54,8 +58,8 @@ func TestSlowDisksFailNoRequest(t *testing.T) {
 				for i, n := range c.Nodes {
 					space := nodetest.Space(t, n)
 					repeat(fmt.Sprint("the users of m", i), time.Second, func() error { _, err := n.FlatAuth(ctx); return err })
-					repeat(fmt.Sprint("a put at m", i), 5*time.Second, func() error { _, err := space.Put(ctx, &pb.PutRequest{Key: []byte("k")}); return err })
-					repeat(fmt.Sprint("a read at m", i), 7*time.Second, func() error { _, err := space.Range(ctx, &pb.RangeRequest{Key: []byte("k")}, nil); return err })
+					repeat(fmt.Sprint("a put at m", i), slowestPut, func() error { _, err := space.Put(ctx, &pb.PutRequest{Key: []byte("k")}); return err })
+					repeat(fmt.Sprint("a read at m", i), slowestRead, func() error { _, err := space.Range(ctx, &pb.RangeRequest{Key: []byte("k")}, nil); return err })
 				}
 				clients.Wait()
 
