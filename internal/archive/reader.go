@@ -147,6 +147,12 @@ func (r *Reader) faults(runs []replayRun) (faults []error) {
 	return faults
 }
 
+// The errors for an archive that has lost files.
+var (
+	ErrNoMoment = errors.New("no moment of the archive can be restored")
+	ErrEndLost  = errors.New("the end of the archive cannot be restored")
+)
+
 // unavailable returns the error for a moment that cannot be restored, with the nearest moments that can.
 func (r *Reader) unavailable(f founding, at time.Time) error {
 	spans := f.spans()
@@ -154,9 +160,9 @@ func (r *Reader) unavailable(f founding, at time.Time) error {
 	case slices.ContainsFunc(f.runs(), func(run replayRun) bool { return run.fault != nil && !isLost(run.fault) }):
 		return ErrNotRead
 	case len(spans) == 0:
-		return errors.New("no moment of the archive can be restored")
+		return ErrNoMoment
 	case at.Equal(Latest):
-		return fmt.Errorf("the end of the archive cannot be restored; to go without the later changes, use --at %s", r.format(spans[len(spans)-1].To))
+		return fmt.Errorf("%w; to go without the later changes, use --at %s", ErrEndLost, r.format(spans[len(spans)-1].To))
 	case at.After(f.extent().To):
 		return fmt.Errorf("%s is after the end of the archive, which has %s; for its end, use --at latest",
 			r.format(at), r.formatSpan(Span{spans[0].From, spans[len(spans)-1].To}))

@@ -113,10 +113,10 @@ func NewerThan(got *archive.Replayed, names []string) (name string, sameFounding
 	return "", false
 }
 
-// Newest returns the path of the newest backup in target, of any member or cluster, or "" if it lists none.
-func Newest(ctx context.Context, target archive.Target) string {
-	names, _ := target.List(ctx, "") // the caller only adds advice to another error
-	if paths := newestBackups(names, time.Now(), target.Path); len(paths) > 0 {
+// Newest returns the path of the newest backup among names, of any member or cluster, or "" if there is none.
+// A note follows the path if the backup is dated in the future.
+func Newest(names []string, path func(name string) string) string {
+	if paths := newestBackups(names, time.Now(), path); len(paths) > 0 {
 		return paths[0]
 	}
 	return ""

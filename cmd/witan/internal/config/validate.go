@@ -58,7 +58,7 @@ func (c *Config) Validate() error {
 func (c *Config) warnings() []string {
 	warnings := slices.Concat(c.tlsWarnings(), c.V3.warnings(), c.GRPC.warnings(), c.dnsWarnings(), c.spaceWarnings(), c.recipientWarnings())
 	if s3.IsURL(c.BackupDir) {
-		warnings = append(warnings, "--backup-dir is a local path, so backups stay on this machine, in a directory named s3:; for a bucket, use --backup-to")
+		warnings = append(warnings, "--backup-dir takes an s3:// URL for a local path, so the backups stay on this machine; for a bucket, use --backup-to")
 	}
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) && c.ClusterKey == "" {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")

@@ -115,11 +115,11 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
 			command.Warn(stderr, a.newerBackup(ctx, r.Target, &got)...)
 		}
+		if errors.Is(err, archive.ErrEndLost) || errors.Is(err, archive.ErrNoMoment) {
+			return errors.Join(err, adviseBackup(ctx, r.Target))
+		}
 		return err
 	})
-	if err != nil && at.Equal(archive.Latest) {
-		err = errors.Join(err, a.adviseBackup(ctx))
-	}
 	if c := got.Next; c != nil {
 		fmt.Fprintf(stderr, "the result lacks a change just after that moment: %s %s at %s\n"+
 			"witanctl history dates a change slightly earlier than the archive does; witan changes lists the times for --at\n",
@@ -152,17 +152,14 @@ func (a *archiveSource) newerBackup(ctx context.Context, target archive.Target, 
 
 // adviseBackup names the newest scheduled backup beside an archive whose end cannot be restored, or returns nil.
 // Otherwise, the user would restore an earlier moment, and lose the changes that this backup still has.
-func (a *archiveSource) adviseBackup(ctx context.Context) error {
-	target, err := backups.ArchiveTarget(ctx, a.from)
-	if err != nil {
-		return nil // the replay has failed for the same reason, and reports it
-	}
-	newest := backups.Newest(ctx, target)
+func adviseBackup(ctx context.Context, target archive.Target) error {
+	names, _ := target.List(ctx, "") // the advice only adds to another error
+	newest := backups.Newest(names, func(name string) string { return shell.Quote(target.Path(name)) })
 	if newest == "" {
 		return nil
 	}
 	return fmt.Errorf("a scheduled backup may be newer than what the archive can restore; "+
-		"check its time with witan verify, and if so restore this file without --at: %s", shell.Quote(newest))
+		"check its time and its number of keys with witan verify, and to use it, restore this file without --at: %s", newest)
 }
 
 // scratchDir returns the place for the stores of a replay that has no result. /tmp is often in memory.

@@ -128,7 +128,7 @@ func (c *verifyCommand) verifyArchive(ctx context.Context, stdout, stderr io.Wri
 		}
 		age, ok := r.Age(c.started)
 		if !ok {
-			return errors.New("no moment of the archive can be restored")
+			return archive.ErrNoMoment
 		}
 		if names, _ := r.Target.List(ctx, ""); backups.Count(names) > 0 { // only for a remark
 			fmt.Fprintf(stdout, "backups beside the archive, which are not checked: %d\n", backups.Count(names))
