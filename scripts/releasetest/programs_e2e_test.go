@@ -99,8 +99,7 @@ func TestE2EReleasedExamples(t *testing.T) {
 // checkOutLastRelease returns a directory with all files of that release.
 func checkOutLastRelease(t *testing.T) (r release, dir string) {
 	t.Helper()
-	all := releases(t, "witanctl")
-	r, dir = all[len(all)-1], t.TempDir()
+	r, dir = lastRelease(t), t.TempDir()
 	run(t, "bash", "-o", "pipefail", "-c", `git -C ../.. archive "$1" | tar -x -C "$2"`, "bash", r.commit, dir)
 	return r, dir
 }

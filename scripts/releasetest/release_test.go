@@ -62,6 +62,13 @@ func releases(t *testing.T, promise string) (found []release) {
 	return found
 }
 
+// lastRelease returns the release whose programs must keep working, and whose members work beside this build's.
+func lastRelease(t *testing.T) release {
+	t.Helper()
+	all := releases(t, "data")
+	return all[len(all)-1]
+}
+
 // building has a mutex for each commit: the first test compiles it, and the others find it done.
 var building sync.Map
 

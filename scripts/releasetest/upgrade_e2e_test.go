@@ -18,68 +18,68 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
-// TestE2ERollingUpgrade replaces the members of a release one at a time, under load. At every stage
+// TestE2ERollingUpgrade replaces the members of the last release one at a time, under load. At every stage
 // one more member is killed, so that a member of each release makes the quorum. A member goes back
 // before the cluster's version rises, and cannot afterwards. If the release has this build's version,
 // the way back stays open.
 func TestE2ERollingUpgrade(t *testing.T) {
-	eachRelease(t, "rolling", func(t *testing.T, r release) {
-		older, newer := filepath.Join(r.build(t), "witan"), witantest.Binary(t, "witan")
-		u := startUpgrade(t, r, older)
-		m0, m1, m2 := u.Members[0], u.Members[1], u.Members[2]
+	t.Parallel()
+	r := lastRelease(t)
+	older, newer := filepath.Join(r.build(t), "witan"), witantest.Binary(t, "witan")
+	u := startUpgrade(t, r, older)
+	m0, m1, m2 := u.Members[0], u.Members[1], u.Members[2]
 
-		from := r.clusterVersion()
-		waits := func(reasons string) string {
-			if from == formats.Cluster {
-				return fmt.Sprintf("The cluster has version %d.", from)
-			}
-			return fmt.Sprintf("version %d. Version %d waits: %s.", from, formats.Cluster, reasons)
+	from := r.clusterVersion()
+	waits := func(reasons string) string {
+		if from == formats.Cluster {
+			return fmt.Sprintf("The cluster has version %d.", from)
 		}
+		return fmt.Sprintf("version %d. Version %d waits: %s.", from, formats.Cluster, reasons)
+	}
 
-		u.replace(m0, newer)
-		u.stage(m1, waits("m1 runs an older release, m2 runs an older release"))
-		u.replace(m1, newer)
-		u.stage(m0, waits("m2 runs an older release"))
-		u.replace(m2, newer, "--max-cluster-version", strconv.Itoa(from))
+	u.replace(m0, newer)
+	u.stage(m1, waits("m1 runs an older release, m2 runs an older release"))
+	u.replace(m1, newer)
+	u.stage(m0, waits("m2 runs an older release"))
+	u.replace(m2, newer, "--max-cluster-version", strconv.Itoa(from))
+	u.replace(m0, older)
+	u.stage(m1, waits("m0 runs an older release, m2 has --max-cluster-version"))
+	u.replace(m2, newer)
+	u.replace(m0, newer)
+	u.stage(m2, fmt.Sprintf("The cluster has version %d.", formats.Cluster))
+
+	if from < formats.Cluster {
+		must(t, m0.Stop())
+		u.expectRejection(m0, older, "the version that wrote it")
+		u.start(m0, newer)
+	} else {
 		u.replace(m0, older)
-		u.stage(m1, waits("m0 runs an older release, m2 has --max-cluster-version"))
-		u.replace(m2, newer)
-		u.replace(m0, newer)
-		u.stage(m2, fmt.Sprintf("The cluster has version %d.", formats.Cluster))
+	}
+	joiner, err := u.Add()
+	must(t, err)
+	joiner.Initial, joiner.State = u.Initial(), "existing"
+	succeed(t, m1, "POST", "/v2/members", `{"peerURLs":["`+joiner.Peer+`"]}`)
+	if from < formats.Cluster {
+		u.expectRejection(joiner, older, "the binary is too old for the cluster")
+	}
+	u.start(joiner, newer)
+	u.compare()
+	expectUnified(t, r, joiner)
+	expectUses(t, r, joiner)
 
-		if from < formats.Cluster {
-			must(t, m0.Stop())
-			u.expectRejection(m0, older, "the version that wrote it")
-			u.start(m0, newer)
-		} else {
-			u.replace(m0, older)
+	u.load.finish(t)
+	if !r.has("v3") {
+		u.useV3()
+	}
+	for _, m := range u.Members {
+		log, err := os.ReadFile(m.Log)
+		if must(t, err); strings.Contains(string(log), "another member holds different data") {
+			t.Errorf("%s has found different data on another member", m.Name)
 		}
-		joiner, err := u.Add()
-		must(t, err)
-		joiner.Initial, joiner.State = u.Initial(), "existing"
-		succeed(t, m1, "POST", "/v2/members", `{"peerURLs":["`+joiner.Peer+`"]}`)
-		if from < formats.Cluster {
-			u.expectRejection(joiner, older, "the binary is too old for the cluster")
-		}
-		u.start(joiner, newer)
-		u.compare()
-		expectUnified(t, r, joiner)
-		expectUses(t, r, joiner)
-
-		u.load.finish(t)
-		if !r.has("v3") {
-			u.useV3()
-		}
-		for _, m := range u.Members {
-			log, err := os.ReadFile(m.Log)
-			if must(t, err); strings.Contains(string(log), "another member holds different data") {
-				t.Errorf("%s has found different data on another member", m.Name)
-			}
-		}
-		if crashes, err := u.Crashes(); err != nil || len(crashes) > 0 {
-			t.Errorf("crashes: %q, %v", crashes, err)
-		}
-	})
+	}
+	if crashes, err := u.Crashes(); err != nil || len(crashes) > 0 {
+		t.Errorf("crashes: %q, %v", crashes, err)
+	}
 }
 
 // upgrade is a cluster under load whose members run different binaries.

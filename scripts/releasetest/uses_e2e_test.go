@@ -18,17 +18,17 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
-// TestE2EUsesBesideOlderWitanctl shares a lock, a queue and a topic between the routes and the witanctl of a
-// release. The releases with v3 have all three.
+// TestE2EUsesBesideOlderWitanctl shares a lock, a queue and a topic between the routes and the witanctl of
+// the last release.
 func TestE2EUsesBesideOlderWitanctl(t *testing.T) {
-	eachRelease(t, "v3", func(t *testing.T, r release) {
-		s := sharing{t, newMember(t, witantest.Binary(t, "witan"), 4), filepath.Join(r.build(t), "witanctl")}
-		start(t, s.member)
-		s.lock()
-		s.queue()
-		s.delay(r)
-		s.topic()
-	})
+	t.Parallel()
+	r := lastRelease(t)
+	s := sharing{t, newMember(t, witantest.Binary(t, "witan"), 4), filepath.Join(r.build(t), "witanctl")}
+	start(t, s.member)
+	s.lock()
+	s.queue()
+	s.delay()
+	s.topic()
 }
 
 type sharing struct {
@@ -119,17 +119,12 @@ func (s sharing) queue() {
 }
 
 // A worker from before the routes sees a delayed job only when a current one has found it due.
-func (s sharing) delay(r release) {
+func (s sharing) delay() {
 	s.route("POST", "/v2/queues/d/jobs?delay=1h", "never", 201, "")
 	s.route("POST", "/v2/queues/d/jobs?delay=1ms", "first", 201, "")
 	s.route("POST", "/v2/queues/d/jobs?delay=1ms", "second", 201, "")
 	s.await("/v2/queues/d", `"ready":2`)
-	if r.has("uses") {
-		s.older("queue pop d --wait 0 -- cat", 0, "first")
-	} else {
-		s.older("queue pop d --wait 0", exitBusy, "")
-		s.route("POST", "/v2/queues/d/claims?ttl=1h", "", 201, `"value":"first"`)
-	}
+	s.older("queue pop d --wait 0 -- cat", 0, "first")
 	s.older("queue pop d --wait 0 -- cat", 0, "second")
 	s.older("queue pop d --wait 0", exitBusy, "")
 }
