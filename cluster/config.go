@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/buildinfo"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/hostcheck"
 	"github.com/witan-kv/witan/internal/lastaddr"
 	"github.com/witan-kv/witan/internal/leadrank"
 )
@@ -69,6 +70,8 @@ type Config struct {
 	// RequireAuth keeps auth on. If neither API has it, Open enables v3's for both, and adds a root without a valid
 	// password if there is none. The member then rejects a change that would leave both APIs without auth.
 	RequireAuth bool
+	// ErrIfNoAuth, if not nil, is what Open returns if neither API has auth, before the member serves any client.
+	ErrIfNoAuth error
 
 	// GuardRestore has no effect.
 	//
@@ -100,6 +103,7 @@ type Config struct {
 	AdvertiseClientURLs []string
 	PeerTLS             peer.TLS     // nil if no member has an https peer URL
 	PeerNetwork         peer.Network // nil is the system's
+	PeerHosts           hostcheck.Rules
 
 	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
@@ -238,6 +242,7 @@ func (c *Config) startup() *startup.Config {
 		},
 		Join:            startup.JoinMode(c.Join),
 		ForceNewCluster: c.ForceNewCluster, StrictReconfig: c.StrictReconfig, MaxLearners: c.MaxLearners, RequireAuth: c.RequireAuth,
+		ErrIfNoAuth: c.ErrIfNoAuth, PeerHosts: c.PeerHosts,
 		ListenPeerURLs: c.ListenPeerURLs, ClientURLs: c.AdvertiseClientURLs, PeerVersions: c.peerVersions, Logger: c.Logger,
 
 		HashCheck:      hashcheck.Config{Interval: c.CorruptCheckInterval, SkipStart: c.SkipInitialCorruptCheck},

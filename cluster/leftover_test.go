@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,8 +21,6 @@ func TestLeftoverDataDirectory(t *testing.T) {
 		before func(*testing.T, *clustertest.Cluster)
 		want   float64
 	}{
-		"at another address":          {cluster.JoinExisting, func(_ *testing.T, c *clustertest.Cluster) { c.Move(0) }, 2},
-		"the others have a cluster":   {cluster.JoinAuto, func(_ *testing.T, c *clustertest.Cluster) { c.Restart(1, 2) }, 2},
 		"meant for a new cluster":     {cluster.JoinNew, nil, 1},
 		"growing":                     {cluster.JoinExisting, nil, 0},
 		"growing with the state auto": {cluster.JoinAuto, nil, 0},
@@ -61,6 +60,55 @@ func TestLeftoverDataDirectory(t *testing.T) {
 			})
 		})
 	}
+}
+
+// In each case member 0 has served alone, and must not go on doing so under a list that describes another cluster.
+func TestLeftoverDataDirectoryIsRefused(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		before  func(*clustertest.Cluster)
+		finding string
+	}{
+		"the list lacks it":         {func(c *clustertest.Cluster) { c.Config(0).InitialCluster[0].URLs = c.Move(0) }, "lacks this member's stored peer URL"},
+		"the others have a cluster": {func(c *clustertest.Cluster) { c.Restart(1, 2) }, "running as another cluster"},
+	} {
+		for _, state := range []cluster.JoinMode{cluster.JoinNew, cluster.JoinExisting, cluster.JoinAuto} {
+			t.Run(name+"/"+string(state), func(t *testing.T) {
+				simtest.Run(t, func(t *testing.T) {
+					c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+					cfg := c.Config(0)
+					three := slices.Clone(cfg.InitialCluster)
+					cfg.InitialCluster = three[:1]
+					c.Restart(0)
+					mustPut(t, c.Nodes[0], "/old", "v")
+					c.Stop(0)
+					cfg.InitialCluster, cfg.Join = three, state
+					tc.before(c)
+					begin(t, c, 0).failsWith(tc.finding)
+
+					// The cure keeps the keys, whatever the entry calls the member.
+					cfg.InitialCluster = []cluster.Peer{{Name: "former", URLs: cfg.AdvertisePeerURLs}}
+					wantOldKey(t, begin(t, c, 0).serves())
+				})
+			})
+		}
+	}
+}
+
+func TestOtherClusterDoesNotStopARunningMember(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		three := c.Config(0).InitialCluster
+		c.Config(0).InitialCluster = three[:1]
+		c.Restart(0)
+		c.Stop(0)
+		c.Config(0).InitialCluster = three
+		c.Restart(0)
+		c.Restart(1, 2)
+		poll.Until(t, "the metric reports the others", func() bool { return sumGauge(t, c.Nodes[0], "witan_initial_cluster_ignored") == 2 })
+		mustPut(t, c.Nodes[0], "/old", "v")
+	})
 }
 
 func TestClientPortInInitialCluster(t *testing.T) {

@@ -15,7 +15,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/hostcheck"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -248,13 +250,17 @@ func checkAccess(t *testing.T, row accessRow, method string, send func(headers .
 	}
 }
 
+func listedHosts(names ...string) httpserver.Hosts {
+	return httpserver.Hosts{Rules: hostcheck.Rules{Listed: names}}
+}
+
 func TestAccessSettings(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	apitest.EnableAuth(t, m)
 	const page = "Origin: https://page.example"
 	root, listed, all := apitest.Basic("root:pw"), httpapi.Config{CORS: []string{"https://page.example"}}, httpapi.Config{CORS: []string{"*"}}
-	hosts := httpapi.Config{Hosts: []string{"kv.example", "::1"}}
+	hosts := httpapi.Config{Hosts: listedHosts("kv.example", "::1")}
 	for name, tt := range map[string]struct {
 		config  httpapi.Config
 		request string
@@ -295,12 +301,38 @@ func TestAuthGuestSetting(t *testing.T) {
 	m := newMember(t)
 	apitest.AddUser(t, m, auth.Root, "", "")
 	disabled := m.users.Load()
-	for setting, want := range map[string][2]int{"none": {401, 401}, "read": {200, 401}, "all": {200, 201}} {
+	for setting, want := range map[string][2]int{"": {401, 401}, "none": {401, 401}, "read": {200, 401}, "all": {200, 201}} {
 		m.users.Store(disabled)
 		h := httpapi.NewServer(m, httpapi.Config{AuthGuest: setting}).Handler()
 		direct(h, "PUT", "/v2/auth/enable", "")
 		if got := [2]int{direct(h, "GET", "/v2/keys", "").Code, direct(h, "POST", "/v2/keys/q", "").Code}; got != want {
 			t.Errorf("%s: a read and a write get %v, want %v", setting, got, want)
+		}
+	}
+}
+
+// Scripts for etcd revoke /* from the guest after they have enabled auth.
+func TestRevokingFromAClosedGuest(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	apitest.AddUser(t, m, auth.Root, "", "")
+	h := httpapi.NewServer(m, httpapi.Config{}).Handler()
+	direct(h, "PUT", "/v2/auth/enable", "")
+	for _, step := range []struct {
+		role, change string
+		want         int
+	}{
+		{"guest", `"revoke":{"kv":{"write":["/*"]}}`, 200},
+		{"guest", `"revoke":{"kv":{"read":["/*"],"write":["/*"]}}`, 200},
+		{"guest", `"revoke":{"kv":{"read":["/*","/app/*"]}}`, 400},
+		{"app", `"permissions":{"kv":{"read":[],"write":[]}}`, 201},
+		{"app", `"revoke":{"kv":{"read":["/*"]}}`, 400},
+		{"guest", `"grant":{"kv":{"read":["*"]}}`, 200},
+		{"guest", `"revoke":{"kv":{"read":["/*"]}}`, 400}, // the keys are still open
+	} {
+		w := direct(h, "PUT", "/v2/auth/roles/"+step.role, `{"role":"`+step.role+`",`+step.change+`}`, apitest.Basic("root:pw"))
+		if w.Code != step.want {
+			t.Errorf("%+v: %d %s", step, w.Code, w.Body)
 		}
 	}
 }

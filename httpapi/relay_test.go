@@ -106,7 +106,7 @@ func testRelayKeepsLimits(t *testing.T, node *cluster.Node) {
 
 // The server of gRPC checks neither hosts nor origins, so no request of a web page may reach it.
 func testRelayRejectsPages(t *testing.T, node *cluster.Node) {
-	url, put := "http://"+apitest.Serve(t, node, httpapi.Config{Hosts: []string{"witan.example"}}), &pb.PutRequest{Key: []byte(t.Name())}
+	url, put := "http://"+apitest.Serve(t, node, httpapi.Config{Hosts: listedHosts("witan.example")}), &pb.PutRequest{Key: []byte(t.Name())}
 	apitest.NewProxyClient(t, url, 1).Call(pb.KV_Put_FullMethodName, put, "--host-whitelist", "Te", "")
 	for version := 1; version <= 2; version++ {
 		c := apitest.NewProxyClient(t, url, version)

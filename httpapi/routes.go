@@ -75,7 +75,7 @@ func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 // startedRouter returns the router of a member that has started, for the handlers of its APIs.
 func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *router {
 	var handlers route.Handlers
-	handlers = s.ownHandlers(httpserver.Hosts(s.config.Hosts).Allow(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	handlers = s.ownHandlers(s.config.Hosts.Allow(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		handlers[route.Of(r).Pattern](w, r) // v3compat asks only for public routes
 	})))
 	for _, api := range apis {
@@ -132,7 +132,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	} else {
 		h = s.bodies.Receive(h)
 	}
-	return httpserver.Hosts(s.config.Hosts).Allow(s.allowOrigins(h))
+	return s.config.Hosts.Allow(s.allowOrigins(h))
 }
 
 // local returns a handler for the reads that a member sends to itself. They pass only the check of

@@ -43,7 +43,7 @@ func TestScripts(t *testing.T) {
 	for _, file := range scripts(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			m := newMember(t)
-			runScript(t, file, &session{tb: t, member: m, address: apitest.Serve(t, m, httpapi.Config{MaxValueBytes: 100})})
+			runScript(t, file, &session{tb: t, member: m, address: apitest.Serve(t, m, httpapi.Config{MaxValueBytes: 100, AuthGuest: "all"})})
 		})
 	}
 }
@@ -62,7 +62,7 @@ func TestScriptsOnCluster(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{})
-				runScript(t, file, &session{tb: t, address: apitest.ServeMember(t, c, 0, httpapi.Config{MaxValueBytes: 100})})
+				runScript(t, file, &session{tb: t, address: apitest.ServeMember(t, c, 0, httpapi.Config{MaxValueBytes: 100, AuthGuest: "all"})})
 			})
 		})
 	}

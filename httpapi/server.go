@@ -76,11 +76,11 @@ type Config struct {
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
 	CORS []string
 
-	// Hosts lists the host names that requests without TLS may name. Empty means all.
-	Hosts []string
+	// Hosts says which hosts requests without TLS may name.
+	Hosts httpserver.Hosts
 
 	// AuthGuest is what the role guest may do if enabling auth has to create it:
-	// "none", "read" or "all". Empty means all, as in etcd.
+	// "none", "read" or "all". Empty means none.
 	AuthGuest string
 
 	// UnprotectedAPI is "v2" or "v3" if the keys of that API are meant to stay open to everybody while only

@@ -27,11 +27,11 @@ func NewStartingServer(c Config) *Server {
 		case rt.Console && h == nil:
 			return http.NotFoundHandler()
 		case rt.Console:
-			return httpserver.Hosts(c.Hosts).Allow(httpserver.Allow(http.MethodGet)(h))
+			return c.Hosts.Allow(httpserver.Allow(http.MethodGet)(h))
 		case rt.Starting == route.Served:
-			return h
+			return c.Hosts.Allow(h)
 		case rt.Starting == route.Unhealthy || rt.Starting == route.NotReady:
-			return s.startingProbe(time.Now().Add(startHold))
+			return c.Hosts.Allow(s.startingProbe(time.Now().Add(startHold)))
 		}
 		return http.HandlerFunc(s.serveStarting)
 	}))

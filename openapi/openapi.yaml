@@ -2485,7 +2485,7 @@ paths:
       summary: Enable authentication
       description: |
         Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
-        default, this lets clients without credentials read and write all v2 keys, but no v3 key.
+        default, it has none, so clients without credentials can use no key.
 
         If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
         created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is

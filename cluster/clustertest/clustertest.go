@@ -94,6 +94,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 
 // place gives the next member a name, a directory in dir, addresses, and in simulated time a host.
 func (c *Cluster) place(cfg *cluster.Config, dir string) {
+	cfg.PeerHosts.Listed = []string{"*"} // the loopback addresses stand for those of separate machines
 	i := len(c.configs)
 	if w := simtest.Of(c.tb); w != nil {
 		host := w.NewHost()

@@ -66,7 +66,7 @@ func lockUnused(dir, command string) (*datadir.Lock, error) {
 	if err := datadir.CheckUnused(dir); err != nil { // and under it, since undoRestore deletes stores
 		return nil, errors.Join(fmt.Errorf("cluster: %s: %w", command, err), lock.Close())
 	}
-	if err := errors.Join(datadir.ForgetInstance(dir), datafiles.MarkIntended(dir)); err != nil {
+	if err := errors.Join(datadir.ForgetInstance(dir), datafiles.MarkIntended(dir), datadir.KeepEtcdOut(dir)); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return lock, nil
@@ -86,11 +86,14 @@ func claimEmpty(dir string) (*datadir.Lock, error) {
 
 // undoRestore removes the files of a failed restore. It removes the marker last.
 func undoRestore(dir string) error {
-	groups, err := dirglob.Glob(dir, "group-*")
+	paths, err := dirglob.Glob(dir, "group-*")
 	if err != nil {
 		return err
 	}
-	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, datafiles.Intended), filepath.Join(dir, datadir.LockFile)) {
+	for _, name := range []string{datadir.IdentityFile, datafiles.Intended, datadir.EtcdGuardDir, datadir.LockFile} {
+		paths = append(paths, filepath.Join(dir, name))
+	}
+	for _, path := range paths {
 		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("cluster: restore: %w", err)
 		}

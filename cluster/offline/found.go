@@ -4,8 +4,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/v3auth"
 )
@@ -37,5 +40,11 @@ func Found(c Config, rootHash string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(id.Save(c.DataDir), lock.Close())
+	if c.AwaitEmptyPeers { // before the identity, without which the directory founds nothing
+		err = durable.WriteFile(filepath.Join(c.DataDir, datadir.AwaitEmptyFile), nil)
+	}
+	if err == nil {
+		err = id.Save(c.DataDir)
+	}
+	return errors.Join(err, lock.Close())
 }

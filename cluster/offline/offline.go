@@ -43,6 +43,8 @@ type Config struct {
 	InitialCluster []bootstrap.Peer // the type is cluster.Peer
 	Token          string
 	Groups         int // 0 means as many as the backup's cluster had
+	// AwaitEmptyPeers makes the member of Found wait at its first start, until all its contacts have said that they are empty.
+	AwaitEmptyPeers bool
 	// MaxClusterVersion is the newest cluster version with which it may begin; 0 means any.
 	MaxClusterVersion int
 	// RevisionBump is etcdutl's --bump-revision. Unless it is 0, it is an exact bump, even if it equals DefaultIndexBump.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/internal/hostcheck"
 	"github.com/witan-kv/witan/internal/sampling"
 )
 
@@ -32,6 +33,8 @@ type Info struct {
 	Unused func() bool
 	// TokenHash stands for the cluster token in the member's settings. It is 0 for the default token.
 	TokenHash uint64
+	// Hosts has the names that requests without TLS may have in their Host header.
+	Hosts hostcheck.Rules
 	// Data says what the member's directory holds. It may be nil.
 	Data func() Data
 	// Join accepts a process without data as a member.
@@ -90,12 +93,13 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("POST "+hashesPath, serveHashes(t, info.Hashes))
 	mux.HandleFunc("POST "+samplePath, serveSample(t, info.Sample))
 	mux.HandleFunc("POST "+pollPath+"{subject}", servePoll(t, info.Poll))
-	return &Server{log: log, srv: newHTTPServer(mux)}
+	return &Server{log: log, srv: newHTTPServer(allowHosts(&info, t.cfg.Self, mux))}
 }
 
 func newHTTPServer(h http.Handler) *http.Server {
 	conns := newConnLimiter()
 	return &http.Server{
+		BaseContext:       describeListener,
 		ConnContext:       conns.opened,
 		ConnState:         conns.stateChanged,
 		Handler:           h,

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"sync"
 
-	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
@@ -27,6 +25,10 @@ func (s *service) runGateway(ctx context.Context) error {
 		if given {
 			settinglog.Of(s.log).Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
 		}
+	}
+	saved, err := s.savedMembers()
+	if err != nil {
+		return err
 	}
 	memory := memlimit.Find(s.cfg.MemoryBytes)
 	memory.Log(s.log)
@@ -50,6 +52,8 @@ func (s *service) runGateway(ctx context.Context) error {
 	}
 	slots := s.clientSlots((files-fdlimit.Reserved)/2, clients) // every client may need a connection to a member
 	settings := s.gatewayConfig(memory)
+	settings.Hosts = s.hostsAt(clients)
+	settings.Origin = saved.origin
 	settings.Admission.Connections = cap(slots)
 	g := gateway.Open(settings)
 	followDNS(g)
@@ -62,7 +66,7 @@ func (s *service) runGateway(ctx context.Context) error {
 		serving.Go(func() { ended <- g.Serve(l.withTLS(slots.Listen(l), s.credentials)) })
 	}
 	if err == nil {
-		err = s.followMembers(ctx, g, clients, ended)
+		err = s.followMembers(ctx, g, saved.urls, clients, ended)
 	}
 	err = errors.Join(err, systemd.Notify("STOPPING=1"))
 	closeDNS() // before the gateway, through which it polls
@@ -78,8 +82,8 @@ func (s *service) runGateway(ctx context.Context) error {
 
 // followMembers finds the members and passes them to the gateway. It returns nil when ctx ends, or
 // an error when a listener fails.
-func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients []port, ended <-chan error) error {
-	peers, err := s.gatewayPeers(ctx)
+func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, saved []string, clients []port, ended <-chan error) error {
+	peers, err := s.gatewayPeers(ctx, saved)
 	if err != nil {
 		if ctx.Err() != nil {
 			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the gateway had started")
@@ -104,30 +108,6 @@ func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients
 	}
 }
 
-// gatewayPeers returns the initial peer URLs: those saved by the last run, or else those from the
-// flags or from discovery.
-func (s *service) gatewayPeers(ctx context.Context) ([]string, error) {
-	urls, err := gateway.SavedPeers(s.gatewayFile())
-	if err != nil {
-		return nil, err
-	}
-	if len(urls) > 0 {
-		s.log.Info().Strs("peer-urls", urls).Msgf("the members are those in %s, not what flags say", s.gatewayFile())
-		return urls, nil
-	}
-	if len(s.cfg.Join) > 0 {
-		return s.cfg.JoinURLs(), nil
-	}
-	peers, err := s.findMembers(ctx)
-	if err != nil {
-		return nil, err
-	}
-	urls, errs := config.PeerURLs(peers)
-	return urls, errors.Join(errs...)
-}
-
-func (s *service) gatewayFile() string { return filepath.Join(s.cfg.DataDir, "proxy", "cluster") }
-
 // gatewayConfig returns the settings of the gateway.
 func (s *service) gatewayConfig(memory memlimit.Limit) gateway.Config {
 	return gateway.Config{
@@ -137,7 +117,6 @@ func (s *service) gatewayConfig(memory memlimit.Limit) gateway.Config {
 		ReadOnly:     s.cfg.Proxy == "readonly",
 		NoConsole:    !s.cfg.Console,
 		CORS:         s.cfg.CORS,
-		Hosts:        s.cfg.HostWhitelist,
 		MemoryLimit:  memory.Bytes,
 		PeerTLS:      s.credentials.peers,
 		ClientTLS:    s.credentials.outgoing,

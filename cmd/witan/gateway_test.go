@@ -244,7 +244,7 @@ func TestReadOnlyGateway(t *testing.T) {
 
 // A gateway applies its own lists of hosts and origins, and names the access flags that it cannot apply.
 func TestGatewayAccessFlags(t *testing.T) {
-	f := slices.Concat(peerFlags(t, "a"), clientFlags(t), []string{"--bcrypt-cost=4"})
+	f := slices.Concat(peerFlags(t, "a"), clientFlags(t), []string{"--bcrypt-cost=4", "--auth-guest=all", "--host-whitelist=*"})
 	startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy=on", "--initial-cluster", "a="+f[3],
 		"--host-whitelist=127.0.0.1,kv.example", "--cors=http://app.example", "--audit-log=-", "--enable-pprof")

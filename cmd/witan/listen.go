@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/internal/unixsocket"
 )
 
@@ -179,8 +180,11 @@ func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop fu
 	if err != nil {
 		return func() {}, err
 	}
+	hosts := s.hostsAt(listeners)
+	// Probes and scrapes name this machine as they please, so the list only adds to what a loopback address accepts.
+	hosts.LoopbackOnly = true
 	server := &http.Server{
-		Handler: h, ReadHeaderTimeout: 5 * time.Second, WriteTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+		Handler: hosts.Allow(h), ReadHeaderTimeout: 5 * time.Second, WriteTimeout: 10 * time.Second, IdleTimeout: time.Minute,
 		ErrorLog: log.New(s.log, "", 0), // keeps plain text out of the JSON log
 	}
 	for _, l := range listeners {
@@ -196,6 +200,15 @@ func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop fu
 		_ = server.Close()
 		closeAll(listeners) // the server does not know a listener before its goroutine has run
 	}, nil
+}
+
+// hostsAt returns the rules for the Host header of requests that come through the ports.
+func (s *service) hostsAt(ports []port) httpserver.Hosts {
+	hosts := httpserver.Hosts{Rules: s.cfg.HostRules()}
+	for _, p := range ports {
+		hosts.Listeners = append(hosts.Listeners, p.Addr())
+	}
+	return hosts
 }
 
 // clientSlots returns the slots for client connections: as many as there are file descriptors

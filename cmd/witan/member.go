@@ -86,6 +86,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	api := m.seam.api(s.apiConfig(memory))
+	api.Hosts = s.hostsAt(m.clients)
 	if s.cfg.SnapshotFormat == "etcd" {
 		api.ConvertSnapshot = m.snapshotForEtcd
 	}
@@ -295,7 +296,6 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		MaxBatchBytes: s.cfg.MaxBatchBytes,
 		MemoryLimit:   memory.Bytes,
 		CORS:          s.cfg.CORS,
-		Hosts:         s.cfg.HostWhitelist,
 		AuthGuest:     s.cfg.AuthGuest,
 		BcryptCost:    s.cfg.BcryptCost,
 		CertUsers:     s.cfg.CertUsers(),

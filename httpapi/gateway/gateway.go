@@ -33,6 +33,8 @@ type Config struct {
 	// File stores the members' peer URLs for the next start. Empty means that they are
 	// not stored. See SavedPeers.
 	File string
+	// Origin is stored in File. It stands for the settings that have led to these members.
+	Origin string
 
 	// A read-only gateway forwards only GET, HEAD, and the calls of the v3 API that change nothing.
 	ReadOnly bool
@@ -41,8 +43,8 @@ type Config struct {
 	// members' CORS headers are passed on.
 	CORS []string
 
-	// Hosts lists the host names that requests without TLS may name. Empty means all.
-	Hosts []string
+	// Hosts says which hosts requests without TLS may name.
+	Hosts httpserver.Hosts
 
 	// NoConsole turns off the console at /ui/, whether the members serve it or not.
 	NoConsole bool

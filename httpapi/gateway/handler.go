@@ -40,7 +40,7 @@ func (g *Gateway) handler() http.Handler {
 	})
 	whole := g.bodies.Receive(g.pauses.RejectAbandoned(serve))
 	streams := clientconn.FullDuplex(serve, whole)
-	return httpserver.Hosts(g.config.Hosts).Allow(g.admit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return g.config.Hosts.Allow(g.admit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if route.Of(r).Streams {
 			streams.ServeHTTP(w, r)
 		} else {

@@ -35,6 +35,7 @@ type memberPoller struct {
 	endpoints  *endpointList
 	refresh    time.Duration
 	file       string        // "" = none
+	origin     string        // see Config.Origin
 	pollWanted chan struct{} // triggers an early poll
 	ready      func()        // called when members are known
 
@@ -53,6 +54,7 @@ func newMemberPoller(g *Gateway) *memberPoller {
 		endpoints:  g.endpoints,
 		refresh:    g.config.Refresh,
 		file:       g.config.File,
+		origin:     g.config.Origin,
 		pollWanted: make(chan struct{}, 1),
 		ready:      g.grpc.Ready,
 		partial:    true,
@@ -222,7 +224,7 @@ func (p *memberPoller) update(l memberURLs) {
 	if p.file == "" || slices.Equal(p.saved, l.peers) {
 		return
 	}
-	if err := savePeers(p.file, l.peers); err != nil {
+	if err := savePeers(p.file, peersFile{PeerURLs: l.peers, Origin: p.origin}); err != nil {
 		p.log.Warn().Err(err).Msg("cannot save the member list for the next start")
 		return
 	}

@@ -74,7 +74,7 @@ func TestFollow(t *testing.T) {
 		poll.Until(t, "other two members", g.has("http://a:1", "http://c:1"))
 		want := []string{peer.URL, "http://localhost:2"}
 		poll.Until(t, "the file", func() bool {
-			got, err := SavedPeers(file)
+			got, _, err := SavedPeers(file)
 			return err == nil && slices.Equal(got, want)
 		})
 		if info, err := os.Stat(filepath.Dir(file)); err != nil || info.Mode().Perm() != 0o700 {
@@ -130,7 +130,7 @@ func TestUnstarted(t *testing.T) {
 
 func TestSavedPeers(t *testing.T) {
 	dir := t.TempDir()
-	if got, err := SavedPeers(filepath.Join(dir, "none")); got != nil || err != nil {
+	if got, _, err := SavedPeers(filepath.Join(dir, "none")); got != nil || err != nil {
 		t.Errorf("no file: %v, %v", got, err)
 	}
 	file := filepath.Join(dir, "cluster")
@@ -143,7 +143,7 @@ func TestSavedPeers(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := SavedPeers(file)
+		got, _, err := SavedPeers(file)
 		if want == "error" {
 			if err == nil || !strings.Contains(err.Error(), "remove it") {
 				t.Errorf("%q: %v", content, err)

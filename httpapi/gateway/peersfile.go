@@ -14,33 +14,34 @@ import (
 // data directory of an etcd proxy.
 type peersFile struct {
 	PeerURLs []string
+	Origin   string `json:",omitempty"` // see Config.Origin; etcd and releases up to 0.11.0 neither write nor read it
 }
 
-// SavedPeers returns the peer URLs that a gateway has saved in file, or nil if the file
-// does not exist.
-func SavedPeers(file string) ([]string, error) {
+// SavedPeers returns the peer URLs that a gateway has saved in file, and the Config.Origin that it had. Both are
+// empty if the file does not exist.
+func SavedPeers(file string) (urls []string, origin string, err error) {
 	b, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
+		return nil, "", nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("gateway: %w", err)
+		return nil, "", fmt.Errorf("gateway: %w", err)
 	}
 	var s peersFile
 	if err := json.Unmarshal(b, &s); err != nil {
-		return nil, fmt.Errorf("gateway: %s is not a list of peer URLs (%w); remove it to begin with --initial-cluster again", file, err)
+		return nil, "", fmt.Errorf("gateway: %s is not a list of peer URLs (%w); remove it to begin with --initial-cluster again", file, err)
 	}
-	return s.PeerURLs, nil
+	return s.PeerURLs, s.Origin, nil
 }
 
 // savePeers replaces the file atomically.
-func savePeers(file string, peers []string) (err error) {
+func savePeers(file string, peers peersFile) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("gateway: %w", err)
 		}
 	}()
-	b, err := json.Marshal(peersFile{PeerURLs: peers})
+	b, err := json.Marshal(peers)
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,7 @@ func parsedRequestOf(r *http.Request) parsedRequest {
 func (ref *referenceServer) compare(t *testing.T, text []byte) (here bool) {
 	t.Helper()
 	l := &Pool{config: Config{Context: context.Background()}}
-	r := l.parseWatch(text)
+	r := l.parseWatch(text, nil)
 	if r == nil {
 		return false
 	}

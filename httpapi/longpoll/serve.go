@@ -3,7 +3,9 @@ package longpoll
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/tls"
+	"net"
 	"net/http"
 	"sync"
 )
@@ -21,7 +23,7 @@ func (c *conn) serve(b *buffer) {
 			return
 		}
 	}
-	r := c.pool.parseWatch(text)
+	r := c.pool.parseWatch(text, c.net.LocalAddr())
 	if r == nil || c.pool.config.Takes == nil || !c.pool.config.Takes(r) {
 		c.pool.remove(c)
 		c.pool.handoff.HandOff(c.net, c.raw, text, c.pool.config.WriteTimeout)
@@ -46,7 +48,7 @@ func (c *conn) tlsState() *tls.ConnectionState {
 
 // parseWatch parses text if it is exactly one plain watch request, and otherwise returns nil.
 // Ambiguous and unusual requests are left to net/http.
-func (p *Pool) parseWatch(text []byte) *http.Request {
+func (p *Pool) parseWatch(text []byte, local net.Addr) *http.Request {
 	if len(text) > requestBytes || !isPlainWatch(text) {
 		return nil
 	}
@@ -58,8 +60,9 @@ func (p *Pool) parseWatch(text []byte) *http.Request {
 	if err != nil || r.ContentLength != 0 || r.Close {
 		return nil
 	}
-	r.Header.Del("Host") // as net/http's server does
-	return r.WithContext(p.config.Context)
+	// net/http's server does both too.
+	r.Header.Del("Host")
+	return r.WithContext(context.WithValue(p.config.Context, http.LocalAddrContextKey, local))
 }
 
 // parser holds the reusable readers for http.ReadRequest.

@@ -22,7 +22,7 @@ type api struct {
 var apis = map[string]api{
 	"v2": {
 		etcd:    product{name: "etcd", config: procs.Config{Kind: procs.Etcd, Binary: "etcd", Extra: []string{"--logger", "capnslog"}}}, // etcd's default
-		witan:   product{name: "witan", config: procs.Config{Kind: procs.Witan, Extra: []string{"--event-history", "1000"}}},
+		witan:   product{name: "witan", config: procs.Config{Kind: procs.Witan, Extra: []string{"--event-history", "1000", "--auth-guest", "all"}}},
 		builtin: builtinV2, encodings: []encoding{""}, deviations: deviations(), attach: attachV2,
 		generate: func(seed uint64, o options) []script { return []script{generate(seed, o.requests, o.groups)} },
 	},

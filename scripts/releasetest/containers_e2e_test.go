@@ -32,6 +32,7 @@ type setUp struct {
 	message  string // a part of this build's log
 	absent   string // a text that must not be in that log
 	stops    bool   // this build does not serve, because data could be lost or open
+	open     bool   // it would be open, so this build does not serve the data of a release either
 }
 
 const (
@@ -49,16 +50,16 @@ var setUps = []setUp{
 	{name: "Bitnami's data", mount: "/bitnami/etcd/data", env: "ETCD_ROOT_PASSWORD=", servesOn: "0.8.0", kept: true},
 	{name: "Bitnami with a restore", mount: "/bitnami/etcd", restore: true, servesOn: "0.8.0", kept: true},
 	{name: "Bitnami with a restore into the volume itself", mount: "/bitnami/etcd", user: "0", restore: true, args: "--data-dir /bitnami/etcd", servesOn: "0.8.0 0.9.0", kept: true},
-	{name: "Bitnami with a password", mount: "/bitnami/etcd", env: "ETCD_ROOT_PASSWORD=secret", servesOn: "0.8.0", stops: true, message: "witan ignores ETCD_ROOT_PASSWORD,"},
-	{name: "Bitnami with a password file", mount: "/bitnami/etcd/data", env: "ETCD_ROOT_PASSWORD_FILE=/p", servesOn: "0.8.0", stops: true, message: "ETCD_ROOT_PASSWORD_FILE, so"},
+	{name: "Bitnami with a password", mount: "/bitnami/etcd", env: "ETCD_ROOT_PASSWORD=secret", servesOn: "0.8.0", stops: true, open: true, message: "password from ETCD_ROOT_PASSWORD,"},
+	{name: "Bitnami with a password file", mount: "/bitnami/etcd/data", env: "ETCD_ROOT_PASSWORD_FILE=/p", servesOn: "0.8.0", stops: true, open: true, message: "ETCD_ROOT_PASSWORD_FILE, so"},
 	{name: "Bitnami with etcd's data", mount: "/bitnami/etcd/data", files: "chmod 777 .;" + etcdsFolder, servesOn: "0.8.0", stops: true, message: "holds data of etcd"},
 	{name: "Bitnami with an unreadable directory", mount: "/bitnami/etcd", files: "mkdir -m 700 data", servesOn: "0.8.0", stops: true, message: "cannot read /bitnami/etcd/data"},
 	{name: "Bitnami, read-only", mount: "/bitnami/etcd/data:ro", files: etcdsFolder, servesOn: "0.8.0 0.9.0"},
-	{name: "Bitnami's configuration", mount: bitnamiConf + ":ro", files: certAuth, servesOn: "0.8.0 0.9.0", message: confAdvice},
+	{name: "Bitnami's configuration", mount: bitnamiConf + ":ro", files: certAuth, servesOn: "0.8.0 0.9.0 0.10.0 0.11.0", stops: true, open: true, message: confAdvice},
 	{name: "Bitnami's configuration and a data directory", mount: bitnamiConf + ":ro", files: certAuth + "; chmod 600 etcd.yaml",
-		args: "--data-dir /var/lib/witan/other", servesOn: "0.8.0 0.9.0", message: confAdvice},
+		args: "--data-dir /var/lib/witan/other", servesOn: "0.8.0 0.9.0 0.10.0 0.11.0", stops: true, open: true, message: confAdvice},
 	{name: "Bitnami's configuration beside another", mount: bitnamiConf + ":ro", files: certAuth + "; echo 'name: a' >own.yaml",
-		args: "--config-file " + bitnamiConf + "/own.yaml", servesOn: "0.8.0 0.9.0", message: confAdvice},
+		args: "--config-file " + bitnamiConf + "/own.yaml", servesOn: "0.8.0 0.9.0 0.10.0 0.11.0", stops: true, open: true, message: confAdvice},
 	{name: "Bitnami's configuration in use", mount: bitnamiConf + ":ro", files: "echo 'name: a' >etcd.yaml",
 		env: "ETCD_CONFIG_FILE=" + bitnamiConf + "/../conf/etcd.yaml", servesOn: "0.8.0 0.9.0", absent: confAdvice},
 	{name: "Bitnami's configuration is missing", mount: bitnamiConf + ":ro", files: "mkdir etcd.yaml", servesOn: "0.8.0 0.9.0", absent: confAdvice},
@@ -171,7 +172,8 @@ func TestE2EContainerSetUps(t *testing.T) {
 	}
 }
 
-// Whatever this build makes of a new container, a member that a release has created keeps its data.
+// Whatever this build makes of a new container, a member that a release has created keeps its data, and
+// serves it unless that ignores a protection.
 func TestE2EContainerSetUpsAfterUpgrade(t *testing.T) {
 	current := currentImage(t)
 	eachRelease(t, "markers", func(t *testing.T, r release) {
@@ -182,13 +184,13 @@ func TestE2EContainerSetUpsAfterUpgrade(t *testing.T) {
 				c := newContainer(t, s)
 				want := strings.Contains(s.servesOn, r.name)
 				if slices.Compare(numbersOf(r.name), numbersOf("0.9.0")) > 0 {
-					want = !s.stops
+					want = want || !s.stops
 				}
 				if serves := c.create(released); serves != want {
 					t.Fatalf("the release serves: %v", serves)
 				}
-				if want && !c.hasKey(current) {
-					t.Error("the key is not served")
+				if want && c.hasKey(current) == s.open {
+					t.Errorf("want the key to be served: %v", !s.open)
 				}
 			})
 		}

@@ -43,6 +43,9 @@ func (c *Config) JoinOrBootstrap(ctx context.Context) (*datadir.Identity, error)
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
+		if err := c.checkToken(responses); err != nil {
+			return nil, err
+		}
 		if slices.ContainsFunc(responses, response.established) {
 			if joined, err := w.join(ctx, responses); err == nil || errors.As(err, new(*peer.RefusedError)) {
 				return joined, err

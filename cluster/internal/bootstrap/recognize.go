@@ -53,14 +53,36 @@ func (c *Config) recognizes(r response) bool {
 // too, so the flags may list only an alias, such as a load balancer. Two clusters may share a token, so it never
 // counts as evidence against a member that has data.
 func (c *Config) mayJoin(r response) bool {
-	if c.recognizes(r) {
-		return true
-	}
-	// Releases up to 0.8.0 send no hash, but the IDs of a cluster's initial members follow from its token.
+	return c.recognizes(r) || c.sharesToken(r)
+}
+
+// sharesToken reports whether the responding member, or the founders of its cluster, have the token that the operator has chosen.
+func (c *Config) sharesToken(r response) bool {
+	// The hash describes only that member's settings. The IDs of a cluster's initial members follow from its token.
 	hasOurToken := func(m peer.Member) bool {
 		return m.ID == membership.MemberID(slices.Sorted(slices.Values(m.PeerURLs)), c.Token)
 	}
 	return c.TokenGiven && (r.TokenHash == c.TokenHash(r.Cluster) || slices.ContainsFunc(r.Members, hasOurToken))
+}
+
+// checkToken returns an error if the operator has chosen one token for this process, and another for the cluster that
+// it would join. The default token says nothing, and witanctl member add overrides the tokens.
+func (c *Config) checkToken(responses []response) error {
+	var other *response
+	for i, r := range responses {
+		switch {
+		case !r.established():
+		case c.sharesToken(r), c.awaitedBy(r.Members):
+			return nil
+		case c.TokenGiven && r.TokenHash != 0:
+			other = &responses[i]
+		}
+	}
+	if other == nil {
+		return nil
+	}
+	return fmt.Errorf("cluster: the cluster at %s has another --initial-cluster-token than %q, so this member does not join it; "+
+		"correct the token or --initial-cluster, or first register this member with witanctl member add", other.url, c.Token)
 }
 
 // TokenHash returns the peer.Info.TokenHash of a member of the given cluster that has these settings.

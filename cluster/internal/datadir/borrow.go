@@ -73,8 +73,8 @@ func (l *Lock) giveBack() error {
 
 // isMembers reports whether offline commands create a path, which is relative to the data directory.
 func isMembers(path string) bool {
-	return strings.HasPrefix(path, "raft") || strings.HasPrefix(path, "group-") ||
-		slices.Contains([]string{IdentityFile, NextIdentityFile, LockFile, ReserveFile, datafiles.Intended}, path)
+	return strings.HasPrefix(path, "raft") || strings.HasPrefix(path, "group-") || strings.HasPrefix(path, EtcdGuardDir) ||
+		slices.Contains([]string{IdentityFile, NextIdentityFile, LockFile, ReserveFile, AwaitEmptyFile, datafiles.Intended}, path)
 }
 
 // ReadOnly reports whether this process cannot create files in dir.

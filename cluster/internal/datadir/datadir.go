@@ -28,6 +28,7 @@ const (
 	IdentityFile     = "identity.json"      // see Identity
 	NextIdentityFile = "identity.next.json" // exists while a recovery is unfinished
 	RestoringFile    = "restore-unfinished" // exists while a restore is unfinished
+	AwaitEmptyFile   = "await-empty-peers"  // exists until a founder has seen that the other machines have no data
 	LockFile         = "lock"               // see Lock
 	ReserveFile      = "reserve"            // see DiskSpace
 	CertificatesDir  = "fixtures"           // self-signed certificates; the name is etcd's

@@ -20,6 +20,7 @@ type Flags struct {
 	PeerURLs       []string // as advertised
 	ListenPeerURLs []string
 	Others         []peer.Member // names and URLs of the initial cluster, without this member
+	ListedURLs     []string      // all URLs of the initial cluster
 	Keyed          bool          // the member has a cluster key
 	New            bool          // --initial-cluster-state is new
 	DataDir        string

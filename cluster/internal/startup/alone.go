@@ -43,9 +43,9 @@ func (s *starter) checkNoRival(ctx context.Context, minSize int) error {
 	default:
 	}
 	if errors.Is(err, bootstrap.ErrEarlyCopy) {
-		return rivalError{err}
+		return finalError{err}
 	}
-	return rivalError{fmt.Errorf("%w; %s; %s", err, s.describeDataDir(), rivalAdvice)}
+	return finalError{fmt.Errorf("%w; %s; %s", err, s.describeDataDir(), rivalAdvice)}
 }
 
 // rivalAdvice leaves the choice to the operator: the order of the starts decides who gives way, not the data.
@@ -81,9 +81,6 @@ func (s *starter) wasWritten() bool {
 func (s *starter) isUnused() bool {
 	return s.Life.Reached(lifecycle.Serving) && s.id.Lineage == "" && !s.wasWritten()
 }
-
-// rivalError ends a start without another attempt.
-type rivalError struct{ error }
 
 // watchForRival finds a cluster that was down when this member started. It runs until the member has a peer.
 func (s *starter) watchForRival(ctx context.Context) {

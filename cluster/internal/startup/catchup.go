@@ -40,7 +40,7 @@ func (s *starter) catchUp(ctx context.Context) error {
 		case isAny(err, membership.ErrLeaving, replica.ErrStopped): // a replica stops when its group has removed it
 			s.cfg.Waiting("it is being removed, and exits when the other members no longer need it")
 			return s.Members.AwaitRemoval(ctx)
-		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth), errors.As(err, new(rivalError)):
+		case isAny(err, membership.ErrExpelled, membership.ErrOtherInstance, errCannotEnableAuth), errors.As(err, new(finalError)):
 			return err
 		}
 		// Package healthlog reports the missing members.
@@ -52,6 +52,9 @@ func (s *starter) catchUp(ctx context.Context) error {
 	}
 }
 
+// finalError ends a start without another attempt.
+type finalError struct{ error }
+
 func (s *starter) catchUpOnce(ctx context.Context) error {
 	groups, err := s.Groups.Current(ctx)
 	if err != nil {
@@ -59,6 +62,9 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	}
 	if err := s.checkNoRival(ctx, 1); err != nil { // before auth is enabled in a directory that was not meant
 		return err
+	}
+	if err := s.Monitor.CheckNotLeftover(ctx); err != nil {
+		return finalError{err}
 	}
 	if err := s.checkRestoredStart(ctx); err != nil {
 		return err
@@ -76,6 +82,9 @@ func (s *starter) catchUpOnce(ctx context.Context) error {
 	}
 	if err := s.requireAuth(ctx); err != nil {
 		return err
+	}
+	if s.cfg.ErrIfNoAuth != nil && !s.Members.State.Auth().Enabled() {
+		return finalError{s.cfg.ErrIfNoAuth}
 	}
 	s.continueTerms()
 	s.Peers.Hashes.CompareCaughtUp(ctx)

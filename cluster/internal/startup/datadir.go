@@ -2,6 +2,11 @@ package startup
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
@@ -28,6 +33,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	}
 	etcdFolder := datadir.ReadEtcdFolder(dir)
 	if err := etcdFolder.CheckUnchanged(ctx); err != nil {
+		return err
+	}
+	if err := s.awaitEmptyPeers(ctx); err != nil {
 		return err
 	}
 	if s.id, err = offline.PrepareStart(ctx, s.cfg.Offline, s.dir.Lock, s.cfg.ForceNewCluster); err != nil {
@@ -60,6 +68,9 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	if err := etcdFolder.Record(); err != nil {
 		return err
 	}
+	if err := datadir.KeepEtcdOut(dir); err != nil {
+		return err
+	}
 	if s.id.Published {
 		s.Restarts = datadir.RecordRestart(dir)
 	}
@@ -67,6 +78,27 @@ func (s *starter) claimDataDir(ctx context.Context) error {
 	s.cfg.Log.Info().Str("cluster", peer.Target(s.id.ClusterID)).Str("member", peer.Target(s.id.MemberID)).
 		Str("name", s.cfg.Name).Int("groups", s.id.Groups).Bool("restart", s.id.Started).Msg("starting member")
 	s.logWayBack()
+	return nil
+}
+
+// awaitEmptyPeers holds the first start after "witan init --await-empty-peers".
+func (s *starter) awaitEmptyPeers(ctx context.Context) error {
+	marker := filepath.Join(s.cfg.DataDir, datadir.AwaitEmptyFile)
+	if _, err := os.Stat(marker); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	id, err := datadir.LoadIdentity(s.cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	if id != nil && !id.Started { // an earlier release ignores the marker, and may have served from this directory
+		if err := s.cfg.AwaitEmptyContacts(ctx); err != nil {
+			return err
+		}
+	}
+	if err := os.Remove(marker); err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
 	return nil
 }
 

@@ -38,6 +38,7 @@ func (c *Config) memberFlags(id *datadir.Identity) healthlog.Flags {
 		f.FoundedAloneAt = id.Members[0].PeerURLs
 	}
 	for _, p := range c.InitialCluster {
+		f.ListedURLs = append(f.ListedURLs, p.URLs...)
 		if p.Name != c.Name && c.Join != joinOnly { // which may list machines that have yet to join
 			f.Others = append(f.Others, peer.Member{Name: p.Name, PeerURLs: p.URLs})
 		}

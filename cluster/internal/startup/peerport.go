@@ -54,6 +54,7 @@ func (s *starter) openPeerPort() error {
 		Disputed:  s.dispute.calledOld.Load,
 		Unused:    s.isUnused,
 		TokenHash: s.cfg.TokenHash(peer.Target(s.id.ClusterID)),
+		Hosts:     s.cfg.PeerHosts,
 		Data:      s.Peers.DescribeData,
 		Join:      s.Members.Join,
 		Store:     s.Peers.SendStore,

@@ -56,7 +56,7 @@ func (s *starter) refuseRestore(err error) error {
 		return err
 	}
 	if errors.Is(err, bootstrap.ErrStray) { // it has no data that a record would protect
-		return rivalError{fmt.Errorf("%w; stop that member, and start this one again; then move that member's data directory aside, and start it, so that it joins", err)}
+		return finalError{fmt.Errorf("%w; stop that member, and start this one again; then move that member's data directory aside, and start it, so that it joins", err)}
 	}
 	if s.Members.Directory.Published() {
 		err = fmt.Errorf("%w; this member has served, so its data directory may hold writes that the other cluster lacks", err)
@@ -71,5 +71,5 @@ func (s *starter) refuseRestore(err error) error {
 		"to keep only this backup's data, stop all other members, move their data directories aside, and start this member and then those; "+
 		"in both cases, first delete the file %s, which keeps this member from starting; "+
 		"to keep only the other cluster, move the data directory %s aside and %s", err, flag, s.dir.RestoreRefusedPath(), s.cfg.DataDir, rejoin)
-	return rivalError{s.dir.RefuseRestore(err)}
+	return finalError{s.dir.RefuseRestore(err)}
 }

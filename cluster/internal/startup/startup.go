@@ -26,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/hostcheck"
 	"github.com/witan-kv/witan/internal/wakeup"
 )
 
@@ -48,6 +49,8 @@ type Config struct {
 	ForceNewCluster bool
 	StrictReconfig  bool
 	RequireAuth     bool
+	ErrIfNoAuth     error
+	PeerHosts       hostcheck.Rules
 	MaxLearners     *int
 	OfferedVersion  int // the newest cluster version that this member agrees to
 	RequestTimeout  time.Duration

@@ -1,10 +1,13 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/unified"
 	"github.com/witan-kv/witan/internal/loneauth"
 	"github.com/witan-kv/witan/store"
 )
@@ -48,12 +51,36 @@ func (s *Server) disableAuth(_ http.ResponseWriter, r *http.Request) error {
 // guestPermissions returns the permissions for a value of Config.AuthGuest.
 func guestPermissions(setting string) auth.Permissions {
 	switch setting {
-	case "", "all":
+	case "all":
 		return auth.Everything()
 	case "read":
 		return auth.Permissions{Read: auth.Everything().Read, Write: []string{}}
 	}
 	return auth.Permissions{Read: []string{}, Write: []string{}}
+}
+
+// acceptClosedGuest returns the users in place of the error of cmd, if cmd has failed only because it revokes /* from
+// a guest who has no permissions. Scripts for etcd do that after they enable auth, and have got what they asked for.
+func (s *Server) acceptClosedGuest(r *http.Request, cmd *auth.Command, failure error) (*auth.Table, error) {
+	rejection, isRejection := errors.AsType[*auth.Error](failure)
+	changesNothing := isRejection && rejection.Kind == auth.Invalid
+	if !changesNothing || !revokesEverythingFromGuest(cmd) {
+		return nil, failure
+	}
+	table, err := s.usersOf(r)
+	if err != nil {
+		return nil, err
+	}
+	if !unified.Visible(table.Roles[auth.Guest]).IsEmpty() {
+		return nil, failure
+	}
+	return table, nil
+}
+
+func revokesEverythingFromGuest(cmd *auth.Command) bool {
+	isOther := func(pattern string) bool { return pattern != "/*" }
+	isRevocation := cmd.Op == auth.OpUpdateRole && cmd.Grant.IsEmpty()
+	return isRevocation && cmd.Name == auth.Guest && !slices.ContainsFunc(slices.Concat(cmd.Revoke.Read, cmd.Revoke.Write), isOther)
 }
 
 // checkGuestKeepsLock rejects enabling auth if a role guest from earlier days would open all the keys that

@@ -63,6 +63,9 @@ func (s *Server) putRole(w http.ResponseWriter, r *http.Request) error {
 	}
 	_, after, err := s.changeAuth(r, cmd)
 	if err != nil {
+		after, err = s.acceptClosedGuest(r, cmd, err)
+	}
+	if err != nil {
 		return err
 	}
 	status := http.StatusOK

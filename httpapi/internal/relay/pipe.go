@@ -31,10 +31,14 @@ type Conn interface {
 // client is all that a server learns from a connection. It is also its own context key.
 type client struct {
 	address net.Addr
+	local   net.Addr // the server's end of the connection
 	tls     *tls.ConnectionState
 }
 
-func clientOf(r *http.Request) client { return client{httpserver.ConnOf(r).RemoteAddr(), r.TLS} }
+func clientOf(r *http.Request) client {
+	conn := httpserver.ConnOf(r)
+	return client{address: conn.RemoteAddr(), local: conn.LocalAddr(), tls: r.TLS}
+}
 
 // host returns the name under which a transport keeps the client's pipes. An address alone would not do:
 // the next connection from it may have another certificate.
@@ -57,6 +61,7 @@ type (
 )
 
 func (p pipeConn) RemoteAddr() net.Addr { return p.client.address }
+func (p pipeConn) LocalAddr() net.Addr  { return p.client.local }
 
 // SetWriteDeadline heeds only a deadline that interrupts. A server cannot see that its response waits its turn on
 // the client's connection. The relay can, and closes the pipe if the response is not read.

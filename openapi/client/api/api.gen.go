@@ -2208,7 +2208,7 @@ type ClientInterface interface {
 	// EnableAuth Enable authentication
 	//
 	// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
-	// default, this lets clients without credentials read and write all v2 keys, but no v3 key.
+	// default, it has none, so clients without credentials can use no key.
 	//
 	// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
 	// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
@@ -2892,7 +2892,7 @@ func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEdito
 // EnableAuth Enable authentication
 //
 // Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
-// default, this lets clients without credentials read and write all v2 keys, but no v3 key.
+// default, it has none, so clients without credentials can use no key.
 //
 // If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
 // created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
@@ -8915,7 +8915,7 @@ type ClientWithResponsesInterface interface {
 	// EnableAuthWithResponse Enable authentication
 	//
 	// Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
-	// default, this lets clients without credentials read and write all v2 keys, but no v3 key.
+	// default, it has none, so clients without credentials can use no key.
 	//
 	// If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
 	// created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is
@@ -15119,7 +15119,7 @@ func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, r
 // EnableAuthWithResponse Enable authentication
 //
 // Create the user `root` first. If the role `guest` does not exist, it is created with the permissions that `--auth-guest` selects. By
-// default, this lets clients without credentials read and write all v2 keys, but no v3 key.
+// default, it has none, so clients without credentials can use no key.
 //
 // If v3 authentication already controls or blocks access to the v2 keys, you must send the request as v3's root, and `guest` is
 // created without permissions. If these routes manage the v3 users (a cluster with a cluster key and shared users), authentication is

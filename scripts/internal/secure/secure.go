@@ -50,7 +50,7 @@ func PeerTLS() *tls.Config { return config(peerPEM()) }
 // Flags writes the certificates into dir and returns the flags for a member.
 func Flags(dir string) ([]string, error) {
 	flags, err := TLSFlags(dir)
-	return append([]string{"--auth-guest=none", "--bcrypt-cost=4"}, flags...), err
+	return append([]string{"--bcrypt-cost=4"}, flags...), err
 }
 
 // TLSFlags is the part of Flags that etcd understands too.

@@ -26,9 +26,6 @@ func ParseStart(args, env []string, dropped int) (c Config, warnings []string, e
 	p.dropped = dropped
 	warnings, err = p.parse(&c, args, env)
 	warnings = append(warnings, p.notices...)
-	if InImage(env) {
-		warnings = append(warnings, c.unusedFileWarnings(bitnamiConfigFile)...)
-	}
 	if err != nil || c.Help || c.Version || c.Proxy != "off" {
 		return c, warnings, err
 	}
@@ -106,11 +103,6 @@ func (p *parser) chooseDataDir(c *Config, args, env []string) {
 		return
 	}
 	settings := location.Settings{Member: c.member(), Deployed: deployed, Gateway: c.Proxy != "off"}
-	for _, variable := range []string{"ETCD_ROOT_PASSWORD_FILE", "ETCD_ROOT_PASSWORD"} {
-		if ownVariables(env)[variable] != "" {
-			settings.RootPassword = variable
-		}
-	}
 	for _, seen := range [][]string{args[p.dropped:], args} { // by 0.7.0, and by the releases before it
 		if earlier, err := parseAsEarlierRelease(seen, env, p.files); err == nil && earlier.DataDir != "" && c.Proxy == "off" {
 			settings.Earlier = append(settings.Earlier, earlier.member())

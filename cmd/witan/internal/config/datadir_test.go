@@ -125,14 +125,11 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 		{"--pre-vote --pre-vote true", "", ""},
 		{"--pre-vote=false", "", "--pre-vote"},
 		{"--backup-interval 1h", "", "no backups are made"},
-		{"--backup-dir s3://bucket/prod", "", "use --backup-to"},
 		{"--name -a", "", ""},
 		{"", "ETCD_NAME=a WITAN_NAME=b", "ETCD_NAME has no effect, because WITAN_NAME"},
 		{"", "ETCD_ENABLE_V2=false", "ETCD_ENABLE_V2"},
-		{"", "ETCD_ROOT_PASSWORD=secret", "authentication is off"},
-		{"", "ETCD_ROOT_PASSWORD_FILE=/run/secret", "authentication is off"},
-		{"", "ETCD_ADDR=[::1]:4001", "--listen-client-urls to http://[::1]:4001"},
-		{"", "ETCD_ADDR=LOCALHOST:4001", "--listen-client-urls to http://LOCALHOST:4001"},
+		{"", "ETCD_ROOT_PASSWORD=secret", "starts only if authentication is enabled"},
+		{"--addr [::1]:4001", "", "--listen-client-urls to http://:4001 (all interfaces)"},
 		{"", "ETCD_BIND_ADDR=127.0.0.1:4001 ETCD_DEFAULT_LISTEN_CLIENT_URLS=http://0.0.0.0:2379", "to http://127.0.0.1:4001"},
 	} {
 		t.Run(tt.args+tt.env, func(t *testing.T) {

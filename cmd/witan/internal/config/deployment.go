@@ -46,7 +46,7 @@ func (p *parser) applyDefaultURLs(c *Config, variables map[string]string) {
 	if c.TLS.Client.IsSet() && c.Proxy == "off" && !hasHTTPS(c.ListenMetrics) && !c.IsSet("listen-client-urls") {
 		return // the operator wants TLS, so plain HTTP must stay on loopback
 	}
-	if c.IsSet("addr") && c.sources["addr"] != "ETCD_ADDR" { // for that variable, see dropLegacyVariables
+	if c.IsSet("addr") {
 		return
 	}
 	apply := func(name, variable string) {

@@ -47,8 +47,9 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 		}
 	}
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
-		if values[variable] != "" {
-			warnings = append(warnings, p.unknownVariable(variable))
+		if values[variable] != "" && !slices.Contains(rootPasswordVariables, variable) {
+			p.unknown = append(p.unknown, variable)
+			warnings = append(warnings, "environment variable "+variable+" is not known and has no effect"+didYouMean(p.nearestVariable(variable)))
 		}
 	}
 	return warnings, errors.Join(errs...)
@@ -66,13 +67,41 @@ func (p *parser) noticeOverridden(name, variable, value string) {
 	p.noticef("environment variable %s has no effect, because %s overrides it", variable, winner)
 }
 
-// unknownVariable returns the warning for a variable that sets no flag.
-func (p *parser) unknownVariable(variable string) string {
-	warning := "environment variable " + variable + " is not known and has no effect"
-	if strings.HasSuffix(strings.TrimSuffix(variable, "_FILE"), "_ROOT_PASSWORD") {
-		return warning + ": authentication is off, and every client can read and write, unless you have enabled it in another way (docs/containers.md#move-from-bitnamis-image)"
+// misspelledVariables returns an error for each unknown WITAN_ variable that is a near miss of a known one. It runs after
+// all sources were applied. Unknown ETCD_ variables only cause a warning, because etcd's clients share that prefix.
+//
+// The test is narrower than that of nearestVariable, because scripts, clients and Kubernetes set WITAN_ variables too.
+func (p *parser) misspelledVariables() error {
+	var errs []error
+	for _, variable := range p.unknown {
+		name, isWitans := strings.CutPrefix(variable, "WITAN_")
+		if meant := p.nearMissOfVariable(letters(name)); isWitans && meant != "" {
+			errs = append(errs, fmt.Errorf("environment variable %s would have no effect; correct it to %s, or unset it", variable, meant))
+		}
 	}
-	return warning + didYouMean(p.nearestVariable(variable))
+	return errors.Join(errs...)
+}
+
+// nearMissOfVariable returns the WITAN_ variable whose letters are closest to word, or "" if none is a near miss.
+func (p *parser) nearMissOfVariable(word string) (meant string) {
+	least := maxEdits + 1
+	for _, spec := range p.known {
+		if spec.section == "" || len(spec.variables()) == 0 {
+			continue
+		}
+		names := []string{spec.name}
+		// Many images take a path from NAME_FILE. If the setting has a value, that variable is a script's own.
+		if spec.tag.Get("path") == "true" && p.sources[spec.name] == "" {
+			names = append(names, spec.name+"-file")
+		}
+		for _, name := range names {
+			if edits, near := misspells(word, letters(name)); near && edits < least {
+				meant = spec.variables()[0]
+				least = edits
+			}
+		}
+	}
+	return meant
 }
 
 // hasVariable reports whether a flag can be set by the variable.
@@ -86,7 +115,7 @@ func (p *parser) nearestVariable(unknown string) string {
 	prefix, rest, _ := strings.Cut(unknown, "_")
 	var names []string
 	for _, spec := range p.known {
-		if !spec.isAction() {
+		if len(spec.variables()) > 0 {
 			names = append(names, spec.name)
 		}
 	}

@@ -77,8 +77,7 @@ func (f *configFile) jsonError(text []byte) error {
 	return fmt.Errorf("%s:%d: this is not JSON: %w", f.path, 1+bytes.Count(text[:max(syntax.Offset-1, 0)], []byte("\n")), syntax)
 }
 
-// parse returns the top-level mapping of the file, or nil if the file is empty. As in etcd, only the
-// first document counts.
+// parse returns the top-level mapping of the file, or nil if the file is empty.
 func (f *configFile) parse(text []byte) (*yaml.Node, error) {
 	var document yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(text))
@@ -87,7 +86,9 @@ func (f *configFile) parse(text []byte) (*yaml.Node, error) {
 	} else if err != nil {
 		return nil, f.syntaxError(err)
 	}
-	f.warnOfRest(dec)
+	if err := f.checkRestIsEmpty(dec); err != nil {
+		return nil, err
+	}
 	root := document.Content[0]
 	if isNull(root) {
 		return nil, nil //nolint:nilnil // the file is empty
@@ -98,19 +99,19 @@ func (f *configFile) parse(text []byte) (*yaml.Node, error) {
 	return root, nil
 }
 
-// warnOfRest warns if more than empty documents follow the first document.
-func (f *configFile) warnOfRest(dec *yaml.Decoder) {
+// checkRestIsEmpty returns an error if more than empty documents follow the first document. etcd ignores their settings.
+func (f *configFile) checkRestIsEmpty(dec *yaml.Decoder) error {
 	for {
 		var next yaml.Node
-		switch err := dec.Decode(&next); {
-		case errors.Is(err, io.EOF):
-			return
-		case err != nil:
-			f.warnings = append(f.warnings, f.syntaxError(err).Error()+"; the rest of the file has no effect")
-			return
-		case !isNull(next.Content[0]):
-			f.warnf(&next, "a second document begins here; the rest of the file has no effect")
-			return
+		if err := dec.Decode(&next); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return f.syntaxError(err)
+		}
+		root := next.Content[0]
+		isEmptyMapping := root.Kind == yaml.MappingNode && len(root.Content) == 0
+		if !isNull(root) && !isEmptyMapping {
+			return fmt.Errorf("%s:%d: a second document begins here, and its settings would have no effect; remove the line ---", f.path, next.Line)
 		}
 	}
 }

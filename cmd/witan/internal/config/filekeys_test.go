@@ -129,8 +129,7 @@ func TestFilesThatEtcdStartsWith(t *testing.T) {
 		{"a block for an ignored flag", "feature-gates: {A: true}", "", []string{"witan has no feature gates"}},
 		{"empty texts", "name: ''\nlisten-client-urls: ''\ninitial-cluster-state: ''\nproxy: ''\nlog-level: ''\ndiscovery-fallback: ''", "", nil},
 		{"an empty document", "name: a\n---\n", "--name=a", nil},
-		{"two documents", "name: a\n---\nname: b\n", "--name=a", []string{"witan.yml:2: a second document begins here"}},
-		{"not YAML after the settings", "name: a\n---\n}\n", "--name=a", []string{"witan.yml:3: this is not YAML"}},
+		{"an empty mapping as the second document", "name: a\n--- {}\n--- # the end\n", "--name=a", nil},
 		{
 			"fields without a tag", "ListenPeerUrls: [{Scheme: http, Host: 'h:1', User: null}]\nPeerTLSInfo: {AllowedCN: a}\nPeerAutoTLS: true",
 			"--listen-peer-urls=http://h:1 --peer-cert-allowed-cn=a", []string{`no setting is called "PeerAutoTLS"`},
@@ -172,7 +171,11 @@ socket-options: {reuse-address: true, reuse-port: true}`,
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			writeFile(t, tt.content)
-			startsLike(t, []string{"--config-file=witan.yml"}, nil, tt.like, tt.warnings...)
+			var role string
+			if strings.Contains(tt.like, "allowed-cn") { // a member would need https for it
+				role = " --proxy=on"
+			}
+			startsLike(t, strings.Fields("--config-file=witan.yml"+role), nil, tt.like+role, tt.warnings...)
 		})
 	}
 }

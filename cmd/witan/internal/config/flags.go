@@ -23,7 +23,8 @@ import (
 //	alias     a second, hidden name
 //	key       the key in the section's block of the configuration file
 //	path      "true" if the value has a path; implied by a name that ends in -dir or -file
-//	reject    why it is an error to set the flag
+//	variable  "none" if no environment variable sets the flag
+//	refuse    why it is an error to set the flag
 //
 // A field of type section starts a section.
 //
@@ -89,7 +90,7 @@ type Config struct {
 
 	_ section `title:"Access" env:"WITAN ETCD"`
 
-	HostWhitelist List `flag:"host-whitelist" help:"host names allowed in the Host header of requests without TLS (default all)"`
+	HostWhitelist List `flag:"host-whitelist" help:"host names allowed in the Host header of requests without TLS, or * for all (default all, but only local names on a loopback address)"`
 	BcryptCost    int  `flag:"bcrypt-cost" default:"10" help:"bcrypt cost of new password hashes; adding 1 doubles the hashing time"`
 	EnablePprof   bool `flag:"enable-pprof" help:"serve Go profiles at /debug/pprof/; only root can read them when authentication is enabled"`
 
@@ -98,7 +99,7 @@ type Config struct {
 
 	_ section `title:"Access" env:"WITAN"`
 
-	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"access to v2 keys that clients without credentials get when you first enable v2 authentication: none, read or all; does not open a cluster created with witan init"`
+	AuthGuest      string `flag:"auth-guest" default:"none" validate:"oneof=none read all" help:"access to v2 keys that clients without credentials get when you first enable v2 authentication: none, read or all; does not open a cluster created with witan init"`
 	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"API whose keys everybody may read and write: v2 or v3; has no effect if you enable authentication in that API. By default, enabling authentication in one API protects both"`
 	Console        bool   `flag:"console" default:"true" help:"serve the web console at /ui/"`
 	AuditLog       string `flag:"audit-log" path:"true" help:"file for the audit log, which records who did what, or - for standard output (default none)"`
@@ -162,9 +163,13 @@ type Config struct {
 
 	CorruptCheck CorruptCheck // set by Parse
 
+	rootPasswordVariable string // see ErrIfNoAuth
+
 	sources map[string]string // see parser.sources
 
 	location    location.Choice
+	misspelled  error // see misspelledVariables; Validate returns it, so that witan health still works
+	unprotected error // the settings of a server that leave it less protected than they seem to; ValidateStart returns it
 	locationErr error // why no data may be stored in DataDir; Parse does not fail for it, because most commands store none
 }
 
@@ -251,10 +256,11 @@ type peerTLSSide struct {
 type legacyFlags struct {
 	_ section `env:"WITAN ETCD"`
 
-	// HOST:PORT, as before etcd 2.0 (docs/internals/v2-contract.md §5.2).
-	Addr         string `flag:"addr"`
+	// HOST:PORT, as before etcd 2.0 (docs/internals/v2-contract.md §5.2). As in etcd 3, two of them have no variable:
+	// applications keep the address of their store in ETCD_ADDR, and that must not make a member listen on all interfaces.
+	Addr         string `flag:"addr" variable:"none"`
 	BindAddr     string `flag:"bind-addr"`
-	PeerAddr     string `flag:"peer-addr"`
+	PeerAddr     string `flag:"peer-addr" variable:"none"`
 	PeerBindAddr string `flag:"peer-bind-addr"`
 
 	// Since etcd 3.5: URLs for clients that use HTTP and not gRPC. Here every client URL serves both.

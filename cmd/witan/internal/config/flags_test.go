@@ -25,7 +25,7 @@ func TestDefaultLimitsMatchTheServer(t *testing.T) {
 
 // The compiler does not notice a misspelled tag.
 func TestTagsAreKnown(t *testing.T) {
-	form := regexp.MustCompile(`^((flag|default|validate|help|alias|key|path|refuse):"[^"]+" ?)*$`)
+	form := regexp.MustCompile(`^((flag|default|validate|help|alias|key|path|variable|refuse):"[^"]+" ?)*$`)
 	for _, k := range new(Config).specs() {
 		if !form.MatchString(string(k.tag)) {
 			t.Errorf("--%s has an unknown or empty tag: %s", k.name, k.tag)

@@ -26,11 +26,11 @@ func (c *Config) addressFlags() []addressFlag {
 // applyLegacy translates legacy flags into current settings.
 func (c *Config) applyLegacy() {
 	if c.Legacy.Addr != "" && c.Legacy.BindAddr == "" && !c.IsSet("listen-client-urls") {
-		c.Legacy.BindAddr = c.impliedListenAddress("addr", c.Legacy.Addr)
+		c.Legacy.BindAddr = impliedListenAddress(c.Legacy.Addr)
 		c.sources["bind-addr"] = c.sources["addr"]
 	}
 	if c.Legacy.PeerAddr != "" && c.Legacy.PeerBindAddr == "" && !c.IsSet("listen-peer-urls") {
-		c.Legacy.PeerBindAddr = c.impliedListenAddress("peer-addr", c.Legacy.PeerAddr)
+		c.Legacy.PeerBindAddr = impliedListenAddress(c.Legacy.PeerAddr)
 		c.sources["peer-bind-addr"] = c.sources["peer-addr"]
 	}
 	for _, f := range c.addressFlags() {
@@ -43,12 +43,9 @@ func (c *Config) applyLegacy() {
 	c.TLS.Peer().applyLegacy()
 }
 
-// impliedListenAddress returns where a member listens that has only the named advertised address. As in etcd 2.3, that is
-// the same port on all interfaces. But a variable may be meant for a client, so only a flag widens a loopback address.
-func (c *Config) impliedListenAddress(name, address string) string {
-	if c.sources[name] != fromFlag && isLoopback("http://"+address) {
-		return address
-	}
+// impliedListenAddress returns where a member listens that has only an advertised address. As in etcd 2.3, that is
+// the same port on all interfaces.
+func impliedListenAddress(address string) string {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address // Validate reports the error

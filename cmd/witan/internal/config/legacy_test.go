@@ -19,7 +19,7 @@ func TestLegacyAddresses(t *testing.T) {
 			List{"http://0.0.0.0:4001"}, List{"http://10.0.0.1:4001"}, List{"http://10.0.0.1:7002"}, List{"http://10.0.0.1:7001"},
 		},
 		{
-			"the port of what is told to others", nil, []string{"ETCD_ADDR=10.0.0.1:4001", "ETCD_PEER_ADDR=10.0.0.1:7001"},
+			"the port of what is told to others", []string{"--addr=10.0.0.1:4001", "--peer-addr=10.0.0.1:7001"}, nil,
 			List{"http://:4001"}, List{"http://10.0.0.1:4001"}, List{"http://:7001"}, List{"http://10.0.0.1:7001"},
 		},
 		{

@@ -39,6 +39,8 @@ func (c *Config) Node(version string, memory int64, log zerolog.Logger) cluster.
 		ReplaceLostSelf:     c.ReplaceLostSelf,
 		StrictReconfig:      c.StrictReconfig,
 		MaxLearners:         maxLearners,
+		ErrIfNoAuth:         c.ErrIfNoAuth(),
+		PeerHosts:           c.HostRules(),
 		ForceNewCluster:     c.ForceNewCluster,
 		MaxClusterVersion:   c.MaxClusterVersion,
 		Logger:              log,

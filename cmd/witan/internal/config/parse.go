@@ -70,14 +70,20 @@ func (p *parser) parse(c *Config, args, env []string) (warnings []string, err er
 		return warnings, err
 	}
 	c.sources = p.sources
+	c.misspelled = p.misspelledVariables()
 	variables := ownVariables(env)
 	p.applyDefaultURLs(c, variables)
 	warnings = append(warnings, p.tolerate(c)...)
 	p.noticeIneffective(c)
+	p.noticeRootPassword(c, variables)
 	c.derive()
 	p.chooseDataDir(c, args, env)
 	p.noticeLegacy(c)
-	warnings = slices.Concat(warnings, p.emptyWarnings(c), c.tolerateBootstrap(), c.tolerateTLS())
+	c.unprotected = p.emptyProtections(c)
+	if InImage(env) {
+		c.unprotected = errors.Join(c.unprotected, c.checkNoUnreadFile(bitnamiConfigFile))
+	}
+	warnings = slices.Concat(warnings, p.emptyTLSWarnings(c), c.tolerateBootstrap(), c.tolerateGatewayTLS())
 	return append(warnings, c.warnings()...), nil
 }
 
@@ -119,6 +125,7 @@ type parser struct {
 	known   []flagSpec        // the flags of Config, then the ignored flags that were set
 	sources map[string]string // where each flag was set: fromFlag, a variable's name, or FILE:LINE
 	empty   map[string]string // the variable or key that names a flag without a value
+	unknown []string          // the variables that set nothing
 	files   fileCache
 
 	// notices are warnings for a server only. A command such as restore overrides a member's settings on purpose.

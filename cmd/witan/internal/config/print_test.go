@@ -16,7 +16,7 @@ import (
 
 // sameSettings returns the differences in values, and ignores their sources.
 func sameSettings(a, b Config) string {
-	return cmp.Diff(a, b, cmp.AllowUnexported(Config{}), cmpopts.IgnoreFields(Config{}, "sources", "Legacy", "ConfigFile", "PrintConfig"))
+	return cmp.Diff(a, b, cmp.AllowUnexported(Config{}), cmpopts.IgnoreFields(Config{}, "sources", "unprotected", "Legacy", "ConfigFile", "PrintConfig"))
 }
 
 // show returns the settings as --print-config prints them.

@@ -136,6 +136,9 @@ func (spec flagSpec) holdsPath() bool {
 
 // variables returns the environment variables of the flag, highest precedence first.
 func (spec flagSpec) variables() []string {
+	if spec.tag.Get("variable") == "none" {
+		return nil
+	}
 	var variables []string
 	for _, prefix := range spec.envPrefixes {
 		variables = append(variables, prefix+"_"+strings.ToUpper(strings.ReplaceAll(spec.name, "-", "_")))

@@ -21,7 +21,7 @@ func (c *Config) ValidateStart() error {
 	if err != nil {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
-	errs := []error{c.checkContinuous(), c.readRecipients()}
+	errs := []error{c.checkContinuous(), c.readRecipients(), c.unprotected, c.unenforcedTLS()}
 	if !c.PrintConfig { // which may run on another machine
 		errs = append(errs, c.CheckOwnAddress())
 	}
@@ -41,6 +41,9 @@ func (c *Config) ValidateStart() error {
 	}
 	if c.Discovery == "" && c.DiscoverySRV == "" {
 		errs = append(errs, c.initialClusterErrors()...)
+		if c.ClusterKey == "" && c.ClusterState == string(cluster.JoinNew) { // a new cluster begins without authentication
+			errs = append(errs, c.ErrIfNoAuth())
+		}
 	} else {
 		errs = append(errs, c.discoveryURLErrors()...)
 	}

@@ -115,11 +115,6 @@ func (d *TLSSide) IsSet() bool {
 	return d.Auto || d.CertAuth || cmp.Or(d.CertFile, d.ClientCertFile, d.CAFile, d.CRLFile) != ""
 }
 
-// verifies reports whether the side puts conditions on the certificates of those who connect.
-func (d *TLSSide) verifies() bool {
-	return d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0
-}
-
 // check returns the errors of a side that listens on urls. prefix is "" or "peer-".
 func (d *TLSSide) check(prefix string, urls []string, hasClusterKey bool) []error {
 	var errs []error
@@ -132,8 +127,6 @@ func (d *TLSSide) check(prefix string, urls []string, hasClusterKey bool) []erro
 	failIf((d.ClientCertFile == "") != (d.ClientKeyFile == ""), "--client-cert-file and --client-key-file belong together; set both")
 	if hasHTTPS(urls) && !hasClusterKey {
 		failIf(d.CertFile == "" && !d.Auto, "listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls")
-		failIf(d.verifies() && d.CAFile == "",
-			"--client-cert-auth, allowed names and revocation lists need a CA to verify certificates with; set --trusted-ca-file")
 	}
 	return errs
 }

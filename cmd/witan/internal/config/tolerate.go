@@ -46,7 +46,7 @@ func (p *parser) tolerate(c *Config) (warnings []string) {
 	return slices.Concat(warnings, c.dropLegacyVariables(), p.dropForeignVariables(c))
 }
 
-// dropLegacyVariables clears a legacy setting that comes from a variable such as ETCD_ADDR, if the setting that has
+// dropLegacyVariables clears a legacy setting that comes from a variable such as ETCD_PEERS, if the setting that has
 // replaced it is given too. etcd 3 does not know such a variable, so it is probably meant for a client.
 func (c *Config) dropLegacyVariables() (warnings []string) {
 	l := &c.Legacy
@@ -54,17 +54,12 @@ func (c *Config) dropLegacyVariables() (warnings []string) {
 		name, instead string
 		value         *string
 	}{
-		{"addr", "advertise-client-urls", &l.Addr}, {"bind-addr", "listen-client-urls", &l.BindAddr},
-		{"peer-addr", "initial-advertise-peer-urls", &l.PeerAddr}, {"peer-bind-addr", "listen-peer-urls", &l.PeerBindAddr},
+		{"bind-addr", "listen-client-urls", &l.BindAddr}, {"peer-bind-addr", "listen-peer-urls", &l.PeerBindAddr},
 		{"peers", "initial-cluster", &l.Peers}, {"peers-file", "initial-cluster", &l.PeersFile},
 	} {
 		if variable := c.sources[f.name]; strings.HasPrefix(variable, "ETCD_") && c.IsSet(f.instead) {
 			*f.value = ""
-			warning := fmt.Sprintf("environment variable %s has no effect, because --%s is set", variable, f.instead)
-			if c.sources[f.instead] == defaultAdvertiseVariable {
-				warning += fmt.Sprintf(" by the image; the member listens on %s, which --listen-client-urls can change", &c.ListenClient)
-			}
-			warnings = append(warnings, warning)
+			warnings = append(warnings, fmt.Sprintf("environment variable %s has no effect, because --%s is set", variable, f.instead))
 		}
 	}
 	return warnings
@@ -116,32 +111,13 @@ func (c *Config) mayLackAdvertiseClient() bool {
 	return c.isFromFile("listen-client-urls") || c.Discovery != "" && c.DiscoveryFallback == "proxy"
 }
 
-// tolerateTLS is like tolerate for the TLS settings that etcd does not use. It runs after derive.
-func (c *Config) tolerateTLS() (warnings []string) {
-	if c.ClusterKey != "" {
-		return nil // it has a CA for each side
+// tolerateGatewayTLS drops a gateway's CA for peers beside --peer-auto-tls, as etcd does, because no CA has signed the
+// certificates of such members. It runs after derive. A member refuses those settings; see unenforcedTLS.
+func (c *Config) tolerateGatewayTLS() (warnings []string) {
+	peer := c.TLS.Peer()
+	if !peer.SelfSigned() || peer.CAFile == "" || !c.IsGateway() {
+		return nil
 	}
-	client, peer := &c.TLS.Client, c.TLS.Peer()
-	if peer.SelfSigned() && peer.CAFile != "" {
-		peer.CAFile = ""
-		warnings = append(warnings, "--peer-trusted-ca-file has no effect with --peer-auto-tls, so peers are not verified; set --peer-cert-file and --peer-key-file instead")
-	}
-	if (hasHTTPS(c.ListenClient) || hasHTTPS(c.ListenMetrics)) && client.dropUnverifiable() {
-		warnings = append(warnings, "--client-cert-auth, allowed names and revocation lists have no effect without --trusted-ca-file: clients need no certificate")
-	}
-	if hasHTTPS(c.ListenPeer) && peer.dropUnverifiable() {
-		warnings = append(warnings, "--peer-client-cert-auth, allowed names and revocation lists have no effect without --peer-cert-file and --peer-trusted-ca-file: peers need no certificate")
-	}
-	return warnings
-}
-
-// dropUnverifiable removes the conditions on certificates where etcd asks for no certificate, and
-// reports whether there were any. CertAuth with a certificate file stays and is rejected: etcd then
-// trusts the system's CAs, and to admit everybody instead would open the port.
-func (d *TLSSide) dropUnverifiable() bool {
-	if !d.verifies() || d.CAFile != "" || d.CertAuth && !d.SelfSigned() {
-		return false
-	}
-	d.CertAuth, d.CRLFile, d.AllowedCNs, d.AllowedHosts = false, "", nil, nil
-	return true
+	peer.CAFile = ""
+	return []string{"--peer-trusted-ca-file has no effect with --peer-auto-tls, so peers are not verified; set --peer-cert-file and --peer-key-file instead"}
 }

@@ -11,8 +11,6 @@ func TestFlagsThatEtcdStartsWith(t *testing.T) {
 	t.Chdir(t.TempDir())
 	touch(t, "old/identity.json")
 	const (
-		peers     = "--listen-peer-urls=https://h:1 --peer-auto-tls "
-		clients   = "--listen-client-urls=https://h:1 --advertise-client-urls=https://h:1 --auto-tls "
 		anywhere  = "--listen-peer-urls=http://0.0.0.0:1 --initial-cluster=default=http://10.0.0.1:1 "
 		revision  = "--auto-compaction-mode=revision --auto-compaction-retention=5m"
 		discovery = "--discovery=http://d:1/x --listen-client-urls=http://h:1"
@@ -37,9 +35,6 @@ func TestFlagsThatEtcdStartsWith(t *testing.T) {
 		{discovery, discovery, "--advertise-client-urls is not set"},
 		{"--data-dir=old --discovery-token=a --discovery-endpoints=h:1", "--data-dir=old", "--discovery-token have no effect"},
 		{"--initial-cluster=default=http://localhost:2380 --discovery-token=a", "", "--discovery-token have no effect"},
-		{peers + "--peer-client-cert-auth --peer-cert-allowed-cn=a --peer-crl-file=a", peers, "peers need no certificate"},
-		{peers + "--peer-trusted-ca-file=a", peers, "peers are not verified"},
-		{clients + "--client-cert-auth", clients, "clients need no certificate"},
 		{"--cert-file=a", "--cert-file=a", "protect nothing"},
 	} {
 		t.Run(tt.args, func(t *testing.T) {
@@ -55,8 +50,9 @@ func TestFlagsThatEtcdStartsWith(t *testing.T) {
 func TestVariablesOfClients(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const flags = "--advertise-client-urls=http://h:1 --initial-cluster=default=http://localhost:2380"
-	for _, variable := range []string{"ETCD_ADDR", "ETCD_PEERS"} {
-		startsLike(t, strings.Fields(flags), []string{variable + "=h:1"}, flags, variable+" has no effect")
+	startsLike(t, strings.Fields(flags), []string{"ETCD_PEERS=h:1"}, flags, "ETCD_PEERS has no effect")
+	for _, variable := range []string{"ETCD_ADDR", "ETCD_PEER_ADDR", "WITAN_ADDR", "WITAN_PEER_ADDR"} {
+		startsLike(t, nil, []string{variable + "=etcd:2379"}, "", variable+" is not known and has no effect")
 	}
 }
 

@@ -15,12 +15,13 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/buildinfo"
+	"github.com/witan-kv/witan/internal/localpath"
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets
 // Peers, BackupS3, MemoryBytes and V3.Retention.
 func (c *Config) Validate() error {
-	errs := c.invalidFields()
+	errs := append(c.invalidFields(), c.misspelled, c.urlsAsPaths())
 	if c.Heartbeat*5 > c.Election {
 		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
 			c.Election, c.Heartbeat))
@@ -54,12 +55,24 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
+// urlsAsPaths rejects a URL as the name of a directory or file that the process would create.
+func (c *Config) urlsAsPaths() error {
+	var errs []error
+	for _, f := range []struct{ name, path, advice string }{
+		{"data-dir", c.DataDir, ""},
+		{"backup-dir", c.BackupDir, ", or name a bucket with --backup-to"},
+		{"audit-log", c.AuditLog, ""},
+	} {
+		if err := localpath.Check(f.path); err != nil {
+			errs = append(errs, fmt.Errorf("--%s: %w%s", f.name, err, f.advice))
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
 	warnings := slices.Concat(c.tlsWarnings(), c.V3.warnings(), c.GRPC.warnings(), c.dnsWarnings(), c.spaceWarnings(), c.recipientWarnings())
-	if s3.IsURL(c.BackupDir) {
-		warnings = append(warnings, "--backup-dir takes an s3:// URL for a local path, so the backups stay on this machine; for a bucket, use --backup-to")
-	}
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) && c.ClusterKey == "" {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}

@@ -14,7 +14,7 @@ const (
 // considerBitnami changes c.Dir to the data directory of Bitnami's image, if a volume is mounted for it.
 //
 // That directory is the last resort, and not one of usualDirs. No release up to 0.9.0 chooses it, so it must never
-// affect a member that has data elsewhere, or a gateway, which needs no volume.
+// replace a member's data elsewhere, or affect a gateway, which needs no volume.
 func (c *Choice) considerBitnami(s Settings, m Machine) error {
 	volume := m.mountOf(bitnamiDir)
 	isMounted := m.Container && volume.Storage == Volume && within(volume.Path, bitnamiRoot)
@@ -25,12 +25,12 @@ func (c *Choice) considerBitnami(s Settings, m Machine) error {
 	found := m.Disk.Inspect(bitnamiDir)
 	hasOtherVolume := m.mountOf(c.Dir).Storage == Volume
 	switch {
-	case elsewhere.inUse(), elsewhere.Unreadable:
-		if found.HasData && !m.Disk.Same(m.abs(c.Dir), bitnamiDir) {
-			c.warnf("the data in %s is not used, because this member has data in %s; to use it instead, pass --data-dir %[1]s", bitnamiDir, m.quote(c.Dir))
-		}
+	case hasOtherVolume && s.ownerOf(found) == anotherMember, m.Disk.Same(m.abs(c.Dir), bitnamiDir):
 		return nil
-	case hasOtherVolume && s.ownerOf(found) == anotherMember:
+	case elsewhere.HasData && found.HasData: // the copy on Bitnami's volume would take over as soon as the other is gone
+		return fmt.Errorf("two directories hold a member's data: %s and %s. Each may have keys that the other lacks, and neither was changed. "+
+			"Move one of them aside, or choose with --data-dir %[1]s or --data-dir %[2]s (%s)", m.quote(c.Dir), bitnamiDir, bitnamiPage)
+	case elsewhere.inUse(), elsewhere.Unreadable:
 		return nil
 	case found.HasData:
 		c.Dir = bitnamiDir
@@ -57,10 +57,6 @@ func (m Machine) obstacleOn(volume string, s Settings) string {
 			return fmt.Sprintf("this user cannot read %s. If it holds data of etcd, restore a snapshot into a new volume. "+
 				"Otherwise, make this user its owner with chown -R", m.quote(dir))
 		}
-	}
-	if s.RootPassword != "" {
-		return fmt.Sprintf("witan ignores %s, so every client could read and write the data. "+
-			"Remove that variable, and either restore a snapshot that has your users, or enable authentication yourself", s.RootPassword)
 	}
 	return ""
 }

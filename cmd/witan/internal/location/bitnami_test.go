@@ -1,7 +1,6 @@
 package location
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -24,15 +23,15 @@ func TestBitnamisVolume(t *testing.T) {
 		"read-only":                       {volumes: volume, readOnly: true, disk: fakeDisk{bitnamiDir: {HasEtcdData: true}}, dir: deployed},
 		"a gateway":                       {volumes: volume, settings: Settings{Gateway: true}, message: "the data directory is " + deployed},
 		"a directory is set":              {volumes: volume, settings: Settings{Member: Member{Dir: "/tmp/witan"}}, dir: "/tmp/witan"},
-		"another volume":                  {volumes: volume + " /var/lib/witan", settings: Settings{RootPassword: "P"}, disk: fakeDisk{bitnamiDir: {Unreadable: true}}, dir: deployed},
+		"another volume":                  {volumes: volume + " /var/lib/witan", disk: fakeDisk{bitnamiDir: {Unreadable: true}}, dir: deployed},
 		"another volume is added":         {volumes: volume + " /var/lib/witan", disk: fakeDisk{bitnamiDir: ownData(true)}, dir: bitnamiDir},
 		"another member's data":           {volumes: volume + " /var/lib/witan", disk: fakeDisk{bitnamiDir: another}, dir: deployed},
 		"a new name and address":          {volumes: volume, disk: fakeDisk{bitnamiDir: another}, dir: bitnamiDir},
-		"data elsewhere":                  {volumes: volume, settings: Settings{RootPassword: "P"}, disk: fakeDisk{deployed: ownData(true)}, dir: deployed, message: "move the data"},
+		"data elsewhere":                  {volumes: volume, disk: fakeDisk{deployed: ownData(true)}, dir: deployed, message: "move the data"},
 		"unreadable elsewhere":            {volumes: volume, disk: fakeDisk{deployed: {Unreadable: true}}, message: "the data directory is " + deployed},
-		"data in both":                    {volumes: volume, disk: fakeDisk{deployed: ownData(true), bitnamiDir: ownData(true)}, dir: deployed, message: "pass --data-dir " + bitnamiDir},
-		"a password":                      {volumes: volume, settings: Settings{RootPassword: "P"}, message: "witan ignores P"},
-		"a password and data":             {volumes: volume, settings: Settings{RootPassword: "P"}, disk: fakeDisk{bitnamiDir: ownData(true)}, dir: bitnamiDir},
+		"data in both":                    {volumes: volume, disk: fakeDisk{deployed: ownData(true), bitnamiDir: ownData(true)}, message: deployed + " and " + bitnamiDir},
+		"data on two volumes":             {volumes: volume + " /var/lib/witan", disk: fakeDisk{deployed: ownData(true), bitnamiDir: ownData(true)}, message: "two directories"},
+		"two members on two volumes":      {volumes: volume + " /var/lib/witan", disk: fakeDisk{deployed: ownData(true), bitnamiDir: another}, dir: deployed},
 		"etcd's data":                     {volumes: volume, disk: fakeDisk{bitnamiDir: {HasEtcdData: true}}, message: "holds data of etcd"},
 		"etcd's data above":               {volumes: volume, disk: fakeDisk{volume: {HasEtcdData: true}}, message: "holds data of etcd"},
 		"unreadable":                      {volumes: volume, disk: fakeDisk{bitnamiDir: {Unreadable: true}}, message: "cannot read " + bitnamiDir},
@@ -45,7 +44,7 @@ func TestBitnamisVolume(t *testing.T) {
 		s := tc.settings
 		s.Name, s.PeerURLs, s.Deployed = "a", ownURLs, deployed
 		got, err := Choose(s, m)
-		if errors.Is(err, ErrUnusedVolume) && got.Dir == deployed { // a gateway and --print-config go on with it
+		if err != nil && got.Dir == deployed { // a gateway and --print-config may go on with it
 			got.Dir = ""
 		}
 		messages := fmt.Sprint(got.Warnings, err)

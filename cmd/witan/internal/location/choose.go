@@ -34,9 +34,6 @@ type Settings struct {
 	Values   []string // of the other settings; a volume that one of them refers to has another purpose
 	Gateway  bool     // the process is to run as a gateway
 
-	// RootPassword is the name of a variable that is set, and that would enable authentication in Bitnami's image.
-	RootPassword string
-
 	// Earlier has the same settings as releases up to 0.7.0 read them. Those rank the deployment's default above the
 	// configuration file, and drop certain flags. All releases obey "--data-dir DIR" as the last flag.
 	Earlier []Member

@@ -21,7 +21,7 @@ import (
 
 // foundCluster prepares the data directory of the first member of a new cluster, whose only user is root.
 // c must be validated. It overwrites nothing, and stores only a hash of the password.
-func foundCluster(c *config.Config, call *command.Call, rootPassword string) error {
+func foundCluster(c *config.Config, call *command.Call, rootPassword string, awaitEmptyPeers bool) error {
 	// offline.Found rejects such a directory too, but its advice to empty it would lead to a second cluster.
 	// It also reports a directory that cannot be read.
 	if hasData, _ := cluster.HasData(c.DataDir); hasData {
@@ -34,7 +34,9 @@ func foundCluster(c *config.Config, call *command.Call, rootPassword string) err
 		return fmt.Errorf("root's password: %w", err)
 	}
 	node := c.Node(call.Version, 0, zerolog.Nop())
-	return c.CreateDataDir(call.Stderr, func() error { return offline.Found(node.Offline(), string(hash)) })
+	founder := node.Offline()
+	founder.AwaitEmptyPeers = awaitEmptyPeers
+	return c.CreateDataDir(call.Stderr, func() error { return offline.Found(founder, string(hash)) })
 }
 
 // joinProbeTimeout is how long init waits for a machine of --join, which need not exist yet.

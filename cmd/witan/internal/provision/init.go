@@ -51,9 +51,6 @@ Use the cluster:
   . %s; witanctl status
 `
 
-// othersDataDir replaces the default data directory of the other members, whose addresses init does not know.
-const othersDataDir = "witan-data"
-
 const keyOnlyReport = `No cluster was created. Use the key with witan init --from, with witan restore, or for a cluster that exists.
 In the last two cases, give root the password of root.env once the members run:
   . %s; echo "$WITANCTL_PASSWORD" | witanctl --cluster-key %s user passwd root
@@ -82,10 +79,15 @@ Existing files are never overwritten.
 func defineInit(flags *flag.FlagSet) command.Run {
 	from := flags.String("from", "", "reuse the files that an earlier init wrote to this directory, instead of creating new ones")
 	keyOnly := flags.Bool("key-only", false, "write the three files but no data directory, for use with a restore or an existing cluster")
+	awaitEmpty := flags.Bool("await-empty-peers", false, "make the member wait at its first start until every address in its --join has answered that it has no data, "+
+		"so that a repeated init cannot create a second cluster")
 	return writing(func(ctx context.Context, call *command.Call) error {
 		c, args := call.Config, call.ConfigArgs
 		if *keyOnly && *from != "" {
 			return command.Usagef("--key-only writes the files that --from reads; give one of the two")
+		}
+		if *keyOnly && *awaitEmpty {
+			return command.Usagef("--key-only creates no member that could wait; leave out --await-empty-peers")
 		}
 		if c.ClusterKey == "" || *from != "" {
 			// Parse again, because other settings follow from this one.
@@ -103,14 +105,14 @@ func defineInit(flags *flag.FlagSet) command.Run {
 			return err
 		}
 		if *from != "" {
-			return initFrom(ctx, c, call, filepath.Join(*from, rootEnvFileName))
+			return initFrom(ctx, c, call, filepath.Join(*from, rootEnvFileName), *awaitEmpty)
 		}
-		return initNew(c, call, args, *keyOnly)
+		return initNew(c, call, args, *keyOnly, *awaitEmpty)
 	})
 }
 
 // initNew writes the files and, unless keyOnly, founds the cluster. args are the arguments that start the member.
-func initNew(c *config.Config, call *command.Call, args []string, keyOnly bool) error {
+func initNew(c *config.Config, call *command.Call, args []string, keyOnly, awaitEmptyPeers bool) error {
 	key, err := clusterkey.New()
 	if err != nil {
 		return err
@@ -136,7 +138,7 @@ func initNew(c *config.Config, call *command.Call, args []string, keyOnly bool) 
 		fmt.Fprintf(call.Stdout, keyOnlyReport, shell.Quote(envPath), shell.Quote(c.ClusterKey))
 		return nil
 	}
-	if err := foundCluster(c, call, password); err != nil {
+	if err := foundCluster(c, call, password, awaitEmptyPeers); err != nil {
 		return errors.Join(err, removeFiles(files))
 	}
 	if c.DataDirFollowsAddress() {
@@ -147,13 +149,13 @@ func initNew(c *config.Config, call *command.Call, args []string, keyOnly bool) 
 	return nil
 }
 
-// othersArgs returns the arguments that start another member. They name a data directory only in place of one that
-// is named after the address, because the flag would override the directory of an image or a package.
+// othersArgs returns the arguments that start another member. They name a data directory only if the default
+// would change with the address, because the flag would override the directory of an image or a package.
 func othersArgs(c *config.Config, env []string) []string {
 	join := strings.TrimSuffix(strings.TrimPrefix(c.AdvertisePeer[0], "https://"), ":2380")
 	args := []string{"--cluster-key", c.ClusterKey, "--address", "ITS_ADDRESS", "--join", join}
 	if other, _, err := config.Parse(args, env); err == nil && other.DataDirFollowsAddress() {
-		args = append(args, "--data-dir", filepath.Join(filepath.Dir(other.DataDir), othersDataDir))
+		args = append(args, "--data-dir", other.DataDir)
 	}
 	return args
 }
@@ -167,7 +169,7 @@ func commandLine(args []string) string {
 }
 
 // initFrom founds the cluster with existing files, for a container from which no file can be copied.
-func initFrom(ctx context.Context, c *config.Config, call *command.Call, envPath string) error {
+func initFrom(ctx context.Context, c *config.Config, call *command.Call, envPath string, awaitEmptyPeers bool) error {
 	if _, err := config.ReadClusterKey(c.ClusterKey); err != nil {
 		return err
 	}
@@ -182,5 +184,5 @@ func initFrom(ctx context.Context, c *config.Config, call *command.Call, envPath
 	if err := checkNoCluster(ctx, c); err != nil {
 		return err
 	}
-	return foundCluster(c, call, password)
+	return foundCluster(c, call, password, awaitEmptyPeers)
 }

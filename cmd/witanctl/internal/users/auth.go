@@ -31,15 +31,15 @@ func Commands(app *cli.App) []*cobra.Command {
 		Use:   "enable",
 		Short: "Turn authentication on",
 		Long: `Turn authentication on. The user root must already exist. Requests without
-credentials then have the guest role, which by default can still read and write
-every v2 key, but no v3 key.
+credentials then have the role guest. If that role does not exist, it is created
+without permissions, unless the members run with another --auth-guest.
 
 If authentication is off in the v3 API, the v2 users and roles also control access
 to v3 keys; see "witanctl unify".
 
 If a member is down, the command takes about 7 seconds and prints a warning that
 names the member.`,
-		Example: "  witanctl user add root\n  witanctl auth enable\n  witanctl -u root role revoke guest --path '/*' --readwrite",
+		Example: "  witanctl user add root\n  witanctl auth enable",
 		PreRunE: cli.PlainArgs(0, needNothing),
 		RunE:    setAuth(app, true, "Authentication Enabled"),
 	}, &cobra.Command{

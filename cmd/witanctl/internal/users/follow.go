@@ -20,7 +20,7 @@ import (
 //
 // A script for v2 selects no API either, and its "role add" looks the same. Its other lines never follow root, and fail
 // if they need such a role. The role guest never follows at all: a script may only add it, and if v2 lacked it,
-// "auth enable" would create a guest who may write every key.
+// "auth enable" with --auth-guest=all would create a guest who may write every key.
 
 // chooseV2 is the cure for a v2 script whose line has followed root.
 const chooseV2 = "set ETCDCTL_API=2 for the whole script if it was written for v2"

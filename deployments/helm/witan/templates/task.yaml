@@ -44,6 +44,9 @@ spec:
       args:
         - {{ $task }}
         - --from={{ if eq $task "init" }}/etc/witan{{ else }}-{{ end }}
+        {{- if eq $task "init" }}
+        - --await-empty-peers
+        {{- end }}
         - --name={{ $name }}-0
         - --data-dir=/var/lib/witan/data
         {{- if $key }}

@@ -36,6 +36,7 @@ spec:
       args:
         - init
         - --from=/etc/witan
+        - --await-empty-peers
         - --name=witan-0
         - --data-dir=/var/lib/witan/data
         - --address=witan-0.$(DOMAIN)

@@ -36,7 +36,7 @@ export function enableAuth(admin) {
       return [
         ...root ? dialect.changeRoles("root", root.roles.includes("root") ? [] : ["root"], []) : dialect.addUser("root", secret, ["root"]),
         ...root && secret ? dialect.setPassword("root", secret) : [],
-        // Otherwise the server would make one, which by default may do everything.
+        // Otherwise the server would make one, to which --auth-guest may give permissions.
         ...api === "v2" && !roles.some((role) => role.name === "guest") ? dialect.addRole("guest") : [],
         ...dialect.switchAuth(true),
       ];
