@@ -86,7 +86,7 @@ func giveClusterAKey(t *testing.T, scheme, users string) {
 	expect("! witanctl --username= get /k", "Insufficient credentials")
 	if users != "" {
 		expect("witanctl -u ann:pw auth status", "User: ann")
-		expect("witan cert ann --cluster-key cluster.key; witanctl --cert ann.crt --key ann.key get /k", `this runs as "root"`)
-		expect("witanctl --cert ann.crt --key ann.key --username= auth status", "User: ann")
+		expect("witan cert ann --cluster-key cluster.key; witanctl --cert ann.crt --key ann.key auth status", "User: ann")
+		expect("witanctl --cert ann.crt --key ann.key --username root auth status", "User: root")
 	}
 }

@@ -59,7 +59,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		a.running = cmd
 		a.Hint(a.apiHint)
 		err := applyEnvironment(root.PersistentFlags())
-		a.warnOfUnusedCertificate(root.PersistentFlags())
+		a.preferCredentialFlags(root.PersistentFlags())
 		if a.V3() {
 			a.finishV3Flags(root.PersistentFlags())
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -46,22 +47,43 @@ func (a *App) hintOfPassword(err error) string {
 	return ""
 }
 
-// warnOfUnusedCertificate warns if the environment's user, as after root.env, wins over a certificate on the command
-// line. The user must still win: where every client needs a certificate, scripts give both.
-func (a *App) warnOfUnusedCertificate(flags *pflag.FlagSet) {
-	c := a.Connection
-	if c.Username == "" || flags.Changed("username") || flags.Changed("user") || !flags.Changed("cert-file") && !flags.Changed("cert") {
+// preferCredentialFlags drops the credentials of the environment, as after root.env, that a member would prefer to
+// those on the command line. A member goes by the token or the password, and only then by the certificate.
+func (a *App) preferCredentialFlags(flags *pflag.FlagSet) {
+	c := &a.Connection
+	onLine := func(name string) bool { return slices.ContainsFunc(flagNames(name), flags.Changed) }
+	hasPassword := onLine("password") || onLine("password-file")
+	// etcd's etcdctl logs in as the environment's user beside any certificate, and its scripts give both.
+	certified := ""
+	if onLine("cert-file") && !hasPassword && !a.IsEtcdctl() {
+		certified = c.certificateUser()
+	}
+
+	hasOtherLogin := onLine("username") || hasPassword || certified != ""
+	if hasOtherLogin && !onLine("auth-jwt-token") {
+		c.Token = ""
+	}
+	if onLine("username") {
 		return
 	}
+	user, _, _ := strings.Cut(c.Username, ":")
+	switch {
+	case onLine("auth-jwt-token") && c.Token != "":
+		c.Username = ""
+	case certified != "" && certified != user: // the same user keeps the password, which also works through a gateway
+		c.Username = ""
+	case onLine("password-file"):
+		c.Username = user
+	}
+}
+
+// certificateUser returns the user that the client certificate names, or "".
+func (c Connection) certificateUser() string {
 	pair, err := pemfile.KeyPair(c.CertFile, c.KeyFile)
 	if err != nil {
-		return // loadTLS reports it
+		return "" // loadTLS reports it
 	}
-	user, _, _ := strings.Cut(c.Username, ":")
-	if name := pair.Leaf.Subject.CommonName; name != "" && name != user {
-		variable, _ := lookupEnv("username", "user")
-		a.Warnf("Warning: this runs as %q, because %s wins over the certificate; to run as %q, add --username=", user, variable, name)
-	}
+	return pair.Leaf.Subject.CommonName
 }
 
 // AskCredentials asks for the password now, if one is needed. A command calls it before it reads

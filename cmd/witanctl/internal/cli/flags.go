@@ -25,6 +25,9 @@ func flagAliases(name string) []string {
 	}[name]
 }
 
+// flagNames returns the name of a global flag, followed by its aliases.
+func flagNames(name string) []string { return append([]string{name}, flagAliases(name)...) }
+
 // BindFlags defines the global flags.
 func (a *App) BindFlags(flags *pflag.FlagSet) {
 	c := &a.Connection
@@ -63,7 +66,7 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 // their variables.
 func applyEnvironment(flags *pflag.FlagSet) (err error) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		names := append([]string{f.Name}, flagAliases(f.Name)...)
+		names := flagNames(f.Name)
 		if f.Hidden || slices.ContainsFunc(names, flags.Changed) || !hasVariable(flags, f.Name) {
 			return
 		}
@@ -93,7 +96,7 @@ func hasVariable(flags *pflag.FlagSet, name string) bool {
 
 // Given reports whether a global flag is set on the command line or by its variable.
 func Given(flags *pflag.FlagSet, name string) bool {
-	return GivenAs(flags, append([]string{name}, flagAliases(name)...)...)
+	return GivenAs(flags, flagNames(name)...)
 }
 
 // GivenAs is Given for exactly these spellings.
