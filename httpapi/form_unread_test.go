@@ -41,6 +41,26 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 		{"PUT", key + "?dir=true", `{"value":"x"}`, asJSON, `send "value"`},
 		{"PUT", key + "?ttl=9", "{}", asJSON, "Content-Type"},
 
+		// The value would be cut off.
+		{"PUT", key, "value=postgres://db/shop?user=app&sslmode=require", "", "--data-urlencode"},
+		{"PUT", key, "ttl=9&value=a=1&b=2", "", `before "b"`},
+		{"PUT", key, "value=/search?q&limit=5", "", `before "limit"`},
+		{"PUT", key, "value=a=1&ttl=9&b=2", "", `before "b"`},
+		{"PUT", key, "value=Tom & Jerry", "", `before " Jerry"`},
+		{"POST", "/v2/keys/q", "value=make&&install", "", `before "install"`},
+
+		// Another key would be changed.
+		{"POST", batch, `{"ops":[{"op":"delete","key":"/a/eve/.."}]}`, asJSON, `segment ".."`},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/b"},{"op":"set","key":"a/."}]}`, asJSON, `segment "."`},
+		{"PUT", "/v2/settings/b/eve/..?prune=true", `{"k":"v"}`, asJSON, `segment ".."`},
+		{"PUT", "/v2/settings/b/%2e", `{"k":"v"}`, asJSON, `segment "."`},
+		{"PUT", "/v2/settings/b", `{"eve/.":"v"}`, asJSON, "not a valid name"},
+		{"POST", "/v2/undo/b/..?index=1", "", "", `segment ".."`},
+		{"POST", "/v2/undo/a/b/..?index=1", "", "", `segment ".."`},
+		{"POST", "/v2/forget/a/b/..", "", "", `segment ".."`},
+		{"DELETE", "/v2/services/web/..", "", "", ".."},
+		{"DELETE", "/v2/queues/..", "", "", ".."},
+
 		// A condition or a TTL would be lost.
 		{"DELETE", key, "prev%56alue=other", "", `send "prevValue"`},
 		{"DELETE", key, `{"PrevIndex":1}`, asJSON, `send "prevIndex"`},
@@ -107,6 +127,11 @@ func TestHarmlessInputIsIgnored(t *testing.T) {
 		{"POST", "/v2/keys/d?dir=true", "null", "Content-Type: -", `"dir":true`},
 		{"PUT", key + "?value=new&_=1", "{}", asJSON, `"value":"new"`},
 		{"PUT", key, "client[id]=7&value=new&note=prevValue", "", `"value":"new"`},
+		{"PUT", key, "value=a%3D1%3F&client=7", "", `"value":"a=1?"`},
+		{"PUT", key, "value=http://h/?a=1&ttl=9&", "", `"value":"http://h/?a=1"`},
+		{"PUT", key, "client=a=1&flag&value=aGk=", "", `"value":"aGk="`},
+		{"PUT", "/v2/keys/b/../a", "value=new", "", `"key":"/a"`},
+		{"POST", "/v2/batch", `{"ops":[{"op":"set","key":"/.../..a/.b"}]}`, asJSON, `"key":"/.../..a/.b"`},
 		{"PUT", key, "ttl=9&consistent=true", "", `"value":""`},
 		{"PUT", key, "value=new", "Content-Encoding: UTF-8", `"value":"new"`},
 		{"PUT", key + "?raw=true", "whole", "Content-Range: bytes 0-4/5", `"value":"whole"`},

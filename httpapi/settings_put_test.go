@@ -119,9 +119,9 @@ func TestPutSettingsReportsChangedNames(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
-		const document = `{"o":{"https://a.example":1,"/api/":{"on":1},"a/b":1},"/top":1,"./\"":1,"db/host":1}`
+		const document = `{"o":{"https://a.example":1,"/api/":{"on":1},"a/b":1},"/top":1,"/\"":1,"db/host":1}`
 		const renamed = `"renamed":[{"name":"https://a.example","key":"/d/o/https:/a.example"},{"name":"/api/","key":"/d/o/api"},` +
-			`{"name":"/top","key":"/d/top"},{"name":"./\"","key":"/d/\""}]`
+			`{"name":"/top","key":"/d/top"},{"name":"/\"","key":"/d/\""}]`
 		for _, target := range []string{"/d?dryRun=true", "/d", "/d"} { // the last has nothing to write
 			s.settings("PUT", target, document, 200, renamed)
 		}

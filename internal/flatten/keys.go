@@ -2,9 +2,10 @@ package flatten
 
 import (
 	"path"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // Entry is a value of a document with its key. Maps and lists are directories.
@@ -69,6 +70,5 @@ func (n Naming) join(dir, name string) (key string, valid bool) {
 		return strings.TrimSuffix(dir, "/") + "/" + strings.TrimPrefix(name, "/"), true
 	}
 	key = path.Join(dir, name)
-	climbs := strings.Contains(name, "..") && slices.Contains(strings.Split(name, "/"), "..")
-	return key, name != "" && name != "/" && key != dir && !climbs
+	return key, name != "" && name != "/" && key != dir && v2key.CheckWrite(name) == nil
 }

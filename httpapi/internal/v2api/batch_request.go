@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -122,6 +123,9 @@ func (o *batchOp) command(base64 bool, now time.Time) (store.Command, *reply.V2E
 	}
 	if e := o.checkFields(); e != nil {
 		return c, e
+	}
+	if err := v2key.CheckWrite(o.Key); err != nil {
+		return c, reply.NewV2Error(apierror.V2InvalidField, err.Error())
 	}
 	if o.PrevValue != nil {
 		c.PrevValue = *o.PrevValue

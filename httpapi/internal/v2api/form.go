@@ -189,11 +189,19 @@ func (f *form) scan(text string) (stray bool) {
 		} else if known && !f.given[p] {
 			f.given[p], f.values[p] = true, value
 		}
-		usual := known && (p <= paramValue || p == paramEncoding) || name == "consistent" // quorum, before etcd 2.0
-		stray = stray || !usual && (value != "" || strings.TrimSpace(name) != "")
+		stray = stray || isStray(name, value)
 		text = rest
 	}
 	return stray
+}
+
+// isStray reports whether a field is one that clients do not send with a write.
+func isStray(name, value string) bool {
+	if p, known := paramNamed(name); known {
+		return p > paramValue && p != paramEncoding
+	}
+	blank := value == "" && strings.TrimSpace(name) == ""
+	return !blank && name != "consistent" // quorum, before etcd 2.0
 }
 
 // rejectSecond fails if the query gives a parameter two values. A caller who names two prefixes or search terms

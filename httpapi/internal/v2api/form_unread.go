@@ -56,6 +56,26 @@ func (f *form) checkStrayFields(r *http.Request, body string) {
 	default:
 		f.checkUnreadText(r.Method, text, "a body that is not a form")
 		f.checkSpelling(r.Method, body)
+		f.checkCutValue(body)
+	}
+}
+
+// checkCutValue fails if an unknown field is the rest of a value with a raw "&", as after curl -d 'value=…?a=1&b=2'.
+// Some clients add fields of their own, so the body must also be one that no form encoder writes: an encoder escapes
+// "=" and "?" in a value, and gives each field an "=".
+func (f *form) checkCutValue(body string) {
+	var afterValue, unescaped bool
+	for field := range strings.SplitSeq(body, "&") {
+		name, value, _, _ := httpserver.NextParameter(field) // scan has checked it
+		_, rawValue, hasEquals := strings.Cut(field, "=")
+		switch {
+		case !afterValue:
+			afterValue = name == paramNames[paramValue]
+			unescaped = strings.ContainsAny(rawValue, "=?")
+		case isStray(name, value) && (unescaped || !hasEquals):
+			f.fail(apierror.V2InvalidField, fmt.Sprintf(`the value would be cut off at the "&" before %.40q: `+
+				"send it with curl --data-urlencode, or write & as %%26", name))
+		}
 	}
 }
 

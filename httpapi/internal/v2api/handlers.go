@@ -1,10 +1,14 @@
 package v2api
 
 import (
+	"net/http"
 	"runtime"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -36,11 +40,25 @@ func (s *Server) Handlers() route.Handlers {
 		"/v2/events":         s.handleEvents,
 		"/v2/search":         s.handleSearch,
 
-		route.Settings + "/*": s.handleSettings,
+		route.Settings + "/*": s.withoutDots(s.handleSettings),
 		route.Changes:         s.handleChanges,
 		route.Changes + "/*":  s.handleChanges,
-		route.Forget + "/*":   s.handleForget,
-		route.Undo:            s.handleUndo,
-		route.Undo + "/*":     s.handleUndo,
+		route.Forget + "/*":   s.withoutDots(s.handleForget),
+		route.Undo:            s.withoutDots(s.handleUndo),
+		route.Undo + "/*":     s.withoutDots(s.handleUndo),
+	}
+}
+
+// withoutDots guards a route whose path ends with the key that it changes. It checks the whole path, because the
+// router resolves dots too: /v2/undo/app/.. reaches the undo of all keys.
+func (s *Server) withoutDots(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		writes := r.Method != http.MethodGet && r.Method != http.MethodHead
+		if err := v2key.CheckWrite(r.URL.Path); writes && err != nil {
+			w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+			s.writeError(w, r, reply.NewV2Error(apierror.V2InvalidField, err.Error()))
+			return
+		}
+		next(w, r)
 	}
 }
