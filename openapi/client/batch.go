@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // The values of [Op.Op].
@@ -41,6 +43,9 @@ type Op struct {
 func (c *Client) Batch(ctx context.Context, ops ...Op) (*Events, error) {
 	encoded := make([]encodedOp, len(ops))
 	for i, op := range ops {
+		if err := v2key.CheckWrite(op.Key); err != nil {
+			return nil, err
+		}
 		if !utf8.ValidString(op.Key) {
 			return nil, fmt.Errorf("key %q is not UTF-8, so it cannot be part of a batch", op.Key)
 		}

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // ChangesOptions are the options of [Client.Changes].
@@ -112,6 +114,9 @@ type ForgetOptions struct {
 // If the member knows no such key, now or earlier, the error is [ErrKeyNotFound]; with Force, known is false instead.
 // Forget drops the event history, which may have been the last trace of a deleted or expired key. That key then needs Force.
 func (c *Client) Forget(ctx context.Context, key string, opts *ForgetOptions) (known bool, _ error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return false, err
+	}
 	var result struct {
 		Known bool `json:"known"`
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
@@ -75,7 +76,8 @@ type DeleteOptions struct {
 }
 
 // CleanKey returns a key as the server shows it: "a//b/" is "/a/b", and "" is
-// "/". All methods do this to their keys; no character needs escaping.
+// "/". All methods do this to their keys; no character needs escaping. It also resolves
+// "." and "..", but the methods that write or delete reject a key with such a segment.
 func CleanKey(key string) string { return path.Clean("/" + key) }
 
 // keyParam returns a key as the document wants it, without the first slash. A
@@ -105,6 +107,9 @@ func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Respon
 // Set writes a key, and creates the directories above it. A condition that is
 // not met gives [ErrCompareFailed], [ErrKeyExists] or [ErrKeyNotFound].
 func (c *Client) Set(ctx context.Context, key, value string, opts *SetOptions) (*Response, error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return nil, err
+	}
 	o := orZero(opts)
 	query := &api.SetKeyParams{Dir: optional(o.Dir), PrevExist: o.PrevExist, PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue)}
 	form := api.SetKeyFormdataRequestBody{Value: when(!o.Dir, value), TTL: optional(seconds(o.TTL)), Refresh: optional(o.Refresh)}
@@ -114,12 +119,18 @@ func (c *Client) Set(ctx context.Context, key, value string, opts *SetOptions) (
 // CreateInOrder creates a key in dir whose name sorts after those created
 // there before. A ttl of 0 makes it permanent.
 func (c *Client) CreateInOrder(ctx context.Context, dir, value string, ttl time.Duration) (*Response, error) {
+	if err := v2key.CheckWrite(dir); err != nil {
+		return nil, err
+	}
 	form := api.CreateInOrderFormdataRequestBody{Value: &value, TTL: optional(seconds(ttl))}
 	return c.keyCall(ctx, generated(api.NewCreateInOrderRequestWithFormdataBody(anyEndpoint, keyParam(dir), nil, form)))
 }
 
 // Delete removes a key or a directory.
 func (c *Client) Delete(ctx context.Context, key string, opts *DeleteOptions) (*Response, error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return nil, err
+	}
 	o := orZero(opts)
 	return c.keyCall(ctx, generated(api.NewDeleteKeyRequest(anyEndpoint, keyParam(key), &api.DeleteKeyParams{
 		Dir: optional(o.Dir), Recursive: optional(o.Recursive), PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue),

@@ -55,15 +55,15 @@ func wantEqual[T any](t *testing.T, got, want T) {
 
 // oddKeys maps keys as callers write them to keys as the server shows them.
 var oddKeys = map[string]string{
-	"odd/a/b":         "/odd/a/b",
-	"/odd/leading":    "/odd/leading",
-	"odd//double/":    "/odd/double",
-	"odd/a b+c":       "/odd/a b+c",
-	"odd/x?y#z":       "/odd/x?y#z",
-	"odd/100%/%2F":    "/odd/100%/%2F",
-	"odd/é/日本語":       "/odd/é/日本語",
-	"odd:a&b=c;d\n":   "/odd:a&b=c;d\n",
-	"../members/../m": "/m",
+	"odd/a/b":       "/odd/a/b",
+	"/odd/leading":  "/odd/leading",
+	"odd//double/":  "/odd/double",
+	"odd/a b+c":     "/odd/a b+c",
+	"odd/x?y#z":     "/odd/x?y#z",
+	"odd/100%/%2F":  "/odd/100%/%2F",
+	"odd/é/日本語":     "/odd/é/日本語",
+	"odd:a&b=c;d\n": "/odd:a&b=c;d\n",
+	"odd/.../..m":   "/odd/.../..m",
 }
 
 func TestV2(t *testing.T) {

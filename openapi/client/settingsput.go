@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // PutSettingsOptions are the options of [Client.PutSettings]. Nil means the zero value.
@@ -40,6 +42,9 @@ type RenamedSetting struct {
 // The document must encode as a JSON object: for example a struct, a json.RawMessage, or [Settings.Values].
 // Nested objects and lists become directories, and a list replaces the stored items. It needs a release of witan after 0.8.0.
 func (c *Client) PutSettings(ctx context.Context, dir string, document any, opts *PutSettingsOptions) (*PutSettingsResult, error) {
+	if err := v2key.CheckWrite(dir); err != nil {
+		return nil, err
+	}
 	values, _ := document.(map[string]string)
 	for name, value := range values { // Settings.Values can have any bytes, which JSON would replace
 		if !utf8.ValidString(name) || !utf8.ValidString(value) {

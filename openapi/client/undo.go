@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // UndoOptions are the options of [Client.Undo].
@@ -50,6 +52,9 @@ type UndoNotice struct {
 // The error is [ErrCompareFailed] if a key has changed since, [ErrKeyNotFound] if there is no such change, and
 // [ErrHistoryCleared] if it is too old. The call is safe to repeat, and then finishes an interrupted undo.
 func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoOptions) (*UndoResult, error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return nil, err
+	}
 	if key == "" {
 		return nil, errors.New(`the key is empty; give "/" to undo the whole change`)
 	}

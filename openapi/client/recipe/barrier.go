@@ -46,7 +46,7 @@ func (b Barrier) awaitOpen(ctx context.Context) error {
 			return err
 		}
 		if len(l.Leases()) >= b.Count {
-			return storeOf(b.Client).Write(ctx, coord.Op{Kind: coord.Set, Key: path.Join("/", b.Dir, coord.OpenName)})
+			return storeOf(b.Client, b.Dir).Write(ctx, coord.Op{Kind: coord.Set, Key: path.Join("/", b.Dir, coord.OpenName)})
 		}
 		if err := b.Client.AwaitChange(ctx, b.Dir, l.Index); err != nil {
 			return err

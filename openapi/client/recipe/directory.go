@@ -10,7 +10,7 @@ import (
 
 // list reads a directory by quorum. A missing directory counts as empty.
 func list(ctx context.Context, c *client.Client, dir string) (coord.Listing, error) {
-	return storeOf(c).List(ctx, dir, coord.Read{})
+	return storeOf(c, dir).List(ctx, dir, coord.Read{})
 }
 
 // followReads yields a view of a state at first and whenever it differs from the last one. await

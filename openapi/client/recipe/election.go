@@ -40,13 +40,13 @@ func (e Election) Leader(ctx context.Context) (Leader, error) {
 // never goes back to an earlier leader, but may skip one that led only briefly.
 func (e Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
 	await := func(ctx context.Context, l coord.Leadership) error {
-		return storeOf(e.Client).AwaitLeader(ctx, e.Dir, l, coord.Forever)
+		return storeOf(e.Client, e.Dir).AwaitLeader(ctx, e.Dir, l, coord.Forever)
 	}
 	return followReads(ctx, e.read, await, leaderOf, func(a, b Leader) bool { return a == b })
 }
 
 func (e Election) read(ctx context.Context) (coord.Leadership, error) {
-	return storeOf(e.Client).Leadership(ctx, e.Dir, false)
+	return storeOf(e.Client, e.Dir).Leadership(ctx, e.Dir, false)
 }
 
 func leaderOf(l coord.Leadership) Leader {

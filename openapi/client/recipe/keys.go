@@ -12,19 +12,23 @@ import (
 
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/hedge"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 // keys implements coord.Keys with requests. All its reads are by quorum, since each may reach another member.
-type keys struct{ client *client.Client }
+type keys struct {
+	client *client.Client
+	dir    string // of the recipe, as the caller gave it; the keys of operations are already resolved
+}
 
-func storeOf(c *client.Client) coord.Store {
-	k := keys{c}
+func storeOf(c *client.Client, dir string) coord.Store {
+	k := keys{c, dir}
 	return coord.Store{Keys: k, AwaitRemoval: k.awaitRemoval}
 }
 
 func terms(c *client.Client, dir string, ttl time.Duration, value string) coord.Terms {
-	return coord.Terms{Store: storeOf(c), Dir: client.CleanKey(dir), TTL: ttl, Value: value}
+	return coord.Terms{Store: storeOf(c, dir), Dir: client.CleanKey(dir), TTL: ttl, Value: value}
 }
 
 // retry calls f until it ends with no temporary failure, or ctx ends.
@@ -87,6 +91,9 @@ func nodeOf(n *client.Node) coord.Node {
 }
 
 func (k keys) Do(ctx context.Context, ops ...coord.Op) ([]coord.Node, error) {
+	if err := v2key.CheckWrite(k.dir); err != nil {
+		return nil, err
+	}
 	if len(ops) == 1 {
 		r, err := k.write(ctx, ops[0])
 		if err != nil {

@@ -99,5 +99,5 @@ func (q Queue) Ack(ctx context.Context, receipt string) error {
 }
 
 func (q Queue) rules() coord.Queue {
-	return coord.Queue{Store: storeOf(q.Client), Dir: client.CleanKey(q.Dir), TTL: q.TTL, MaxTries: max(q.MaxTries, 0)}
+	return coord.Queue{Store: storeOf(q.Client, q.Dir), Dir: client.CleanKey(q.Dir), TTL: q.TTL, MaxTries: max(q.MaxTries, 0)}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -69,6 +70,9 @@ func (q Queue) push(ctx context.Context, once coord.Once, values []string, delay
 
 // pushRequest asks a member to add the jobs. A member follows the depth, which a client would have to count each time.
 func (q Queue) pushRequest(ctx context.Context, values []string, delay time.Duration) (*http.Request, error) {
+	if err := v2key.CheckWrite(q.Dir); err != nil {
+		return nil, err
+	}
 	dir := client.CleanKey(q.Dir)
 	if path.Dir(dir) != coord.QueuesDir {
 		return nil, fmt.Errorf("a limit of depth needs a queue directly in %s, not %q", coord.QueuesDir, dir)
@@ -109,6 +113,9 @@ func (q Queue) TryPopBatch(ctx context.Context, count int, also ...string) ([]*J
 func (q Queue) pop(ctx context.Context, until time.Time, count int, also []string) (jobs []*Job, _ error) {
 	dirs := make([]string, len(also))
 	for i, dir := range also {
+		if err := v2key.CheckWrite(dir); err != nil {
+			return nil, err
+		}
 		dirs[i] = client.CleanKey(dir)
 	}
 	claimed, err := q.rules().Claim(ctx, until, count, dirs...)

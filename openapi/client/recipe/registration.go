@@ -133,5 +133,5 @@ func (g *registration) renew(ctx context.Context, timeout time.Duration) error {
 
 // entry stands for the key, whichever value it has.
 func (g *registration) entry() coord.Entry {
-	return coord.Entry{Store: storeOf(g.client), Key: g.key, TTL: g.ttl}
+	return coord.Entry{Store: storeOf(g.client, g.key), Key: g.key, TTL: g.ttl}
 }

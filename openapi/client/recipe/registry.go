@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/internal/service/servicelist"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -66,6 +67,9 @@ func (r Registry) Register(ctx context.Context, address string) error {
 // RegisterWith is Register with attributes. When somebody else changes them, as [Registry.SetWeight]
 // does, the change stays. It returns the last ones, so that the next registration can keep them.
 func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
+	if err := v2key.CheckWrite(r.Dir); err != nil {
+		return a, err
+	}
 	id := instanceID(address)
 	if id == "" {
 		return a, errors.New("an address is needed, such as 10.0.0.5:8080")
@@ -104,6 +108,9 @@ func (r Registry) SetWeight(ctx context.Context, instance string, weight int) er
 func (r Registry) tryPatch(ctx context.Context, instance string, patch service.Change) error {
 	l, err := list(ctx, r.Client, r.Dir)
 	if err != nil {
+		return err
+	}
+	if err := v2key.CheckWrite(r.Dir); err != nil {
 		return err
 	}
 	result := fmt.Errorf("%w: %q in %s", ErrNotListed, instance, r.Dir)

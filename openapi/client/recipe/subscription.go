@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // idleSave is the number of indexes after which a subscriber saves its position although no message
@@ -83,6 +84,9 @@ func (t Topic) TrySubscribe(ctx context.Context, opts *SubscribeOptions) (*Subsc
 }
 
 func (t Topic) subscribe(ctx context.Context, opts *SubscribeOptions, acquire func(Lock, context.Context) (*Lease, error)) (*Subscription, error) {
+	if err := v2key.CheckWrite(t.Dir); err != nil {
+		return nil, err
+	}
 	o := *cmp.Or(opts, &SubscribeOptions{})
 	topic := t.rules()
 	if topic.Dir == "/" {

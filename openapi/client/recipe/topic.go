@@ -36,5 +36,5 @@ func (t Topic) Publish(ctx context.Context, value string) (string, error) {
 }
 
 func (t Topic) rules() coord.Topic {
-	return coord.Topic{Store: storeOf(t.Client), Dir: client.CleanKey(t.Dir), Keep: t.Keep}
+	return coord.Topic{Store: storeOf(t.Client, t.Dir), Dir: client.CleanKey(t.Dir), Keep: t.Keep}
 }
