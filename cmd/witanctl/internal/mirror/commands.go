@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -109,6 +110,9 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""
 		}
 		from, prefix := withTiming(from, to), strings.Join(args, "")
+		if err := cmp.Or(v2key.CheckWrite(cmp.Or(toPrefix, prefix)), v2key.CheckWrite(c.stateKey)); err != nil && !c.toV3 {
+			return err
+		}
 		if !c.fromV3 {
 			prefix = client.CleanKey(prefix)
 			if toPrefix = cmp.Or(toPrefix, prefix); !c.toV3 {

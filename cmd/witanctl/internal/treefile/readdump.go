@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/v2key"
 )
 
 // readDump reads the fields of a dump. The index or revision is written last: YAML that was cut short
@@ -123,6 +125,9 @@ func (n *nodeFields) read(name string, v value) (err error) {
 func (n *nodeFields) finish() error {
 	if !decode(&n.Value, n.encoding) {
 		return errEncoding(n.line, n.Key)
+	}
+	if err := v2key.CheckWrite(n.Key); err != nil {
+		return errorAt(n.line, "%v", err)
 	}
 	n.Key = Clean(n.Key)
 	return nil
