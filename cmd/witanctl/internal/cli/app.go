@@ -45,10 +45,10 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return a.report(ctx, root, err)
 	}
 	a.rejectUnknownCommands(root)
-	a.warnOfRepeats(root)
+	rejectRepeats(root)
 
 	parsed := false // errors before this point are mistakes in the command line
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		if err := cmd.ValidateRequiredFlags(); err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		if a.V3() {
 			a.finishV3Flags(root.PersistentFlags())
 		}
-		return err
+		return cmp.Or(err, a.checkWrittenKeys(cmd, args))
 	}
 	root.SetArgs(normalizeArgs(root, args))
 	cmd, err := root.ExecuteContextC(ctx)

@@ -80,3 +80,17 @@ func Arg(args []string, i int, fallback string) string {
 	}
 	return fallback
 }
+
+// LimitArgs makes cmd reject more than n arguments, and returns it. Under the name etcdctl they pass, as in etcd.
+// The check is part of RunE, because tryAs takes a line that fails Args or PreRunE for one of the other API.
+func (a *App) LimitArgs(n int, cmd *cobra.Command) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > n && !a.IsEtcdctl() {
+			return Failf(a.exitCode(ExitFailure, ExitBadArgs),
+				"too many arguments: quote what has spaces, or run the command several times; usage: %s", cmd.UseLine())
+		}
+		return run(cmd, args)
+	}
+	return cmd
+}

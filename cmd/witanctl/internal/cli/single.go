@@ -1,35 +1,44 @@
 package cli
 
 import (
+	"fmt"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// seemRepeatable lists the flags that name one thing to run or to call, and that users may expect to add up.
-var seemRepeatable = []string{"check", "reload", "post"}
+// singleFlags take one value, although users may expect several to add up. They name what a command changes, runs
+// or calls, or a condition. Other flags keep their last value, so that a wrapper's defaults can be overridden.
+var singleFlags = []string{
+	"swap-with-value", "swap-with-index", "with-value", "with-index", "lease",
+	"prefix", "to-prefix", "dest-prefix", "state-key", "state-file", "name", "peer-urls",
+	"snap", "document", "config", "confdir", "cache", "backup-dir", "data-dir",
+	"check", "reload", "post",
+}
 
-// warnOfRepeats makes those flags, at and below cmd, warn when a value replaces another.
-func (a *App) warnOfRepeats(cmd *cobra.Command) {
-	for _, name := range seemRepeatable {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Value.Type() == "string" {
-			f.Value = singleValue{f.Value, f, a}
+// rejectRepeats makes those flags, at and below cmd, fail if a value would replace another.
+func rejectRepeats(cmd *cobra.Command) {
+	for _, name := range singleFlags {
+		if f := cmd.Flags().Lookup(name); f != nil && f.Value.Type() != "bool" {
+			f.Value = &singleValue{Value: f.Value, flag: f}
 		}
 	}
 	for _, sub := range cmd.Commands() {
-		a.warnOfRepeats(sub)
+		rejectRepeats(sub)
 	}
 }
 
 type singleValue struct {
 	pflag.Value
-	flag *pflag.Flag
-	app  *App
+	flag  *pflag.Flag
+	given string // as it was typed
 }
 
 // Set implements pflag.Value.
-func (v singleValue) Set(text string) error {
-	if v.flag.Changed && text != v.String() {
-		v.app.Warnf("Warning: --%s is repeated, and only the last counts.", v.flag.Name)
+func (v *singleValue) Set(text string) error {
+	if v.flag.Changed && text != v.given {
+		return fmt.Errorf("--%s is repeated, but takes one value; give it only once", v.flag.Name)
 	}
+	v.given = text
 	return v.Value.Set(text)
 }

@@ -67,7 +67,7 @@ func adviseOnRevocation(app *cli.App, before client.Role, revoked client.Access)
 				warnf(app, "the role %s had no %s permission %q", before.Name, right, pattern)
 			}
 			for _, other := range had {
-				if prefix, wildcard := strings.CutSuffix(other, "*"); wildcard && other != pattern && strings.HasPrefix(pattern, prefix) {
+				if prefix, wildcard := strings.CutSuffix(other, "*"); wildcard && !slices.Contains(revoked, other) && strings.HasPrefix(pattern, prefix) {
 					warnf(app, "the role %s may still %s %q, by its pattern %q", before.Name, right, pattern, other)
 				}
 			}

@@ -76,18 +76,18 @@ func (d v3Directory) RemoveUser(ctx context.Context, name string) error {
 }
 
 func (d v3Directory) GrantRoles(ctx context.Context, user string, roles ...string) error {
-	return eachRole(roles, func(role string) error { return d.call(ctx, "user/grant", fields{"user": user, "role": role}, nil) })
+	return changeEach("role", roles, func(role string) error { return d.call(ctx, "user/grant", fields{"user": user, "role": role}, nil) })
 }
 
 func (d v3Directory) RevokeRoles(ctx context.Context, user string, roles ...string) error {
-	return eachRole(roles, func(role string) error { return d.call(ctx, "user/revoke", fields{"name": user, "role": role}, nil) })
+	return changeEach("role", roles, func(role string) error { return d.call(ctx, "user/revoke", fields{"name": user, "role": role}, nil) })
 }
 
-// eachRole tries all roles, so that the error names exactly the roles that are not changed.
-func eachRole(roles []string, change func(role string) error) (failed error) {
-	for _, role := range roles {
-		if err := change(role); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("role %q: %w", role, err))
+// changeEach tries all names of a kind, so that the error lists exactly those that are not changed.
+func changeEach(kind string, names []string, change func(name string) error) (failed error) {
+	for _, name := range names {
+		if err := change(name); err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s %q: %w", kind, name, err))
 		}
 	}
 	return failed
@@ -145,22 +145,29 @@ func (d v3Directory) RevokeAccess(ctx context.Context, role string, access clien
 	return d.setAccess(ctx, role, access, false)
 }
 
-// setAccess changes the rights for the only pattern of access. v3 has one permission for each range, which a grant
-// replaces, so the right that access does not name is carried over.
+// setAccess changes the rights for each pattern of access.
 func (d v3Directory) setAccess(ctx context.Context, role string, access client.Access, allowed bool) error {
 	granted, err := d.permissionsOf(ctx, role)
 	if err != nil {
 		return err
 	}
-	p := permissionOf(slices.Concat(access.Read, access.Write)[0])
+	return changeEach("path", patternsOf(access), func(pattern string) error {
+		return d.setPattern(ctx, role, granted, pattern, access, allowed)
+	})
+}
+
+// setPattern is setAccess for one pattern. v3 has one permission for each range, which a grant replaces, so the right
+// that access does not name is carried over from granted.
+func (d v3Directory) setPattern(ctx context.Context, role string, granted []permission, pattern string, access client.Access, allowed bool) error {
+	p := permissionOf(pattern)
 	var reads, writes bool
 	if i := slices.IndexFunc(granted, p.sameRange); i >= 0 {
 		reads, writes = granted[i].reads(), granted[i].writes()
 	}
-	if len(access.Read) > 0 {
+	if slices.Contains(access.Read, pattern) {
 		reads = allowed
 	}
-	if len(access.Write) > 0 {
+	if slices.Contains(access.Write, pattern) {
 		writes = allowed
 	}
 	switch {

@@ -96,13 +96,25 @@ func (r roleCommands) remove(ctx context.Context, d directory, args []string) er
 
 func (r roleCommands) grant(ctx context.Context, d directory, role string, access client.Access) error {
 	err := d.GrantAccess(ctx, role, access)
-	if err == nil {
-		adviseOnPattern(r.App, slices.Concat(access.Read, access.Write)[0])
+	if err != nil {
+		return err
 	}
-	if err == nil && role == "guest" && isV2(d) && otherapi.V2GuardsV3(ctx, r.App) {
+	for _, pattern := range patternsOf(access) {
+		adviseOnPattern(r.App, pattern)
+	}
+	if role == "guest" && isV2(d) && otherapi.V2GuardsV3(ctx, r.App) {
 		warnf(r.App, "this also opens the matching v3 keys to clients without credentials")
 	}
-	return err
+	return nil
+}
+
+// patternsOf returns each pattern of access once.
+func patternsOf(access client.Access) []string {
+	return distinct(slices.Concat(access.Read, access.Write))
+}
+
+func distinct(patterns []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(patterns)))
 }
 
 func (r roleCommands) revoke(ctx context.Context, d directory, role string, access client.Access) error {
@@ -136,7 +148,7 @@ func (r roleCommands) changeCommand(verb, short string, change func(context.Cont
 			return r.Result(map[string]string{"role": args[0]}, "Role %s updated", args[0])
 		}),
 	}
-	cmd.Flags().StringVar(&f.path, "path", "", "`pattern`: a key, or a prefix followed by *")
+	cmd.Flags().StringArrayVar(&f.paths, "path", nil, "`pattern`: a key, or a prefix followed by *; may be repeated")
 	cmd.Flags().BoolVar(&f.read, "read", false, "the permission to read and watch")
 	cmd.Flags().BoolVar(&f.write, "write", false, "the permission to write and remove")
 	cmd.Flags().BoolVar(&f.both, "readwrite", false, "both permissions")
@@ -145,20 +157,25 @@ func (r roleCommands) changeCommand(verb, short string, change func(context.Cont
 }
 
 type accessFlags struct {
-	path              string
+	paths             []string
 	read, write, both bool
 }
 
 func (f accessFlags) access() (client.Access, error) {
-	canonical, patterns := client.CleanKey(f.path), []string{f.path}
-	if strings.HasSuffix(f.path, "/") && canonical != "/" {
-		canonical += "/"
+	patterns := distinct(f.paths)
+	if len(patterns) == 0 || slices.Contains(patterns, "") {
+		return client.Access{}, cli.Plainf("No path specified; please use `--path`")
+	}
+	for _, pattern := range patterns {
+		canonical := client.CleanKey(pattern)
+		if strings.HasSuffix(pattern, "/") && canonical != "/" {
+			canonical += "/"
+		}
+		if pattern != canonical {
+			return client.Access{}, cli.Plainf("Not canonical path; please use `--path=%s`", canonical)
+		}
 	}
 	switch {
-	case f.path == "":
-		return client.Access{}, cli.Plainf("No path specified; please use `--path`")
-	case f.path != canonical:
-		return client.Access{}, cli.Plainf("Not canonical path; please use `--path=%s`", canonical)
 	case f.read && !f.write && !f.both:
 		return client.Access{Read: patterns}, nil
 	case f.write && !f.read && !f.both:

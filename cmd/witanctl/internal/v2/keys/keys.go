@@ -1,22 +1,26 @@
 // Package keys has etcdctl's commands for single keys and directories. Their
 // output and exit codes follow docs/internals/v2-contract.md §6.2 and §6.3 to the byte.
-// Like etcdctl, they ignore surplus arguments.
+// Input that etcdctl would partly ignore is rejected, unless the program runs under that name.
 package keys
 
 import (
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
+	limit := app.LimitArgs
 	commands := []*cobra.Command{
-		hintOfSurplus(app, getCommand(app)), lsCommand(app),
-		setCommand(app), mkCommand(app), updateCommand(app),
-		mkdirCommand(app), setdirCommand(app), updatedirCommand(app),
-		rmCommand(app), rmdirCommand(app),
-		hintOfSurplus(app, watchCommand(app)), execWatchCommand(app),
+		limit(1, hintOfSurplus(app, getCommand(app))), limit(1, lsCommand(app)),
+		limit(2, setCommand(app)), limit(2, mkCommand(app)), limit(2, updateCommand(app)),
+		limit(1, mkdirCommand(app)), limit(1, setdirCommand(app)), limit(1, updatedirCommand(app)),
+		limit(1, rmCommand(app)), limit(1, rmdirCommand(app)),
+		limit(1, hintOfSurplus(app, watchCommand(app))), execWatchCommand(app),
 	}
 	for _, cmd := range commands {
 		cmd.ValidArgsFunction = app.CompleteKeys(1)
@@ -42,4 +46,30 @@ func hintOfSurplus(app *cli.App, cmd *cobra.Command) *cobra.Command {
 		return run(cmd, args)
 	}
 	return cmd
+}
+
+// checkConditions rejects a condition that is given but empty, as after an unset shell variable. The write would
+// have no condition at all.
+func checkConditions(app *cli.App, cmd *cobra.Command) error {
+	if app.IsEtcdctl() {
+		return nil
+	}
+	for _, name := range []string{"swap-with-value", "swap-with-index", "with-value", "with-index"} {
+		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() == f.DefValue {
+			return cli.Usagef("--%s %q is no condition, so nothing was changed; give the key's current index or a value that is not empty, "+
+				"or leave the flag out", name, f.DefValue)
+		}
+	}
+	return nil
+}
+
+// keyToWrite resolves "." and ".." under the name etcdctl, as etcd does. Otherwise it leaves them for the client to reject.
+func keyToWrite(app *cli.App, key string) string {
+	if !app.IsEtcdctl() {
+		return key
+	}
+	if strings.HasSuffix(key, "/") { // a role's pattern can depend on it
+		return client.CleanKey(key) + "/"
+	}
+	return client.CleanKey(key)
 }

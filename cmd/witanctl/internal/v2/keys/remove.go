@@ -37,8 +37,11 @@ func rmdirCommand(app *cli.App) *cobra.Command {
 
 func remove(app *cli.App, opts *client.DeleteOptions) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
+		if err := checkConditions(app, cmd); err != nil {
+			return err
+		}
 		return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			r, err := c.Delete(ctx, args[0], opts)
+			r, err := c.Delete(ctx, keyToWrite(app, args[0]), opts)
 			if err != nil {
 				return err
 			}

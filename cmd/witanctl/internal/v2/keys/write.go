@@ -93,6 +93,9 @@ func (w *write) bind(cmd *cobra.Command) *cobra.Command {
 }
 
 func (w *write) run(cmd *cobra.Command, args []string) error {
+	if err := checkConditions(w.app, cmd); err != nil {
+		return err
+	}
 	// Connect first: in a pipe, a password comes before the value.
 	c, err := w.app.Client(cmd.Context())
 	if err != nil {
@@ -107,11 +110,12 @@ func (w *write) run(cmd *cobra.Command, args []string) error {
 
 	const maxTTL = int64(math.MaxInt64/time.Second) - 1 // no overflow; the server rejects it
 	w.TTL = time.Duration(min(max(int64(w.ttl), 0), maxTTL)) * time.Second
+	key := keyToWrite(w.app, args[0])
 	var r *client.Response
 	if w.inOrder {
-		r, err = c.CreateInOrder(ctx, args[0], value, w.TTL)
+		r, err = c.CreateInOrder(ctx, key, value, w.TTL)
 	} else {
-		r, err = c.Set(ctx, args[0], value, &w.SetOptions)
+		r, err = c.Set(ctx, key, value, &w.SetOptions)
 	}
 	if err != nil || w.Dir && w.app.Output == cli.FormatSimple {
 		return err

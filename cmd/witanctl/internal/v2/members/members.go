@@ -26,7 +26,7 @@ func Commands(app *cli.App) []*cobra.Command {
 	for _, cmd := range []*cobra.Command{member, endpoint} {
 		cmd.PersistentFlags().VarP(&app.Output, "write-out", "w", "etcdctl v3's name for --output")
 	}
-	return []*cobra.Command{member, endpoint, cli.BothAPIs(clusterHealthCommand(app))}
+	return []*cobra.Command{member, endpoint, cli.BothAPIs(app.LimitArgs(0, clusterHealthCommand(app)))}
 }
 
 func listCommand(app *cli.App) *cobra.Command {

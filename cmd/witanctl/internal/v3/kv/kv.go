@@ -14,7 +14,7 @@ import (
 
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
-	commands := []*cobra.Command{getCommand(app), putCommand(app), delCommand(app), watchCommand(app)}
+	commands := []*cobra.Command{app.LimitArgs(2, getCommand(app)), app.LimitArgs(2, putCommand(app)), delCommand(app), watchCommand(app)}
 	for _, cmd := range commands {
 		cmd.ValidArgsFunction = app.CompleteKeys(1)
 	}
@@ -37,7 +37,7 @@ func switches(flags map[*bool]clientv3.OpOption) (opts []clientv3.OpOption) {
 	return opts
 }
 
-// firstTwo drops surplus arguments as etcdctl does, but says so: the usual cause is a missing pair of quotes.
+// firstTwo drops the surplus arguments that pass under the name etcdctl, but says so: the usual cause is a missing pair of quotes.
 func firstTwo(app *cli.App, args []string) []string {
 	if len(args) <= 2 {
 		return args
