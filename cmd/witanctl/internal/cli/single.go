@@ -12,7 +12,7 @@ import (
 var singleFlags = []string{
 	"swap-with-value", "swap-with-index", "with-value", "with-index", "lease",
 	"prefix", "to-prefix", "dest-prefix", "state-key", "state-file", "name", "peer-urls",
-	"snap", "document", "config", "confdir", "cache", "backup-dir", "data-dir",
+	"snap", "config", "confdir", "cache", "backup-dir", "data-dir",
 	"check", "reload", "post",
 }
 
