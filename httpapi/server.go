@@ -266,6 +266,7 @@ func (s *Server) Start(b Backend) {
 		Failures: failures, ClusterID: clusterID, Guard: guard, Policy: s.services, Memory: s.memory, Closing: s.closing,
 		Keys: keys.Backend(), MaxValueBytes: c.MaxValueBytes, Now: c.Now,
 	})
+	s.serving.Go(func() { v2api.KeepFresh(s.closing, b.Healthy, keys.Freshness(), registry.Freshness()) })
 	s.uses = coordapi.New(keys.Backend(), coordapi.Config{
 		Unchecked: b, Failures: failures, ClusterID: clusterID, Memory: s.memory, MaxValueBytes: c.MaxValueBytes,
 		Guard: guard, MaxBatchBytes: c.MaxBatchBytes, WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,

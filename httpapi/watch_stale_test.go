@@ -60,6 +60,38 @@ func TestCutOffMemberTellsItsWaiters(t *testing.T) {
 	})
 }
 
+func TestCutOffMemberStopsListingServices(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		address := apitest.ServeMember(t, c, 0, httpapi.Config{})
+		setKey(t, c.Nodes[0], "/services/db/1", "db:1")
+
+		// The default shortens no wait on a healthy member.
+		begun := time.Now()
+		beginPoll(t, address, "/v2/services?wait=true&timeout=40s")(200, "db:1")
+		if waited := time.Since(begun); waited < 40*time.Second {
+			t.Errorf("the wait ended after %s", waited)
+		}
+
+		// The 15 s count from the partition, also if nobody has asked for a long time.
+		time.Sleep(20 * time.Second)
+		simtest.Partition([]*simtest.Host{c.Host(0)}, []*simtest.Host{c.Host(1), c.Host(2)})
+		time.Sleep(10 * time.Second)
+		reads := []string{"/v2/services", "/v2/services/db", "/v2/services?format=prometheus", "/v2/keys/services/db/1?maxStale=15s", "/v2/history/services/db/1?maxStale=15s"}
+		for _, target := range reads {
+			apitest.Expect(t, address, "GET "+target, "", 200, "db:1")
+		}
+		beginPoll(t, address, "/v2/services?wait=true")(503, "maxStale=0")
+		for _, target := range reads {
+			apitest.Expect(t, address, "GET "+target, "", 503, "within maxStale (15s)")
+		}
+		for _, target := range []string{"/v2/services?maxStale=0", "/v2/services?maxStale=1h", "/v2/keys/services/db/1"} {
+			apitest.Expect(t, address, "GET "+target, "", 200, "db:1")
+		}
+	})
+}
+
 func TestCutOffMemberTellsItsV3Waiters(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {

@@ -58,6 +58,7 @@ func (p *pollSource) Next(ctx context.Context, confirmAfter time.Duration) (Snap
 	if p.wait != nil {
 		query, p.wait = p.wait, nil
 	}
+	query.Set("maxStale", "0") // Config.MaxStale decides how old the records may be
 	if confirmAfter > 0 {
 		query.Set("quorum", "true")
 	}

@@ -31,6 +31,9 @@ type request struct {
 	partial   bool          // the client has that listing, and can merge changes into it
 }
 
+// defaultMaxStale keeps a member that is cut off from sending clients to old addresses for ever. It outlasts an election.
+const defaultMaxStale = 15 * time.Second
+
 // unplacedWait ends a long poll whose view has no index, as the first of a loop or one from an earlier release. Its
 // client may have missed a change. The wait is not 0, because a client that alternates between an old and a new
 // member would spin: neither can use the other's view.
@@ -41,18 +44,11 @@ func (req request) next() uint64 { return cmp.Or(req.waitIndex, req.afterView) }
 
 // longestWait returns when a long poll ends without a change, or 0 for never.
 func (req request) longestWait() time.Duration {
-	limit := req.timeout
-	if req.maxStale > 0 { // a member that is cut off sees no change, and would never get to the check of its age
-		limit = shorter(limit, max(req.maxStale, time.Second))
-	}
 	if req.viewGiven && req.next() == 0 {
-		limit = shorter(limit, unplacedWait)
+		return min(cmp.Or(req.timeout, unplacedWait), unplacedWait)
 	}
-	return limit
+	return req.timeout
 }
-
-// shorter is min for a timeout that may be 0, which means none.
-func shorter(timeout, limit time.Duration) time.Duration { return min(cmp.Or(timeout, limit), limit) }
 
 // mayBePartial reports whether the response to a long poll may have only the services that have changed.
 func (req request) mayBePartial() bool {
@@ -91,6 +87,9 @@ func parseRequest(r *http.Request) (request, error) {
 			}
 		}
 		seen[name], text = true, rest
+	}
+	if !seen["maxStale"] && (req.wait || !req.Quorum) { // a quorum read is never old, but a wait for it can be
+		req.maxStale = defaultMaxStale
 	}
 	if req.wait && r.Method != http.MethodGet {
 		return req, reply.NewV2Error(apierror.V2InvalidField, `"wait" can only be used with GET requests`)

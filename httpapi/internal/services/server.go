@@ -62,10 +62,13 @@ func New(src Source, c Config) *Server {
 		return err
 	}
 	return &Server{
-		source: src, config: c, fresh: v2api.Freshness{Confirm: confirm},
+		source: src, config: c, fresh: v2api.Freshness{Confirm: confirm, Advice: ", or accept an old list with maxStale=0"},
 		slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
+
+// Freshness returns the age of the services, for v2api.KeepFresh.
+func (s *Server) Freshness() *v2api.Freshness { return &s.fresh }
 
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
@@ -151,7 +154,7 @@ func (s *Server) rights(ctx context.Context, q Query) (Rights, error) {
 }
 
 // await returns nil when it is time to respond to a long poll: after a change of the services or of the
-// caller's permissions, after the timeout, or because the server closes.
+// caller's permissions, after the timeout, or because the server closes. It fails once the member's copy is too old.
 func (s *Server) await(r *http.Request, req request, f *Follower) error {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
@@ -173,10 +176,14 @@ func (s *Server) await(r *http.Request, req request, f *Follower) error {
 	if err := f.resume(r.Context(), req.Query, req.next(), cmp.Or(req.view, rights.digest())); err != nil {
 		return err
 	}
-	if f.Await(ctx); errors.Is(context.Cause(ctx), errWaitOver) {
+	err = s.fresh.WhileFresh(ctx, req.maxStale, func(ctx context.Context) error { // a member that is cut off sees no change
+		f.Await(ctx)
+		return context.Cause(ctx)
+	})
+	if errors.Is(context.Cause(ctx), errWaitOver) {
 		return nil
 	}
-	return context.Cause(ctx)
+	return err
 }
 
 // encode returns the body of the response and its index. share then holds the memory of the body. changes may be nil.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/apierror"
+	"github.com/witan-kv/witan/internal/beat"
 )
 
 const (
@@ -14,13 +15,20 @@ const (
 
 	// minRecheck is the shortest time between two checks for a request that waits.
 	minRecheck = 500 * time.Millisecond
+
+	// keepInterval is the period of KeepFresh. It is less than a quarter of the default maxStale of 15 s, so requests
+	// with that default start no reads on a healthy member.
+	keepInterval = 3 * time.Second
 )
 
 // Freshness implements the parameter maxStale: it knows how old the member's copy of the keys may be. It learns
-// that from quorum reads, which requests start: one at a time, and none while nobody asks. It is safe for concurrent use.
+// that from KeepFresh, and from the quorum reads that requests start if they need more: one at a time. It is safe for
+// concurrent use.
 type Freshness struct {
 	// Confirm makes a quorum read. It must return when the server closes.
 	Confirm func() error
+	// Advice, which may be empty, ends the text of a rejection.
+	Advice string
 
 	mu      sync.Mutex
 	asOf    time.Time     // the copy has every change that was committed by then
@@ -48,8 +56,8 @@ func (f *Freshness) Require(ctx context.Context, maxStale time.Duration) (rechec
 		}
 	}
 	if asOf.Before(oldest) {
-		return time.Time{}, apierror.Newf(apierror.Unavailable,
-			"no quorum has confirmed this member's keys within maxStale (%v); ask another member", maxStale).Retry(time.Second)
+		return time.Time{}, apierror.Newf(apierror.Unavailable, // the Go client recognizes "within maxStale"
+			"no quorum has confirmed this member's keys within maxStale (%v); ask another member%s", maxStale, f.Advice).Retry(time.Second)
 	}
 	return time.Now().Add(max(asOf.Sub(oldest)/2, minRecheck)), nil
 }
@@ -59,7 +67,7 @@ func (f *Freshness) Require(ctx context.Context, maxStale time.Duration) (rechec
 func (f *Freshness) refresh(maxStale time.Duration) (asOf time.Time, read <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.reading == nil && time.Since(f.asOf) >= min(maxStale/8, time.Second) {
+	if f.reading == nil && time.Since(f.asOf) >= maxStale/4 {
 		f.reading = make(chan struct{})
 		go f.read()
 	}
@@ -72,8 +80,67 @@ func (f *Freshness) read() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {
-		f.asOf = begun
+		f.confirmLocked(begun)
 	}
 	close(f.reading)
 	f.reading = nil
+}
+
+func (f *Freshness) confirmLocked(asOf time.Time) {
+	if asOf.After(f.asOf) {
+		f.asOf = asOf
+	}
+}
+
+// KeepFresh confirms the copies regularly, until ctx ends. Otherwise the first request after a quiet time would have to
+// wait for a quorum, and would fail during an election, however current the copy is. catchUp must return nil only once
+// the member has applied all that was committed when it was called.
+func KeepFresh(ctx context.Context, catchUp func(context.Context) error, copies ...*Freshness) {
+	for {
+		begun := time.Now()
+		if catchUp(ctx) == nil {
+			for _, f := range copies {
+				f.mu.Lock()
+				f.confirmLocked(begun)
+				f.mu.Unlock()
+			}
+		}
+		select {
+		case <-beat.Next(keepInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// WhileFresh calls wait with a context that ends as soon as the copy is older than maxStale, and then returns the error
+// of Require. A maxStale of 0 accepts any age.
+func (f *Freshness) WhileFresh(ctx context.Context, maxStale time.Duration, wait func(context.Context) error) error {
+	if maxStale == 0 {
+		return wait(ctx)
+	}
+	recheck, err := f.Require(ctx, maxStale)
+	if err != nil {
+		return err
+	}
+	fresh, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	go func() {
+		var stale error
+		for stale == nil {
+			select {
+			case <-time.After(time.Until(recheck)):
+				recheck, stale = f.Require(fresh, maxStale)
+			case <-fresh.Done():
+				return
+			}
+		}
+		end(stale)
+	}()
+	err = wait(fresh)
+	wentStale := fresh.Err() != nil && ctx.Err() == nil
+	if err != nil && wentStale {
+		return context.Cause(fresh)
+	}
+	return err
 }

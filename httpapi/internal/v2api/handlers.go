@@ -31,6 +31,9 @@ func New(b Backend, c Config) *Server {
 // Backend returns the keys behind the checks of permissions and limits, for other routes that use keys.
 func (s *Server) Backend() Backend { return s.backend }
 
+// Freshness returns the age of the keys, for KeepFresh.
+func (s *Server) Freshness() *Freshness { return &s.fresh }
+
 // Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
 	return route.Handlers{

@@ -30,7 +30,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	f.rejectTime()
 	o := readOptions{
 		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, maxLimit), defaultLimit),
-		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout),
+		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout), maxStale: f.maxStale(),
 	}
 	read := cluster.Read{
 		Key: key, Quorum: f.bool(paramQuorum), Seen: f.seen(r.Header),
@@ -39,7 +39,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	if f.err != nil {
 		return f.err
 	}
-	if err := s.awaitIndex(r, key, &o); err != nil {
+	if err := s.awaitCopy(r, key, &o); err != nil {
 		return err
 	}
 	share := s.config.Memory.Share()

@@ -38,20 +38,20 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *
 		s.readRaw(w, r, result)
 	case !p.read.count && !countsDown && isNotModified(r, node):
 		writeEmpty(w, http.StatusNotModified, result)
-	case result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{}:
+	case result.Tree != nil || len(node.Value) > longValue || p.read != readOptions{base64: p.read.base64, maxStale: p.read.maxStale}:
 		s.list(w, r, result, &p.read)
 	default:
-		writeNode(w, r, result)
+		writeNode(w, r, result, p.read.base64)
 	}
 }
 
 // writeNode responds to a plain read of a short value.
-func writeNode(w http.ResponseWriter, r *http.Request, result cluster.Answer) {
+func writeNode(w http.ResponseWriter, r *http.Request, result cluster.Answer, base64 bool) {
 	// The event of a read is not shared with watchers, so a pooled buffer will do.
 	buf := takeBuffer()
 	defer buf.release()
 	buf.b = slices.Grow(buf.b, sizeHint(result.Event.Node))
-	buf.b = appendEvent(buf.b, result.Event)
+	buf.b = appendEventAs(buf.b, result.Event, base64)
 	writeResponse(w, r, http.StatusOK, result, buf.b)
 }
 
@@ -60,12 +60,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, key store.Key, p *p
 	if after := p.read.after; !after.IsRoot() && !key.Contains(after) {
 		return cluster.Answer{}, reply.NewV2Error(apierror.V2InvalidField, `"after" must be a whole key below `+key.String())
 	}
-	if p.read.maxStale > 0 {
-		if _, err := s.fresh.Require(r.Context(), p.read.maxStale); err != nil {
-			return cluster.Answer{}, err
-		}
-	}
-	if err := s.awaitIndex(r, key, &p.read); err != nil {
+	if err := s.awaitCopy(r, key, &p.read); err != nil {
 		return cluster.Answer{}, err
 	}
 	var when *timeindex.Query
@@ -109,6 +104,16 @@ func setUnknown(h http.Header, gaps []changelist.Gap) {
 		h.Set("X-Witan-Unknown", strings.Join(names, ","))
 		h.Set("X-Witan-Unknown-Causes", strings.Join(causes, ","))
 	}
+}
+
+// awaitCopy returns when the member's copy satisfies maxStale and minIndex, if the request has them.
+func (s *Server) awaitCopy(r *http.Request, key store.Key, o *readOptions) error {
+	if o.maxStale > 0 {
+		if _, err := s.fresh.Require(r.Context(), o.maxStale); err != nil {
+			return err
+		}
+	}
+	return s.awaitIndex(r, key, o)
 }
 
 // awaitIndex waits for minIndex, if the request has one.

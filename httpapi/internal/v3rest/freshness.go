@@ -2,7 +2,6 @@ package v3rest
 
 import (
 	"context"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
@@ -15,29 +14,5 @@ func (s *Server) confirm() error {
 
 // followWhileFresh is follow, and fails as soon as the member's copy is older than maxStale.
 func (t *waiter) followWhileFresh(ctx context.Context, r *pb.WatchCreateRequest) error {
-	if t.maxStale == 0 {
-		return t.follow(ctx, r)
-	}
-	recheck, err := t.fresh.Require(ctx, t.maxStale)
-	if err != nil {
-		return err
-	}
-	fresh, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	go func() {
-		var stale error
-		for stale == nil {
-			select {
-			case <-time.After(time.Until(recheck)):
-				recheck, stale = t.fresh.Require(fresh, t.maxStale)
-			case <-fresh.Done():
-				return
-			}
-		}
-		end(stale)
-	}()
-	if err = t.follow(fresh, r); err != nil && fresh.Err() != nil && ctx.Err() == nil {
-		return context.Cause(fresh)
-	}
-	return err
+	return t.fresh.WhileFresh(ctx, t.maxStale, func(ctx context.Context) error { return t.follow(ctx, r) })
 }
