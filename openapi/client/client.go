@@ -52,6 +52,10 @@ type Config struct {
 	// WriteTimeout, if longer than Timeout, is how long a member that responds to
 	// probes may take for a write of keys. It outlasts an election where Timeout does not.
 	WriteTimeout time.Duration
+	// AllowStale lets a member serve reads however long it has been cut off from its quorum.
+	// By default, it rejects Get, listings, Search and History after 15 s. The read then goes
+	// to the next endpoint, and fails with a [*StaleError] if none is left.
+	AllowStale bool
 	// OnFailure, if set, hears of each request that the fail-over could not save,
 	// also of those that watches and recipes repeat, and of a watch whose member
 	// is unhealthy. Calls may be concurrent.

@@ -22,6 +22,9 @@
 // A member serves reads from its own replica, which may be a moment behind.
 // To read your own writes after a fail-over or through a gateway, set
 // [GetOptions.MinIndex] to [Client.Index], or set [GetOptions.Quorum].
+//
+// A member that has been cut off from its quorum for 15 s rejects reads, and
+// the client tries the next endpoint. [Config.AllowStale] turns that off.
 package client
 
 //go:generate go run -C api github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml

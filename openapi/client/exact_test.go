@@ -36,3 +36,13 @@ func TestWritesRejectDots(t *testing.T) {
 	wantEqual(t, r.Node.Value, "kept")
 	wantEqual(t, r.Index, index)
 }
+
+func TestGetIsExact(t *testing.T) {
+	t.Parallel()
+	c, ctx := connect(t, witantest.Start(t).URL), testContext(t)
+	for _, value := range []string{"", "\xff\x00\xfe", strings.Repeat("\x80", 100_000)} {
+		must(c.Set(ctx, "/d/k", value, nil))
+		wantEqual(t, must(c.Get(ctx, "/d/k", nil)).Node.Value, value)
+		wantEqual(t, must(c.Get(ctx, "/d", nil)).Node.Nodes[0].Value, value)
+	}
+}

@@ -58,7 +58,7 @@ func (c *Client) History(ctx context.Context, key string) iter.Seq2[*Event, erro
 		p := &api.GetHistoryParams{Encoding: new(api.GetHistoryParamsEncodingBase64)}
 		for {
 			var page Events
-			h, err := c.call(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), p)), &page)
+			h, err := c.read(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), p)), &page)
 			after, _ := strconv.ParseInt(cursorOf(h), 10, 64)
 			if !yieldPage(yield, page.Events, cmp.Or(err, decodeEvents(page.Events))) || after == 0 {
 				return
@@ -77,7 +77,7 @@ type HistoryStart struct {
 // HistoryStart returns how far back [Client.History] is complete, or nil if the server does not tell. Witan only.
 func (c *Client) HistoryStart(ctx context.Context, key string) (*HistoryStart, error) {
 	none := &api.GetHistoryParams{After: new(int64(1))}
-	h, err := c.call(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), none)), new(Events))
+	h, err := c.read(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), none)), new(Events))
 	if err != nil || h.Get("X-Witan-Since") == "" {
 		return nil, err
 	}

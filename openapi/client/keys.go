@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"path"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ type GetOptions struct {
 	Depth    int    // with Recursive: so many levels
 	KeysOnly bool   // leave out the values
 	Hidden   bool   // also list keys that begin with "_"
-	Base64   bool   // transfer values as base64, which keeps bytes that are not UTF-8
+	Base64   bool   // has no effect: witan always returns the exact bytes of a value
 
 	// AtTime reads the state at this time, in place of AtIndex. Response.Index is the index that the member chose.
 	// A time before the history is [ErrHistoryCleared].
@@ -53,7 +54,6 @@ func (o GetOptions) params() *api.GetKeyParams {
 		Depth:     optional(o.Depth),
 		KeysOnly:  optional(o.KeysOnly),
 		Hidden:    optional(o.Hidden),
-		Encoding:  when(o.Base64, api.GetKeyParamsEncodingBase64),
 	}
 }
 
@@ -91,9 +91,14 @@ func keyParam(key string) string {
 }
 
 // Get reads a key or lists a directory. For large directories use [Client.List].
+// Values are exact, also if they are not UTF-8, unless the server is etcd.
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
 	o := orZero(opts)
-	r, err := c.keyCall(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params()))))
+	p := o.params()
+	p.Encoding = new(api.GetKeyParamsEncodingBase64) // JSON would replace the bytes that are not UTF-8
+	var e Event
+	h, err := c.read(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), p))), &e)
+	r, err := newResponse(e, h, err)
 	o.noteUnknown(orZero(r).Header)
 	// etcd ignores AtIndex, and responds with the present.
 	if o.AtIndex > 0 && (IsMissing(err) || err == nil && r.Index != o.AtIndex) {
@@ -140,6 +145,11 @@ func (c *Client) Delete(ctx context.Context, key string, opts *DeleteOptions) (*
 func (c *Client) keyCall(ctx context.Context, req request) (*Response, error) {
 	var e Event
 	h, err := c.call(ctx, req, &e)
+	return newResponse(e, h, err)
+}
+
+// newResponse turns the result of a call for one key into a Response.
+func newResponse(e Event, h http.Header, err error) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ func (c *Client) Walk(ctx context.Context, dir string, opts *GetOptions, visit f
 func (c *Client) walkFlat(ctx context.Context, dir string, o GetOptions, visit func(*Node) error) error {
 	g := o.params()
 	for n, err := range c.search(ctx, api.SearchParams{
-		Q: "/", In: new(api.SearchParamsInKey), Prefix: new(CleanKey(dir)), Encoding: when(o.Base64, api.SearchParamsEncodingBase64),
+		Q: "/", In: new(api.SearchParamsInKey), Prefix: new(CleanKey(dir)), Encoding: new(api.SearchParamsEncodingBase64),
 		After: g.After, AtIndex: g.AtIndex, MinIndex: g.AtIndex,
 		Limit: g.Limit, MaxBytes: g.MaxBytes, Depth: g.Depth, KeysOnly: g.KeysOnly, Hidden: g.Hidden,
 	}) {
@@ -137,7 +137,7 @@ func (c *Client) Count(ctx context.Context, dir string, opts *GetOptions) (int64
 	p := o.params()
 	p.Count = new(true)
 	var resp struct{ Count *int64 }
-	h, err := c.call(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p))), &resp)
+	h, err := c.read(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p))), &resp)
 	o.noteUnknown(h)
 	if err == nil && resp.Count == nil {
 		err = fmt.Errorf("counting %w", ErrNeedsWitan)
@@ -177,7 +177,7 @@ func (c *Client) search(ctx context.Context, first api.SearchParams) iter.Seq2[*
 		p := new(first)
 		for {
 			var page struct{ Nodes []*Node }
-			h, err := c.call(ctx, generated(api.NewSearchRequest(anyEndpoint, p)), &page)
+			h, err := c.read(ctx, generated(api.NewSearchRequest(anyEndpoint, p)), &page)
 			if !yieldPage(yield, page.Nodes, cmp.Or(err, decodeValues(page.Nodes...))) || cursorOf(h) == "" {
 				return
 			}

@@ -33,8 +33,10 @@ type WatchOptions struct {
 	// change takes one request, until the key has been quiet for a second.
 	// Witan only: the streams of etcd lose changes.
 	Stream bool
-	// Hidden and Base64 are as in [GetOptions].
-	Hidden, Base64 bool
+	// Hidden is as in [GetOptions].
+	Hidden bool
+	// Base64 transfers values as base64, which keeps bytes that are not UTF-8.
+	Base64 bool
 	// ProbeInterval is how often the health of the member is checked while the
 	// watch waits; 10 s by default. A member that has lost its quorum reports no
 	// changes, so the watch moves to another. It leaves one that has stalled
@@ -147,7 +149,7 @@ func (w *watcher) deliver(r *Response, index uint64) error {
 // snapshot yields the current state. It is a quorum read, so it is never older
 // than what was yielded before.
 func (w *watcher) snapshot(ctx context.Context) error {
-	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Hidden: w.Hidden, Base64: w.Base64})
+	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Hidden: w.Hidden})
 	if e, ok := errors.AsType[*Error](err); ok && IsMissing(e) {
 		r, err = &Response{Event: Event{Action: ActionGet}, Index: e.Index}, nil
 	}

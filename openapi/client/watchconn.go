@@ -79,7 +79,8 @@ func (w *watcher) open(loop, attempt context.Context, checked bool) (*watchConn,
 }
 
 func (w *watcher) send(loop, attempt context.Context, checked bool) (*watchConn, error) {
-	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden, Base64: w.Base64}.params()
+	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden}.params()
+	p.Encoding = when(w.Base64, api.GetKeyParamsEncodingBase64)
 	p.Wait, p.WaitIndex = new(true), optionalIndex(w.Since)
 	p.Stream, p.Heartbeat = optional(checked || w.Stream), when(checked, heartbeatInterval.String())
 	req, err := api.NewGetKeyRequest(anyEndpoint, keyParam(w.key), p)

@@ -65,7 +65,7 @@ func hedged[T any](ctx context.Context, wait time.Duration, read func(context.Co
 func isGone(err error) bool { return keys{}.Explain(err).Gone() }
 
 func (k keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, error) {
-	opts := &client.GetOptions{Quorum: true, Sorted: true, Base64: true, KeysOnly: r.KeysOnly, Limit: r.Limit, MaxBytes: r.MaxBytes}
+	opts := &client.GetOptions{Quorum: true, Sorted: true, KeysOnly: r.KeysOnly, Limit: r.Limit, MaxBytes: r.MaxBytes}
 	if r.After != "" {
 		opts.After = path.Join(key, r.After)
 	}

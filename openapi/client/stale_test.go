@@ -1,0 +1,35 @@
+package client_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestReadLeavesCutOffMember(t *testing.T) {
+	t.Parallel()
+	healthy, ctx := witantest.Start(t).URL, testContext(t)
+	must(connect(t, healthy).Set(ctx, "/k", "new", nil))
+	cutOff := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		body := `{"action":"get","node":{"key":"/k","value":"old"}}`
+		if r.URL.Query().Get("maxStale") == "15s" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			body = `{"errorCode":300,"message":"Raft Internal Error","cause":"no quorum has confirmed this member's keys within maxStale (15s)"}`
+		}
+		_, _ = io.WriteString(w, body)
+	})
+	wantEqual(t, must(connect(t, cutOff, healthy).Get(ctx, "/k", nil)).Node.Value, "new")
+
+	_, err := connect(t, cutOff, witantest.FreeAddr(t)).Get(ctx, "/k", nil)
+	if _, stale := errors.AsType[*client.StaleError](err); !stale || !client.IsTemporary(err) {
+		t.Errorf("got error %v, want a temporary StaleError", err)
+	}
+
+	lenient := must(client.New(client.Config{Endpoints: []string{cutOff, healthy}, AllowStale: true}))
+	defer lenient.Close()
+	wantEqual(t, must(lenient.Get(ctx, "/k", nil)).Node.Value, "old")
+}
