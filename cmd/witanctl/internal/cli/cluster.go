@@ -24,7 +24,7 @@ type Cluster struct {
 // works when the cluster does not.
 func (a *App) Cluster(ctx context.Context) (*Cluster, error) {
 	connection := a.Connection
-	connection.NoSync = true
+	connection.NoSync, connection.AllowStale = true, true
 	config, err := connection.Config(ctx, a)
 	if err != nil {
 		return nil, err

@@ -40,6 +40,7 @@ type Connection struct {
 	Username, PasswordFile    string
 	Timeout                   time.Duration
 	Debug                     bool
+	AllowStale                bool // --stale, which only some commands have; see BindStale
 
 	// These are set only with --api 3.
 	Password, Token                   string
@@ -133,6 +134,7 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 		config.Endpoints[i] = unbracketIPv4(endpoint)
 	}
 	config.Timeout, config.Transport = c.Timeout, c.transport(app, config.TLS)
+	config.AllowStale = c.AllowStale || app.IsEtcdctl() // etcd serves reads of any age
 	config.Endpoints, err = c.sync(ctx, app, config)
 	if err == nil {
 		c.debugf(app, "Cluster-Endpoints: %s", strings.Join(config.Endpoints, ", "))

@@ -107,7 +107,7 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 	default:
 		exit = &exitError{code: ExitFailure}
 	}
-	line := Message(err)
+	line := reviseStaleAdvice(cmd, err, Message(err))
 	if a.etcdctlV3 && !exit.plain {
 		line = "Error: " + line
 	} else if !exit.plain {

@@ -28,6 +28,7 @@ var (
 		"During election",
 		"unhealthy cluster",
 		"waits for a quorum",
+		"no quorum has confirmed",
 		"can be reached, fewer than the quorum",
 		"RST_STREAM with error code: CANCEL", // the member has noticed the deadline first
 	}

@@ -94,7 +94,7 @@ func readableServices(ctx context.Context, app *cli.App, c *cli.Cluster, members
 	if anyReady(members) {
 		ctx, cancel := app.Bounded(ctx)
 		defer cancel()
-		err := c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
+		err := c.Call(ctx, http.MethodGet, "/v2/services?maxStale=0", nil, &listing)
 		if rejected, ok := errors.AsType[*client.Error](err); ok {
 			if open, ok := service.OpenV2In(rejected.Cause); ok && hasV2Instance(ctx, c) { // the list needs a user, but v2's keys do not
 				listing.Skipped = []service.Skipped{open}

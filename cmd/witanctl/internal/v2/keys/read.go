@@ -36,7 +36,8 @@ func (opts *readFlags) resolve(ctx context.Context, app *cli.App, c *client.Clie
 	return err
 }
 
-func (opts *readFlags) bind(cmd *cobra.Command) {
+func (opts *readFlags) bind(app *cli.App, cmd *cobra.Command) {
+	app.BindStale(cmd)
 	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort names as text, even numbered keys (10 comes before 2)")
 	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "use a linearizable read, which sees every previously acknowledged write")
 	opts.at.Bind(cmd.Flags(), "at-index")
@@ -45,6 +46,7 @@ func (opts *readFlags) bind(cmd *cobra.Command) {
 
 func getCommand(app *cli.App) *cobra.Command {
 	var opts readFlags
+	var raw bool
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key",
@@ -67,15 +69,15 @@ func getCommand(app *cli.App) *cobra.Command {
 					return err
 				case r.Node.Dir:
 					return cli.Plainf("%s: is a directory", r.Node.Key)
-				case opts.Base64:
+				case raw:
 					return app.Printf("%s", r.Node.Value)
 				}
 				return printResponse(app, r)
 			})
 		},
 	}
-	opts.bind(cmd)
-	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "print the exact bytes of the value, without adding a newline")
+	opts.bind(app, cmd)
+	cmd.Flags().BoolVar(&raw, "raw", false, "print the exact bytes of the value, without adding a newline")
 	return cmd
 }
 
@@ -102,7 +104,7 @@ func lsCommand(app *cli.App) *cobra.Command {
 			return cli.Interruptible(ctx, func() error { return l.run(ctx, c, dir) })
 		},
 	}
-	l.bind(cmd)
+	l.bind(app, cmd)
 	cmd.Flags().BoolVarP(&l.Recursive, "recursive", "r", false, "also list the contents of subdirectories")
 	cmd.Flags().BoolVarP(&l.slash, "slash", "p", false, "print a slash after directories")
 	cmd.Flags().BoolVarP(&l.Hidden, "hidden", "a", false, "also list keys that begin with an underscore")
@@ -133,7 +135,6 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 		otherapi.Found(ctx, !r.Node.Dir || len(r.Node.Nodes) > 0)
 		return printResponse(l.app, r)
 	case l.long || l.app.Output == cli.FormatTable:
-		l.Base64 = true
 		return l.app.PrintNodes(l.nodes(ctx, c, dir))
 	}
 	l.KeysOnly = true
