@@ -19,6 +19,12 @@ func TestE2EMemberFailure(t *testing.T) {
 	runClusterScript(t, "failure", cluster, "URL2="+cluster[2].URL, "GATEWAY="+gateway.URL, "WITAN="+witantest.Binary(t, "witan"))
 }
 
+func TestE2EStaleReads(t *testing.T) {
+	cluster := witantest.StartCluster(t, 3)
+	gateway := witantest.StartGateway(t, cluster[2])
+	runClusterScript(t, "stale", cluster, "URL2="+cluster[2].URL, "GATEWAY="+gateway.URL, "WITANCTL="+witantest.Binary(t, "witanctl"))
+}
+
 func TestE2EClearedHistory(t *testing.T) {
 	runClusterScript(t, "cleared", witantest.StartCluster(t, 1, "--event-history", "1000"))
 }

@@ -16,9 +16,10 @@ import (
 func Commands(app *cli.App) []*cobra.Command {
 	both := cli.BothAPIs
 	return []*cobra.Command{
-		both(treeCommand(app)), both(findCommand(app)), both(cpCommand(app)), both(mvCommand(app)), both(editCommand(app)), batchCommand(app),
-		both(changesCommand(app)), both(undoCommand(app)), both(historyCommand(app)), both(diffCommand(app)), both(rollbackCommand(app)),
-		both(forgetCommand(app)),
+		both(app.BindStale(treeCommand(app))), both(app.BindStale(findCommand(app))), both(cpCommand(app)), both(mvCommand(app)),
+		both(editCommand(app)), batchCommand(app),
+		both(changesCommand(app)), both(undoCommand(app)), both(app.BindStale(historyCommand(app))), both(diffCommand(app)),
+		both(rollbackCommand(app)), both(forgetCommand(app)),
 	}
 }
 
