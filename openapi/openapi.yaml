@@ -629,6 +629,10 @@ paths:
         - $ref: '#/components/parameters/hidden'
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/quorum'
+        - name: maxStale
+          in: query
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+          schema: { type: string }
         - $ref: '#/components/parameters/atIndex'
         - $ref: '#/components/parameters/atTime'
         - $ref: '#/components/parameters/partial'
@@ -696,7 +700,7 @@ paths:
           schema: { type: string, enum: [json, prometheus], default: json }
         - name: maxStale
           in: query
-          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default is `15s`, and 0 accepts data of any age. A wait fails as soon as the data is older.
           schema: { type: string }
         - $ref: '#/components/parameters/quorum'
         - $ref: '#/components/parameters/wait'
@@ -1796,6 +1800,10 @@ paths:
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/valueEncoding'
         - $ref: '#/components/parameters/quorum'
+        - name: maxStale
+          in: query
+          description: Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+          schema: { type: string }
         - $ref: '#/components/parameters/minIndex'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/seen'
@@ -5321,7 +5329,7 @@ components:
         ops: { type: array, minItems: 1, maxItems: 1000, items: { $ref: '#/components/schemas/BatchOp' } }
     BatchOp:
       type: object
-      description: One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
+      description: One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
       required: [op, key]
       additionalProperties: false
       properties:

@@ -649,7 +649,7 @@ type AddedGroupStats struct {
 	Voters     []string `json:"voters"`
 }
 
-// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
+// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
 type BatchOp struct {
 	Dir *bool `json:"dir,omitempty"`
 
@@ -1337,6 +1337,9 @@ type GetHistoryParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
 
@@ -1364,6 +1367,9 @@ type HeadHistoryParams struct {
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
+
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// MinIndex Wait until this member has reached this index before reading. If that takes longer than `timeout` (at most one minute), the request fails with 504 Gateway Timeout. Not in etcd.
 	MinIndex *MinIndex `form:"minIndex,omitempty" json:"minIndex,omitempty"`
@@ -1902,6 +1908,9 @@ type SearchParams struct {
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
+
 	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
 
@@ -1974,6 +1983,9 @@ type HeadSearchParams struct {
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
+
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `15s`.
+	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// AtIndex Read the tree as it was immediately after this index. 0 reads the current state. The request fails with error code 401 if that state is no longer in the history, or with error code 203 if this member has not reached the index. Not in etcd.
 	AtIndex *AtIndex `form:"atIndex,omitempty" json:"atIndex,omitempty"`
@@ -5536,6 +5548,18 @@ func NewGetHistoryRequest(server string, key Key, params *GetHistoryParams) (*ht
 
 		}
 
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.MinIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minIndex", *params.MinIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -5663,6 +5687,18 @@ func NewHeadHistoryRequest(server string, key Key, params *HeadHistoryParams) (*
 		if params.Quorum != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "quorum", *params.Quorum, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8120,6 +8156,18 @@ func NewSearchRequest(server string, params *SearchParams) (*http.Request, error
 
 		}
 
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.AtIndex != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "atIndex", *params.AtIndex, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -8380,6 +8428,18 @@ func NewHeadSearchRequest(server string, params *HeadSearchParams) (*http.Reques
 		if params.Quorum != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "quorum", *params.Quorum, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxStale != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxStale", *params.MaxStale, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

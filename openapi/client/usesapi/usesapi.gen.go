@@ -234,7 +234,7 @@ type BarrierPassed struct {
 	Passed bool `json:"passed"`
 }
 
-// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
+// BatchOp One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
 type BatchOp struct {
 	_ [0]func()
 
@@ -273,7 +273,7 @@ type BatchOpOp string
 type Claim struct {
 	_ [0]func()
 
-	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
+	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
 	Check BatchOp `json:"check"`
 	ID    string  `json:"id"`
 
@@ -319,7 +319,7 @@ type Claims struct {
 type Contender struct {
 	_ [0]func()
 
-	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation.
+	// Check One operation in a batch. Its fields correspond to the parameters of a single write. The batch is rejected if a field is repeated or does not apply to the operation, or if the key has `.` or `..` as a segment.
 	Check BatchOp `json:"check"`
 	ID    string  `json:"id"`
 	Key   string  `json:"key"`
@@ -1442,7 +1442,7 @@ type ListServicesParams struct {
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *ListServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default is `15s`, and 0 accepts data of any age. A wait fails as soon as the data is older.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
@@ -1487,7 +1487,7 @@ type HeadServicesParams struct {
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServicesParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default is `15s`, and 0 accepts data of any age. A wait fails as soon as the data is older.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
@@ -1525,7 +1525,7 @@ type GetServiceParams struct {
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *GetServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default is `15s`, and 0 accepts data of any age. A wait fails as soon as the data is older.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
@@ -1570,7 +1570,7 @@ type HeadServiceParams struct {
 	// Format `prometheus` selects the format of Prometheus's HTTP service discovery.
 	Format *HeadServiceParamsFormat `form:"format,omitempty" json:"format,omitempty"`
 
-	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default, 0, accepts data of any age.
+	// MaxStale Fail with 503 Service Unavailable unless a quorum confirmed the member's data as current within this time, such as `30s`. The default is `15s`, and 0 accepts data of any age. A wait fails as soon as the data is older.
 	MaxStale *string `form:"maxStale,omitempty" json:"maxStale,omitempty"`
 
 	// Quorum Make the read linearizable. Otherwise, the member reads its local replica, which may be stale.
