@@ -31,8 +31,9 @@ func TestPollWaitsOnlyAfterAListing(t *testing.T) {
 	}
 	var i int
 	source := NewPollSource(roundTripper(func(r *http.Request) *http.Response {
+		query := strings.TrimSuffix("maxStale=0&"+steps[i].query, "&") // DNS has its own limit
 		// Without Via, a member would show what the gateway's certificate may read.
-		if r.URL.RawQuery != steps[i].query || r.Header.Get("Via") == "" || r.Header.Get("Authorization") != "" {
+		if r.URL.RawQuery != query || r.Header.Get("Via") == "" || r.Header.Get("Authorization") != "" {
 			t.Errorf("step %d: %v with %v", i, r.URL, r.Header)
 		}
 		return &http.Response{StatusCode: steps[i].status, Body: io.NopCloser(strings.NewReader(steps[i].body))}

@@ -65,7 +65,9 @@ func (f *form) checkStrayFields(r *http.Request, body string) {
 // "=" and "?" in a value, and gives each field an "=".
 func (f *form) checkCutValue(body string) {
 	var afterValue, unescaped bool
-	for field := range strings.SplitSeq(body, "&") {
+	for body != "" {
+		var field string
+		field, body, _ = strings.Cut(body, "&")
 		name, value, _, _ := httpserver.NextParameter(field) // scan has checked it
 		_, rawValue, hasEquals := strings.Cut(field, "=")
 		switch {
