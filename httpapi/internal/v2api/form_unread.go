@@ -75,8 +75,8 @@ func (f *form) checkCutValue(body string) {
 			afterValue = name == paramNames[paramValue]
 			unescaped = strings.ContainsAny(rawValue, "=?")
 		case isStray(name, value) && (unescaped || !hasEquals):
-			f.fail(apierror.V2InvalidField, fmt.Sprintf(`the value would be cut off at the "&" before %.40q: `+
-				"send it with curl --data-urlencode, or write & as %%26", name))
+			f.fail(apierror.V2InvalidField, fmt.Sprintf(`the value would be cut off at the ampersand before %.40q: `+
+				"send it with curl --data-urlencode, or write each ampersand as %%26", name))
 		}
 	}
 }
