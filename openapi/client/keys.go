@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"path"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
@@ -25,7 +27,7 @@ type GetOptions struct {
 	Depth    int    // with Recursive: so many levels
 	KeysOnly bool   // leave out the values
 	Hidden   bool   // also list keys that begin with "_"
-	Base64   bool   // transfer values as base64, which keeps bytes that are not UTF-8
+	Base64   bool   // has no effect: witan always returns the exact bytes of a value
 
 	// AtTime reads the state at this time, in place of AtIndex. Response.Index is the index that the member chose.
 	// A time before the history is [ErrHistoryCleared].
@@ -52,7 +54,6 @@ func (o GetOptions) params() *api.GetKeyParams {
 		Depth:     optional(o.Depth),
 		KeysOnly:  optional(o.KeysOnly),
 		Hidden:    optional(o.Hidden),
-		Encoding:  when(o.Base64, api.GetKeyParamsEncodingBase64),
 	}
 }
 
@@ -75,7 +76,8 @@ type DeleteOptions struct {
 }
 
 // CleanKey returns a key as the server shows it: "a//b/" is "/a/b", and "" is
-// "/". All methods do this to their keys; no character needs escaping.
+// "/". All methods do this to their keys; no character needs escaping. It also resolves
+// "." and "..", but the methods that write or delete reject a key with such a segment.
 func CleanKey(key string) string { return path.Clean("/" + key) }
 
 // keyParam returns a key as the document wants it, without the first slash. A
@@ -89,9 +91,14 @@ func keyParam(key string) string {
 }
 
 // Get reads a key or lists a directory. For large directories use [Client.List].
+// Values are exact, also if they are not UTF-8, unless the server is etcd.
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
 	o := orZero(opts)
-	r, err := c.keyCall(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params()))))
+	p := o.params()
+	p.Encoding = new(api.GetKeyParamsEncodingBase64) // JSON would replace the bytes that are not UTF-8
+	var e Event
+	h, err := c.read(ctx, o.allowPartial(generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), p))), &e)
+	r, err := newResponse(e, h, err)
 	o.noteUnknown(orZero(r).Header)
 	// etcd ignores AtIndex, and responds with the present.
 	if o.AtIndex > 0 && (IsMissing(err) || err == nil && r.Index != o.AtIndex) {
@@ -105,6 +112,9 @@ func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Respon
 // Set writes a key, and creates the directories above it. A condition that is
 // not met gives [ErrCompareFailed], [ErrKeyExists] or [ErrKeyNotFound].
 func (c *Client) Set(ctx context.Context, key, value string, opts *SetOptions) (*Response, error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return nil, err
+	}
 	o := orZero(opts)
 	query := &api.SetKeyParams{Dir: optional(o.Dir), PrevExist: o.PrevExist, PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue)}
 	form := api.SetKeyFormdataRequestBody{Value: when(!o.Dir, value), TTL: optional(seconds(o.TTL)), Refresh: optional(o.Refresh)}
@@ -114,12 +124,18 @@ func (c *Client) Set(ctx context.Context, key, value string, opts *SetOptions) (
 // CreateInOrder creates a key in dir whose name sorts after those created
 // there before. A ttl of 0 makes it permanent.
 func (c *Client) CreateInOrder(ctx context.Context, dir, value string, ttl time.Duration) (*Response, error) {
+	if err := v2key.CheckWrite(dir); err != nil {
+		return nil, err
+	}
 	form := api.CreateInOrderFormdataRequestBody{Value: &value, TTL: optional(seconds(ttl))}
 	return c.keyCall(ctx, generated(api.NewCreateInOrderRequestWithFormdataBody(anyEndpoint, keyParam(dir), nil, form)))
 }
 
 // Delete removes a key or a directory.
 func (c *Client) Delete(ctx context.Context, key string, opts *DeleteOptions) (*Response, error) {
+	if err := v2key.CheckWrite(key); err != nil {
+		return nil, err
+	}
 	o := orZero(opts)
 	return c.keyCall(ctx, generated(api.NewDeleteKeyRequest(anyEndpoint, keyParam(key), &api.DeleteKeyParams{
 		Dir: optional(o.Dir), Recursive: optional(o.Recursive), PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue),
@@ -129,6 +145,11 @@ func (c *Client) Delete(ctx context.Context, key string, opts *DeleteOptions) (*
 func (c *Client) keyCall(ctx context.Context, req request) (*Response, error) {
 	var e Event
 	h, err := c.call(ctx, req, &e)
+	return newResponse(e, h, err)
+}
+
+// newResponse turns the result of a call for one key into a Response.
+func newResponse(e Event, h http.Header, err error) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}

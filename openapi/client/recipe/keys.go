@@ -12,19 +12,23 @@ import (
 
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/hedge"
+	"github.com/witan-kv/witan/internal/v2key"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 // keys implements coord.Keys with requests. All its reads are by quorum, since each may reach another member.
-type keys struct{ client *client.Client }
+type keys struct {
+	client *client.Client
+	dir    string // of the recipe, as the caller gave it; the keys of operations are already resolved
+}
 
-func storeOf(c *client.Client) coord.Store {
-	k := keys{c}
+func storeOf(c *client.Client, dir string) coord.Store {
+	k := keys{c, dir}
 	return coord.Store{Keys: k, AwaitRemoval: k.awaitRemoval}
 }
 
 func terms(c *client.Client, dir string, ttl time.Duration, value string) coord.Terms {
-	return coord.Terms{Store: storeOf(c), Dir: client.CleanKey(dir), TTL: ttl, Value: value}
+	return coord.Terms{Store: storeOf(c, dir), Dir: client.CleanKey(dir), TTL: ttl, Value: value}
 }
 
 // retry calls f until it ends with no temporary failure, or ctx ends.
@@ -61,7 +65,7 @@ func hedged[T any](ctx context.Context, wait time.Duration, read func(context.Co
 func isGone(err error) bool { return keys{}.Explain(err).Gone() }
 
 func (k keys) Get(ctx context.Context, key string, r coord.Read) (coord.Page, error) {
-	opts := &client.GetOptions{Quorum: true, Sorted: true, Base64: true, KeysOnly: r.KeysOnly, Limit: r.Limit, MaxBytes: r.MaxBytes}
+	opts := &client.GetOptions{Quorum: true, Sorted: true, KeysOnly: r.KeysOnly, Limit: r.Limit, MaxBytes: r.MaxBytes}
 	if r.After != "" {
 		opts.After = path.Join(key, r.After)
 	}
@@ -87,6 +91,9 @@ func nodeOf(n *client.Node) coord.Node {
 }
 
 func (k keys) Do(ctx context.Context, ops ...coord.Op) ([]coord.Node, error) {
+	if err := v2key.CheckWrite(k.dir); err != nil {
+		return nil, err
+	}
 	if len(ops) == 1 {
 		r, err := k.write(ctx, ops[0])
 		if err != nil {
