@@ -146,6 +146,7 @@ func TestPutSettingsSparesLocks(t *testing.T) {
 			s.settings("PUT", dir, `{"rate":1}`, 200, `"new":{"value":"1"}}]}`)
 			view := s.settings("PUT", dir+"?prune=true&dryRun=true", `{}`, 200, `"spared":["`+key+`"]`).View
 			s.settings("PUT", dir+"?prune=true&view="+view, `{}`, 200, `"spared":["`+key+`"]`)
+			s.settings("PUT", dir, `{"0/`+holder.ID+`":"stale"}`, 200, `"spared":["`+key+`"]`)
 			s.settings("GET", dir, "", 200, `"values":{"0/`+holder.ID+`":"me"}`)
 			s.settings("PUT", dir+"?prune=true", `{"0":1}`, 409, "lock or an election")
 			s.settings("PUT", dir, `{"0":1}`, 409, "lock or an election")

@@ -121,21 +121,9 @@ func checkTTL(ttl time.Duration) (time.Duration, error) {
 }
 
 // newID returns a random name that tells a TTL, such as "K3XQ…-15s". A key forgets the TTL that it was
-// given, and whoever renews it by its name must know.
+// given, and whoever renews it by its name must know. contender.TTLIn reads it.
 func newID(ttl time.Duration) string {
 	return rand.Text() + "-" + strconv.FormatInt(Seconds(ttl), 10) + "s"
-}
-
-// ttlIn returns the TTL in a name that begins with a result of newID, or 0.
-func ttlIn(id string) time.Duration {
-	const randomLength = 26 // of rand.Text
-	random, rest, _ := strings.Cut(id, "-")
-	digits, _, found := strings.Cut(rest, "s")
-	seconds, err := strconv.ParseUint(digits, 10, 32)
-	if !found || err != nil || len(random) < randomLength {
-		return 0
-	}
-	return time.Duration(seconds) * time.Second
 }
 
 // numberIn returns the positive number that follows marker at the end of a key's name, or 0.

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/contender"
 )
 
 // The owner of a claim is a result of newID, then tryMarker and the try if that is counted, and
@@ -69,7 +71,7 @@ func (q Queue) ClaimOf(receipt string) (Claim, error) {
 	if !isName(id) || owner == "" {
 		return Claim{}, fmt.Errorf("%.80q is not a receipt of a job", receipt)
 	}
-	c := Claim{Entry: Entry{Store: q.Store, Key: q.key(claimsDir, id), Value: owner, TTL: cmp.Or(q.TTL, ttlIn(owner), DefaultTTL)}, JobID: id, queue: q}
+	c := Claim{Entry: Entry{Store: q.Store, Key: q.key(claimsDir, id), Value: owner, TTL: cmp.Or(q.TTL, contender.TTLIn(owner), DefaultTTL)}, JobID: id, queue: q}
 	owner, c.last = strings.CutSuffix(owner, lastMarker)
 	c.Try = numberIn(owner, tryMarker)
 	return c, nil

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/contender"
 )
 
 // The note of a Once that has joined a directory is one of these, and the name of its key. Each further
@@ -190,7 +192,7 @@ func (t Terms) rejoins(err error, losses int, until time.Time) bool {
 // Entry returns the contender that has a name in Dir, for whoever renews or ends it by that name.
 // A TTL of 0 means the one in the name. A key that may be no lease is read first.
 func (t Terms) Entry(ctx context.Context, name string) (Entry, error) {
-	e := Entry{Store: t.Store, Key: child(t.Dir, name), TTL: ttlIn(name)}
+	e := Entry{Store: t.Store, Key: child(t.Dir, name), TTL: contender.TTLIn(name)}
 	if e.TTL == 0 {
 		page, err := t.Get(ctx, e.Key, Read{Limit: 1})
 		if err != nil {

@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/contender"
 )
 
 // Applications also keep settings below the Collections, such as /topics/orders/partitions. A rollback or an undo
@@ -28,9 +30,9 @@ func FitsLayout(key string) bool {
 	case TopicsDir:
 		return hasID || name == headName || name == skipName || strings.Contains(key, "/"+subscribersDir+"/")
 	case BarriersDir:
-		return IsContender(key) || name == PassedName || name == OpenName
+		return contender.HasV2Name(key) || name == PassedName || name == OpenName
 	}
-	return IsContender(key)
+	return contender.HasV2Name(key)
 }
 
 // isInQueueDir reports whether a key is directly inside one of a queue's directories. Its own name does not matter,

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/contender"
 )
 
 // This file says which keys make up a name, and which of them are needed. A name that holds nothing
@@ -49,18 +51,9 @@ func isOwnDir(collection, inName string) bool {
 	return strings.HasPrefix(inName, "_") || collection == QueuesDir && slices.Contains(queueDirs, inName)
 }
 
-// IsContender reports whether Join has chosen the name of a key.
-func IsContender(key string) bool { return ttlIn(nameOf(key)) > 0 }
-
-// IsLiveContender reports whether a node holds or awaits a lock, an election or a barrier. A command that deploys
-// settings must not remove it.
-func IsLiveContender(key string, isDir bool, ttl int64) bool {
-	return !isDir && ttl > 0 && IsContender(key)
-}
-
 // IsClaim reports whether a worker that follows the rules has written a key with this value.
 func IsClaim(key, value string) bool {
-	return strings.HasSuffix(key[:strings.LastIndexByte(key, '/')+1], "/"+claimsDir+"/") && ttlIn(value) > 0
+	return strings.HasSuffix(key[:strings.LastIndexByte(key, '/')+1], "/"+claimsDir+"/") && contender.TTLIn(value) > 0
 }
 
 // Needs reports whether a node below n.Dir keeps the name. The others mean nothing once they are all that is
@@ -98,7 +91,7 @@ func IsOwnValue(key, value string) bool {
 }
 
 // ShowsUse reports whether a key below n.Dir is a trace of the rules. Only hidden names count, because a
-// program of its own may well have a directory "claims". Other names are known by IsContender and IsClaim.
+// program of its own may well have a directory "claims". Other names are known by contender.HasV2Name and IsClaim.
 func (n Name) ShowsUse(key string) bool {
 	switch key[len(n.Dir)+1:] {
 	case SweepName, requestsDir, "_links", subscribersDir, reasonsDir, delayedDir + "/_id":

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/v2groups"
+	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/coord"
 	"github.com/witan-kv/witan/internal/wakeup"
 	"github.com/witan-kv/witan/store"
@@ -82,7 +83,7 @@ func (s *Sweeper) note(events []*store.Event) {
 			continue
 		}
 		c := candidate{Name: name, index: e.Index, changed: time.Now()}
-		if coord.IsContender(key) || name.Collection == coord.QueuesDir && e.Prev != nil && coord.IsClaim(key, e.Prev.Value) {
+		if contender.HasV2Name(key) || name.Collection == coord.QueuesDir && e.Prev != nil && coord.IsClaim(key, e.Prev.Value) {
 			c.used = e.Index
 		}
 		s.add(c)

@@ -16,7 +16,7 @@ type settingsPlan struct {
 	steps  []undo.Step     // removals first, because they may be in the way
 	checks []store.Command // of the keys that the request relies on, and does not write
 	after  []undo.Node     // the directory after the steps, in the store's order
-	spared []string        // see settingsRemovals
+	spared []string        // the contenders that are neither removed nor overwritten
 }
 
 // plan compares the document with the present nodes, which are in the store's order.
@@ -47,6 +47,9 @@ func (p *settingsPut) plan(present []undo.Node) (*settingsPlan, error) {
 		old, wanted := staying[n.Key], p.document.nodes[n.Key]
 		switch {
 		case old == nil && wanted.filled: // its contents create it
+		case old != nil && old.Value != n.Value && isContender(old): // a write would remove its TTL
+			plan.spared = append(plan.spared, n.Key)
+			*n = *old
 		case old == nil, old.Value != n.Value:
 			plan.steps = append(plan.steps, undo.Step{Old: old, New: n})
 		case n.Dir:

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/internal/coord"
+	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/undo"
 )
 
@@ -15,8 +15,7 @@ import (
 //   - The request has prune=true. Sending back the "values" of a GET must change nothing, so what they leave out
 //     stays: hidden keys, keys that are not UTF-8, and empty directories that are not in the way.
 //
-// Neither removes the contenders of a lock or an election. That includes those who wait, because a waiter can become
-// the holder between the read and the batch.
+// Neither removes the contenders of a lock or an election.
 
 // settingsRemovals says which of the present nodes a PUT removes.
 type settingsRemovals struct {
@@ -33,7 +32,7 @@ func (p *settingsPut) removals(present []undo.Node, prune bool) settingsRemovals
 		switch {
 		case occupied[n.Key], !p.discards(n, prune, shrunk[n.Key]):
 			occupied[parentOf(n.Key)] = true
-		case coord.IsLiveContender(n.Key, n.Dir, n.TTL):
+		case isContender(&n):
 			r.spared = append(r.spared, n.Key)
 			occupied[parentOf(n.Key)] = true
 		default:
@@ -44,6 +43,8 @@ func (p *settingsPut) removals(present []undo.Node, prune bool) settingsRemovals
 	slices.Reverse(r.spared)
 	return r
 }
+
+func isContender(n *undo.Node) bool { return !n.Dir && contender.Is(n.Key, n.TTL, n.Lease) }
 
 // discards reports whether the request has no use for a key, or for a directory in which nothing stays. emptied
 // tells such a directory from one that was empty before.
