@@ -33,6 +33,8 @@ type holder struct {
 	command child.Command
 	ttl     cli.TTL
 	wait    time.Duration
+
+	cooldown cooldown // only lock has it
 }
 
 func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
@@ -44,6 +46,8 @@ func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
 
 // acquire calls block for as long as --wait allows, or try if that is 0.
 func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Context) (T, error)) (T, error) {
+	block = unlessStarted(h, block)
+	try = unlessStarted(h, try)
 	if !cmd.Flags().Changed("wait") {
 		return child.Suspendable(cmd.Context(), block)
 	}
@@ -69,6 +73,9 @@ func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Conte
 func (h *holder) run(ctx context.Context, lease heldLease, stdin io.Reader, env ...string) error {
 	if err := cmp.Or(ctx.Err(), lease.Err()); err != nil {
 		return lost(err)
+	}
+	if err := h.startCooldown(ctx, lease); err != nil {
+		return err
 	}
 	env = append(env, fmt.Sprint("WITAN_FENCING_TOKEN=", lease.Token()), "WITAN_LEASE_KEY="+lease.Key())
 	// A lease that cannot be renewed ends a fifth of its TTL before another holder can start.

@@ -2,13 +2,14 @@ package coordinate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
@@ -31,18 +32,25 @@ and exits with status 76.
 
 With --limit N, the lock is a semaphore: up to N clients hold it at the same time,
 in order of arrival. If the holders specify different limits, the lowest one
-applies.`,
+applies.
+
+` + cooldownHelp,
 		Example: `  witanctl lock migration -- ./migrate.sh
-  witanctl lock --wait 0 nightly -- ./report.sh
+  witanctl lock --cooldown 12h nightly -- ./report.sh
   witanctl lock --limit 2 restart -- systemctl restart web`,
-		Args: nameAnd(0, 0),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return errors.New("too many arguments; put -- before the command, or add --api 3 for v3's lock")
+			}
+			return nameAnd(0, 0)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			defer otherapi.Meanwhile(cmd.Context(), app, otherapi.Lock(args[0]))()
-			host, _ := os.Hostname()
-			return h.lock(cmd, cli.Directory(cli.LocksDir, args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()), int(limit))
+			return h.lock(cmd, cli.Directory(cli.LocksDir, args[0]), describeProcess(), int(limit))
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)
+	h.bindCooldown(cmd)
 	cmd.Flags().Var(&limit, "limit", "maximum number of clients that may hold the lock at the same time")
 	return cmd
 }
@@ -54,6 +62,8 @@ func (h *holder) lock(cmd *cobra.Command, dir, value string, limit int) error {
 	if err != nil {
 		return err
 	}
+	h.cooldown.keys = kvclient.V2(c)
+	h.cooldown.key = v2MarkKey(dir)
 	lock := recipe.Semaphore{Client: c, Dir: dir, Limit: limit, TTL: h.ttl.Duration, Value: value}
 	lease, err := acquire(cmd, h, lock.Acquire, lock.TryAcquire)
 	if err != nil {

@@ -49,7 +49,10 @@ WITAN_LEASE_KEY and WITAN_FENCING_TOKEN. If the lock is lost, witanctl stops the
 command and exits with status 76.
 
 As with etcdctl, standard input from a pipe or a file is not passed to the
-command. Use --stdin to pass it.`,
+command. Use --stdin to pass it.
+
+` + cooldownHelp + `
+It records the start in the key NAME.cooldown, which you must be allowed to use.`,
 		Example: "  witanctl v3 lock migration -- ./migrate.sh --all\n  witanctl v3 lock --stdin schema -- psql < schema.sql",
 		Args: func(_ *cobra.Command, own []string) error {
 			if all := slices.Concat(own, h.command.Argv); len(all) > 0 {
@@ -68,6 +71,7 @@ command. Use --stdin to pass it.`,
 		},
 	}
 	h.bind(cmd, v3LockTTL)
+	h.bindCooldown(cmd)
 	cmd.Flags().BoolVar(&passStdin, "stdin", false, "pass standard input to the command even if it is not a terminal")
 	cmd.Flags().Var(&limit, "limit", "not supported: only a v2 lock can have several holders")
 	cmd.Flags().Lookup("limit").Hidden = true
@@ -99,6 +103,8 @@ func (h *holder) v3Lock(cmd *cobra.Command, c *clientv3.Client, name string, pas
 			return mutex.Key(), mutex.Header().GetRevision(), err
 		}
 	}
+	h.cooldown.keys = kvclient.V3(c, h.app.Connection.BulkTimeout(), h.app.Warnf)
+	h.cooldown.key = v3MarkKey(name)
 	var stdin io.Reader // etcdctl gives none, so a loop around it keeps its input
 	if passStdin || cli.IsTerminal(h.app.Stdin) {
 		stdin = h.app.Stdin
