@@ -76,7 +76,7 @@ func describeDefault(app *cli.App) string {
 	case app.DefaultV3:
 		return "The default API of this program is v3. Set ETCDCTL_API=2 to use v2."
 	case app.IsEtcdctl():
-		return "The default API of this program is v2. Set ETCDCTL_API=3 to use v3."
+		return "The default API of this program is v2. Set ETCDCTL_API=3 to use v3.\nlock and elect use v3 unless you set ETCDCTL_API=2."
 	}
 	return "The default API of this program is v2."
 }

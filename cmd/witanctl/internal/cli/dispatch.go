@@ -23,7 +23,7 @@ func (a *App) dispatch(root *cobra.Command, args []string) ([]string, error) {
 	if source == etcdctlVariable && a.V3() && a.APIChosen && line.isOnlyV2(group, args) { // the variable is often set for a whole machine
 		a.API, a.APIChosen = 2, false
 	}
-	a.apiHint = cmp.Or(a.hintOfVariable(line), a.hintOfLock(line))
+	a.apiHint = a.hintOfVariable(line)
 	if !a.V3() || line.cmd.Hidden {
 		a.usageHint = line.v3FlagHint(group)
 		return args, nil
@@ -61,6 +61,12 @@ func (a *App) chooseAPI(line commandLine, args []string) (source string, _ error
 	}
 	hasV2 := !line.group && apisOf(line.cmd) != onlyV3
 	switch {
+	case hasV2 && a.IsEtcdctl() && line.contends():
+		// The form of the line must not choose, or two holders of one name would not exclude each other. etcdctl v2
+		// has neither command.
+		if !a.APIChosen {
+			a.API = 3
+		}
 	case a.V3() || hasV2 && !a.isMeantForV3(line, args):
 	case line.values["api"] != "":
 		return "", Usagef("this command works on v3 only; leave out --api %s", value)
@@ -82,15 +88,6 @@ func (a *App) hintOfVariable(line commandLine) string {
 		if asked := apiIn(variable); asked != 0 && asked != a.API {
 			return fmt.Sprintf("v%d is used, although %s asks for v%d; choose with --api 2 or --api 3", a.API, variable, asked)
 		}
-	}
-	return ""
-}
-
-// hintOfLock returns a hint if the form of the command line has chosen v3's lock, because a line that differs only
-// by "--" takes v2's.
-func (a *App) hintOfLock(line commandLine) string {
-	if a.V3() && !a.APIChosen && line.cmd.Name() == "lock" {
-		return "this form of lock uses v3, and does not exclude the holders of a v2 lock; set ETCDCTL_API=3 for all holders"
 	}
 	return ""
 }

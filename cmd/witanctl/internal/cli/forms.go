@@ -38,6 +38,11 @@ func (l *commandLine) isOnlyV2(group *cobra.Command, args []string) bool {
 	return v2Flag
 }
 
+// contends reports whether the command is lock or elect.
+func (l *commandLine) contends() bool {
+	return slices.Equal(l.words, []string{"lock"}) || slices.Equal(l.words, []string{"elect"})
+}
+
 // v3Twin returns the command that the same words name in v3, or nil.
 func (l *commandLine) v3Twin(group *cobra.Command, args []string) *cobra.Command {
 	if v3 := scan(group, group, args, subcommand); len(v3.words) == len(l.words) {
