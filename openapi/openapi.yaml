@@ -1930,10 +1930,11 @@ paths:
         Reverts a change that `/v2/changes` lists, and keeps later changes. The member reads and writes with your permissions and your name. Not in etcd.
 
         If a key has changed again since, the request fails with 409 Conflict, names the key and changes nothing.
+        It does the same if an old value is lost, or if it would delete the only copy of a value that the change moved here from outside `key`. A dry run reports those two cases with 200 and `"complete":false`.
         An undo that fits into one batch is atomic. A larger one takes several batches, and if it stops part of the way, the error says so.
         Repeating the request is safe, and makes only the remaining changes.
 
-        Check `complete` in the response: it is false if some part of the change was not reverted.
+        `complete` in the response is false if some part of the change was left alone, for example keys with a TTL.
       parameters: &undoParameters
         - &undoIndex
           name: index
@@ -1951,7 +1952,12 @@ paths:
         - &undoDeleteAdded
           name: deleteAdded
           in: query
-          description: Delete the keys that the change added, even if some of its old values are unknown. After a move, those keys may be the only copy.
+          description: Delete the keys that the change added, even if they may be the only copy, because the change moved them here from outside `key` or because some of its old values are unknown.
+          schema: { type: boolean }
+        - &undoPartial
+          name: partial
+          in: query
+          description: If some old values are lost, revert the other keys instead of failing with 409 Conflict.
           schema: { type: boolean }
         - &undoSkipChanged
           name: skipChanged
@@ -2024,6 +2030,8 @@ paths:
         | 404 | `noChange` | There is no such change. |
         | 409 | `changed` | The keys have changed since. Nothing was written. |
         | 409 | `expired` | The directory has expired or was deleted since. Nothing was written. |
+        | 409 | `incomplete` | Some old values are lost. Nothing was written. See `partial`. |
+        | 409 | `moved` | The change moved the keys here from outside the given key, so they are the only copy. Nothing was written. Undo the whole change, or see `deleteAdded`. |
         | 409 | `interrupted` | Another client changed the keys after a part of the undo was written. |
         | 409 | `contended` | Other clients keep changing the keys. Repeat the request. |
         | 410 | `tooOld` | The change is older than the history. |
@@ -2086,6 +2094,7 @@ paths:
         - *undoIndex
         - *undoDryRun
         - *undoDeleteAdded
+        - *undoPartial
         - *undoSkipChanged
         - *undoLimit
         - *undoKeysOnly
@@ -4887,7 +4896,7 @@ components:
           items: { type: string }
         kept:
           type: array
-          description: Keys that the change added, and that stay because they may be the only copy of values that cannot be restored. See `deleteAdded`.
+          description: Keys that the change added, and that stay because they may be the only copy of values that cannot be restored, or that were moved here from outside the given key. See `deleteAdded`.
           items: { type: string }
     UndoNotice:
       type: object
@@ -4897,6 +4906,7 @@ components:
           type: string
           description: >-
             `skipped`, `expiring`, `unknown`, `outside` or `kept`, as the lists of those names; `unreadable` if the change has keys that you may not read;
+            `moved` or `incomplete` if a dry run would be refused for that reason;
             `directoryTTL` if `withoutTTL` would restore more; `busy` for keys that change too often to have a history;
             `queues` for the directories in which a range leaves queues or the like alone; or `notAtomic`. Later releases may add codes.
         text: { type: string }
@@ -4920,7 +4930,7 @@ components:
           items: { $ref: '#/components/schemas/RenamedSetting' }
         spared:
           type: array
-          description: The keys that are not deleted, because they hold or wait for a lock or a leadership. It is absent if there are none.
+          description: The keys that are not deleted or overwritten, because they hold or wait for a lock or a leadership. It is absent if there are none.
           items: { type: string }
         warnings:
           type: array
