@@ -79,11 +79,12 @@ func TestUndoOnAnAgedAndBusyCluster(t *testing.T) {
 		s.expect("POST /v2/undo?index="+adjacent, 200, `"complete":true`)
 
 		for _, root := range []string{"", "/config", "/config/billing"} {
-			s.expect("POST /v2/undo"+root+"?index="+move, 200, `"complete":false,"batches":0`)
+			s.expect("POST /v2/undo"+root+"?index="+move, 409, `"reason":"incomplete"`)
+			s.expect("POST /v2/undo"+root+"?partial=true&index="+move, 200, `"complete":false,"batches":0`)
 		}
-		s.expect("POST /v2/undo?index="+move, 200, `deleteAdded=true.","keys":["/config/billing/url"]`)
-		s.expect("POST /v2/undo?deleteAdded=true&index="+move, 200, `"remove":2`)
-		s.expect("POST /v2/undo?index="+splitMove, 200, `"kept":["/config/mail"]`)
+		s.expect("POST /v2/undo?dryRun=true&index="+move, 200, `deleteAdded=true.","keys":["/config/billing/url"]`)
+		s.expect("POST /v2/undo?partial=true&deleteAdded=true&index="+move, 200, `"remove":2`)
+		s.expect("POST /v2/undo?partial=true&index="+splitMove, 200, `"kept":["/config/mail"]`)
 	})
 }
 
@@ -99,11 +100,30 @@ func TestUndoKeepsTheOnlyCopy(t *testing.T) {
 		splitMove := s.write("/new/split=v") + ".." + s.write("-/services/k")
 		poll.Until(t, "the version has risen", func() bool { return s.Status().Upgrade.Cluster == formats.Cluster })
 		s.expect("POST /v2/forget/old/k", 200, "")
-		s.expect("POST /v2/undo?index="+move, 200, `"kept":["/new/k"]`)
-		s.expect("POST /v2/undo/new?index="+move, 200, `"kept":["/new/k"]`)
-		s.expect("POST /v2/undo?index="+around, 200, `"kept":["/new/j","/new/note"]`)
+		s.expect("POST /v2/undo/new?index="+move, 409, `"reason":"incomplete","keys":["/new/k"]`)
+		s.expect("POST /v2/undo?partial=true&index="+move, 200, `"kept":["/new/k"]`)
+		s.expect("POST /v2/undo/new?partial=true&index="+move, 200, `"kept":["/new/k"]`)
+		s.expect("POST /v2/undo?partial=true&index="+around, 200, `"kept":["/new/j","/new/note"]`)
 		s.expect("POST /v2/undo/new?index="+around, 200, `"remove":2`)
-		s.expect("POST /v2/undo?index="+splitMove, 200, `"kept":["/new/split"]`)
+		s.expect("POST /v2/undo?partial=true&index="+splitMove, 200, `"kept":["/new/split"]`)
+	})
+}
+
+func TestUndoWithALostValueWritesNothing(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		s.write("/app/host=1", "/app/port=1")
+		undo := "POST /v2/undo/app?index=" + s.write("/app/host=2", "/app/port=2")
+		poll.Until(t, "the version has risen", func() bool { return s.Status().Upgrade.Cluster == formats.Cluster })
+		s.expect("POST /v2/forget/app/host", 200, "")
+		deployed := s.tree()
+		s.expect(undo+"&dryRun=true", 200, `"complete":false`)
+		s.expect(undo, 409, `"reason":"incomplete"`)
+		s.expect(undo+"&skipChanged=true&deleteAdded=true", 409, "partial=true")
+		s.expectTree(deployed)
+		s.expect(undo+"&partial=true", 200, `"complete":false,"batches":1`)
+		s.expectTree(map[string]string{"/app": "/", "/app/host": "2", "/app/port": "1"})
 	})
 }
 
@@ -125,7 +145,7 @@ func TestUndoAndQueues(t *testing.T) {
 		s.expect("POST /v2/undo/queues/q?dryRun=true&index="+span, 200, `"wholeIndex":"`+added+","+moved)
 		s.expect("POST /v2/undo?index="+added+","+moved, 200, `"add":1,"change":1`)
 		span = s.write("/shop/host=bad") + ".." + s.write("-/queues/q/jobs/done", "/shop/job=1")
-		s.expect("POST /v2/undo?index="+span, 200, `"kept":["/shop/job"]`)
+		s.expect("POST /v2/undo?partial=true&index="+span, 200, `"kept":["/shop/job"]`)
 		s.expect("POST /v2/undo?deleteAdded=true&index="+span, 200, `"complete":false`)
 
 		// These requests also write some bookkeeping, which must not pass for the user's change.

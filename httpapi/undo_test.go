@@ -124,8 +124,11 @@ func TestUndo(t *testing.T) {
 		moved := s.tree()
 		s.expect("POST /v2/undo/live?dryRun=true&index="+move, 200, `"outside":["/stage/flag"]`)
 		apitest.Expect(t, s.address, "POST /v2/undo?index="+move, "dryRun=true", 400, "takes no body")
+		s.expect("POST /v2/undo/live?dryRun=true&index="+move, 200, `"complete":false`)
+		s.expect("POST /v2/undo/live?index="+move, 409, `"reason":"moved","keys":["/live/flag"]`)
+		s.expect("POST /v2/undo/live?partial=true&index="+move, 409, "POST /v2/undo?index="+move)
 		s.expectTree(moved)
-		s.expect("POST /v2/undo/live?index="+move, 200, `"wholeIndex":"`+move+`"`)
+		s.expect("POST /v2/undo/live?deleteAdded=true&index="+move, 200, `"wholeIndex":"`+move+`"`)
 		s.expect("POST /v2/undo?index="+move, 200, `"complete":true,"batches":1`)
 		s.expect("POST /v2/undo/?index="+move, 200, `"changes":[]`)
 		s.expectTree(before)
@@ -268,6 +271,8 @@ func TestUndoPermissions(t *testing.T) {
 		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{Audit: trail})
 		own := s.write(append(numberedOps("/app/%d=", 20), "/lib/k=")...)
 		mixed := s.write("/app/k=1", "/secret/k=1")
+		s.write("/secret/old=moved")
+		hiddenMove := s.write("/app/new=moved", "-/secret/old")
 		large := s.write("/doc/k=1") + ".." + s.write(numberedOps("/lib/%d=", 1000)...)
 		for _, key := range []string{"/app/k", "/secret/k", "/doc/k"} {
 			s.expect("PUT /v3/keys?key="+key, 201, "")
@@ -283,6 +288,7 @@ func TestUndoPermissions(t *testing.T) {
 		s.expect("POST /v2/undo/secret?dryRun=true&index="+mixed, 401, "", ann)
 		s.expectTree(before)
 		shown += s.expect("POST /v2/undo/app?dryRun=true&index="+mixed, 200, "Ask a user who may", ann)
+		shown += s.expect("POST /v2/undo/app?index="+hiddenMove, 409, "ask a user who may", ann)
 		shown += s.expect("POST /v2/undo/app?index="+mixed, 200, `"wholeIndex"`, ann)
 		s.expect("POST /v2/undo?index="+own, 200, `"remove":21`, ann)
 		s.expect("GET /v2/changes/app?limit=1", 200, `"user":"ann"`, ann)
@@ -307,6 +313,19 @@ func TestUndoPermissions(t *testing.T) {
 			}
 			return found == 2
 		})
+	})
+}
+
+func TestV3UndoOfAMove(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		s := newUndoSite(t, clustertest.Options{}, httpapi.Config{})
+		apitest.Expect(t, s.address, "PUT /v3/keys/a", "v", 201, "")
+		const moveAToB = `{"success":[{"request_put":{"key":"Yg==","value":"dg=="}},{"request_delete_range":{"key":"YQ=="}}]}`
+		apitest.Expect(t, s.address, "POST /v3/kv/txn", moveAToB, 200, `"revision":"3"`)
+		s.expect("POST /v3/undo?index=3&key=b", 409, `"reason":"moved","keys":["b"]`)
+		s.expect("POST /v3/undo?index=3&key=a&partial=true", 200, `"add":1`)
+		s.expect("POST /v3/undo?index=3&key=b", 200, `"remove":1`)
 	})
 }
 

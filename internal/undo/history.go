@@ -34,6 +34,7 @@ type Change struct {
 	expiring   map[uint64][]string // see changelist.Row, by index
 	first      uint64              // the index of the earliest event
 	incomplete bool                // the history has lost some keys
+	moves      moves
 
 	// lacksValues says that the changes may have removed a value that this undo cannot see, here or beyond the root.
 	lacksValues bool
@@ -59,7 +60,7 @@ type edit struct {
 // Find reads the selected changes. Apart from the errors of the source, it fails with ErrNoChange, ErrUnreadable,
 // a *GoneError, a *TooLargeError or an *InsideBatchError.
 func Find(ctx context.Context, source Source, r Request) (*Change, error) {
-	c := &Change{Request: r, source: source, rows: map[uint64]Span{}, expiring: map[uint64][]string{}}
+	c := &Change{Request: r, source: source, rows: map[uint64]Span{}, expiring: map[uint64][]string{}, moves: moves{}}
 	byKey := map[string]*edit{}
 	coverage, err := source.History(ctx, Query{Root: r.Root, Selection: r.Selection}, func(row changelist.Row) error {
 		return c.addRow(byKey, row)
@@ -112,6 +113,9 @@ func (c *Change) addRow(byKey map[string]*edit, row changelist.Row) error {
 			if err := c.Reserve(keyBytes + e.Size()); err != nil {
 				return err
 			}
+		}
+		if c.watchesMoves() {
+			c.moves.noteInside(e)
 		}
 		switch known := byKey[e.Key]; {
 		case known == nil:
@@ -213,7 +217,8 @@ func (c *Change) findOutside(ctx context.Context) error {
 	}
 	found := false
 	selectWhole := Select
-	coverage, err := c.source.History(ctx, Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: true}, func(row changelist.Row) error {
+	query := Query{Root: c.Layout.All(), Selection: c.Selection, KeysOnly: len(c.moves) == 0}
+	coverage, err := c.source.History(ctx, query, func(row changelist.Row) error {
 		if _, selected := c.rows[row.Index]; !selected {
 			return nil
 		}
@@ -228,6 +233,9 @@ func (c *Change) findOutside(ctx context.Context) error {
 			}
 			found = true
 			c.lacksValues = c.lacksValues || lacksOld(e)
+			if err := c.noteOutside(e); err != nil {
+				return err
+			}
 			c.Outside.Unreadable = c.Outside.Unreadable || !c.mayRead(e) && !e.OnlyDir()
 			if c.mayRead(e) {
 				c.Outside.add(e.Key)

@@ -19,6 +19,9 @@ type Plan struct {
 	// Kept are the keys that the change has added, and that stay because some of its old values cannot be restored.
 	// If it was a move, they are the only copy.
 	Kept []string
+	// Moved are the keys that stay because the change has moved their values here from beyond the root, so that they are
+	// the only copy. The caller must write nothing if there are any.
+	Moved []string
 
 	// Futile says that keys are left out, and that none is reverted, either by the steps or already.
 	Futile bool
@@ -29,6 +32,11 @@ type Plan struct {
 	// belong to the later change that removed it.
 	Expired string
 }
+
+// Lossy reports whether the steps would leave a mix of the states before and after the change, because old values are
+// lost. The caller must write nothing then, unless the user accepts a partial undo. Conflicts and expiring keys are no
+// loss, because they have moved on since the change.
+func (p *Plan) Lossy() bool { return len(p.Unknown) > 0 || len(p.Kept) > 0 }
 
 // verdict is what a plan does with one path.
 type verdict int
@@ -41,6 +49,7 @@ const (
 	lapsed
 	unknown
 	onlyCopy
+	moved
 )
 
 // Plan compares the change with the present keys. It may be called again, for example after a write has failed.
@@ -51,6 +60,9 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 	}
 	for _, en := range p.entries {
 		en.verdict = p.judge(en)
+	}
+	if err := p.keepMoved(ctx); err != nil {
+		return nil, err
 	}
 	for _, en := range slices.Backward(p.entries) {
 		en.keepIfOccupied()
@@ -70,6 +82,8 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 			plan.Unknown = append(plan.Unknown, en.key)
 		case onlyCopy:
 			plan.Kept = append(plan.Kept, en.key)
+		case moved:
+			plan.Moved = append(plan.Moved, en.key)
 		case keep, revert:
 		}
 	}
@@ -85,7 +99,7 @@ func (c *Change) Plan(ctx context.Context) (*Plan, error) {
 	if c.incomplete {
 		plan.Unknown = []string{c.Root}
 	}
-	leftOut := len(plan.Conflicts) + len(plan.Expiring) + len(plan.Unknown) + len(plan.Kept) + len(c.Busy) + len(c.Spared)
+	leftOut := len(plan.Conflicts) + len(plan.Expiring) + len(plan.Unknown) + len(plan.Kept) + len(plan.Moved) + len(c.Busy) + len(c.Spared)
 	plan.Futile = leftOut > 0 && !slices.ContainsFunc(p.entries, (*entry).endsReverted)
 	plan.Steps = p.steps()
 	return plan, nil

@@ -8,6 +8,7 @@
 //
 //	selection.go  which changes are meant
 //	history.go    their net effect, and whether they reach beyond the directory
+//	moves.go      which of their keys came from beyond it
 //	queues.go     what a range leaves alone
 //	pages.go      reading them from v2's list of changes
 //	present.go    the present state of their keys
@@ -35,7 +36,7 @@ type Request struct {
 	// WithoutTTL also restores keys whose directory had a TTL and is gone. That directory becomes permanent.
 	// Directories inside it that had their own TTL stay deleted.
 	WithoutTTL bool
-	// DeleteAdded deletes the keys that would otherwise be Plan.Kept.
+	// DeleteAdded reverts the keys that would otherwise be Plan.Kept or Plan.Moved.
 	DeleteAdded bool
 
 	// MayRead is for a Source whose History returns more than the caller may read. It may be nil.

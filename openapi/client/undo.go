@@ -16,6 +16,7 @@ type UndoOptions struct {
 	SkipChanged bool   // leave the keys that have changed since, instead of failing
 	WithoutTTL  bool   // restore a deleted or expired directory that had a TTL as a permanent one
 	DeleteAdded bool   // also delete the keys that would be UndoResult.Kept
+	Partial     bool   // if some old values are lost, revert the other keys instead of failing
 }
 
 // UndoResult says what an undo has changed, or in a dry run what it would change.
@@ -30,7 +31,7 @@ type UndoResult struct {
 	Expiring []string `json:"expiring"` // keys that had a TTL, or a directory with a TTL
 	Unknown  []string `json:"unknown"`  // keys at or below which earlier values were forgotten or evicted
 	Outside  []string `json:"outside"`  // some keys of the same change that are not below the given key
-	Kept     []string `json:"kept"`     // added keys that stay, because they may be the only copy of a lost value
+	Kept     []string `json:"kept"`     // added keys that stay, because they may be the only copy of a lost or moved value
 
 	// These are an index, a range or a list, as "witanctl undo" takes them.
 	UndoIndex  string `json:"undoIndex,omitempty"`  // the undo's own writes
@@ -47,8 +48,9 @@ type UndoNotice struct {
 // Undo reverts what the change with an index did at and below key, and keeps later changes. The key "/" reverts the
 // whole change. [Client.Changes] lists the indexes. It needs a release of witan after 0.7.0.
 //
-// The error is [ErrCompareFailed] if a key has changed since, [ErrKeyNotFound] if there is no such change, and
-// [ErrHistoryCleared] if it is too old. The call is safe to repeat, and then finishes an interrupted undo.
+// The error is [ErrCompareFailed] if a key has changed since, if an old value is lost, or if the change has moved a
+// value here from outside key. It is [ErrKeyNotFound] if there is no such change, and [ErrHistoryCleared] if it is too
+// old. The call is safe to repeat, and then finishes an interrupted undo.
 func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoOptions) (*UndoResult, error) {
 	if key == "" {
 		return nil, errors.New(`the key is empty; give "/" to undo the whole change`)
@@ -67,6 +69,9 @@ func (c *Client) Undo(ctx context.Context, key string, index uint64, opts *UndoO
 	}
 	if o.DeleteAdded { // 0.8.0 rejects the parameter
 		query.Set("deleteAdded", "true")
+	}
+	if o.Partial { // 0.11.0 rejects the parameter
+		query.Set("partial", "true")
 	}
 	var result UndoResult
 	if err := c.callWithKey(ctx, http.MethodPost, "/v2/undo", key, query, &result); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -85,12 +86,47 @@ func (r *Run) refuseConflicts() error {
 			r.plan.Expired, r.changesRoute())
 	}
 	keys := r.plan.Conflicts
-	names := strings.Join(keys[:min(len(keys), maxNamed)], ", ")
-	if len(keys) > maxNamed {
-		names += fmt.Sprintf(" and %d more", len(keys)-maxNamed)
-	}
+	names := listKeys(keys)
 	if len(r.batches) > 0 {
 		return r.refuse(conflict, "interrupted", keys, "another client has changed %s; add skipChanged=true to revert the other keys", names)
 	}
 	return r.refuse(conflict, "changed", keys, "nothing was changed, because of later changes of %s; add skipChanged=true to revert the other keys", names)
+}
+
+// checkWhole refuses a plan that would destroy the only copy of a value, or leave a mix of two states.
+func (r *Run) checkWhole() error {
+	plan := r.plan
+	lossy := plan.Lossy() && !r.partial
+	switch {
+	case len(plan.Moved) == 0 && !lossy:
+		return nil
+	case len(r.batches) > 0:
+		keys := slices.Concat(plan.Moved, plan.Unknown, plan.Kept)
+		return r.refuse(conflict, "interrupted", keys, "after a write of another client, these keys can no longer be reverted: %s", listKeys(keys))
+	case len(plan.Moved) > 0:
+		return r.refuse(conflict, "moved", plan.Moved, "nothing was changed, because the change has moved values here from outside %s, "+
+			"and this undo would delete the only copy: %s. %s", r.Root, listKeys(plan.Moved), r.cureOfMove())
+	case len(plan.Unknown) > 0:
+		return r.refuse(conflict, "incomplete", slices.Concat(plan.Unknown, plan.Kept), "nothing was changed, because old values were erased or evicted at or below %s; "+
+			"restore them from a backup, or add partial=true to revert the other keys", listKeys(plan.Unknown))
+	}
+	return r.refuse(conflict, "incomplete", plan.Kept, "nothing was changed, because some old values of the change are unknown, and these added keys may be the only copy: %s; "+
+		"add deleteAdded=true to delete them anyway, or partial=true to keep them and revert the other keys", listKeys(plan.Kept))
+}
+
+func (r *Run) cureOfMove() string {
+	whole := r.change.Outside.Whole
+	cure := fmt.Sprintf("To move them back, undo the whole change with POST %s/undo?index=%s", r.api(), whole)
+	if r.change.Outside.Unreadable {
+		cure = fmt.Sprintf("To move them back, ask a user who may read and write all keys of the change to undo index %s", whole)
+	}
+	return cure + ". To delete them anyway, add deleteAdded=true."
+}
+
+func listKeys(keys []string) string {
+	names := strings.Join(keys[:min(len(keys), maxNamed)], ", ")
+	if len(keys) > maxNamed {
+		names += fmt.Sprintf(" and %d more", len(keys)-maxNamed)
+	}
+	return names
 }

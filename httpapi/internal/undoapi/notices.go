@@ -20,10 +20,12 @@ func (r *Run) notices() (list []notice) {
 	}
 	change, plan, outside := r.change, r.plan, r.change.Outside
 	warn(outside.Unreadable, "unreadable", nil,
-		"The change also has keys that you may not read. If it was a move, this undo deletes the only copy. "+
+		"The change also has keys that you may not read. "+
 			"Ask a user who may read and write all of its keys to undo index %s.", outside.Whole)
 	warn(outside.Whole != nil && !outside.Unreadable, "outside", outside.Keys,
 		"The change also has keys outside %s. To revert all of it: POST %s/undo?index=%s", r.Root, r.api(), outside.Whole)
+	warn(len(plan.Moved) > 0, "moved", plan.Moved,
+		"The undo will be refused, because it would delete the only copy of values that were moved here. %s", r.cureOfMove())
 	warn(len(plan.Conflicts) > 0, "skipped", plan.Conflicts,
 		"Keys that have changed since are skipped.")
 	warn(len(plan.Expiring) > 0, "expiring", plan.Expiring,
@@ -35,6 +37,8 @@ func (r *Run) notices() (list []notice) {
 	warn(len(plan.Kept) > 0, "kept", plan.Kept,
 		"Keys that the change added are kept, because they may be the only copy of values that cannot be restored. "+
 			"To delete them anyway, add deleteAdded=true.")
+	warn(r.dryRun && plan.Lossy() && !r.partial, "incomplete", nil,
+		"The undo will be refused, because it cannot be complete. To revert the other keys, add partial=true.")
 	warn(len(change.Busy) > 0, "busy", change.Busy,
 		"Keys that change too often to have a history are left alone, at or below %q.", change.Busy)
 	warn(len(change.Spared) > 0, "queues", change.Spared,

@@ -40,6 +40,7 @@ func ParseChanges(q *queryvalue.Strict) (changelist.Query, Format) {
 type Params struct {
 	undo.Request
 	dryRun, skipChanged bool
+	partial             bool
 	limit               int // of each list in the response
 	format              Format
 }
@@ -52,6 +53,7 @@ func Parse(r *http.Request, q *queryvalue.Strict, layout undo.Layout, root strin
 		Request:     undo.Request{Layout: layout, Root: root, Selection: selection, DeleteAdded: q.Bool("deleteAdded")},
 		dryRun:      q.Bool("dryRun"),
 		skipChanged: q.Bool("skipChanged"),
+		partial:     q.Bool("partial"),
 		limit:       int(cmp.Or(q.Number("limit", math.MaxInt32), math.MaxInt32)),
 		format:      Format{Values: !q.Bool("keysOnly"), base64: q.Choice("encoding", "base64") != ""},
 	}

@@ -31,7 +31,7 @@ func (r *Run) Respond(w http.ResponseWriter) {
 		keys []string
 	}{
 		{"skipped", r.plan.Conflicts}, {"expiring", r.plan.Expiring}, {"unknown", r.plan.Unknown},
-		{"outside", r.change.Outside.Keys}, {"kept", r.plan.Kept},
+		{"outside", r.change.Outside.Keys}, {"kept", slices.Concat(r.plan.Moved, r.plan.Kept)},
 	}
 	s := summary{
 		DryRun:     r.dryRun,

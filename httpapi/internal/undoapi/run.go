@@ -90,6 +90,9 @@ func (r *Run) Do(ctx context.Context) (err error) {
 			r.made = r.plan.Steps
 			return nil
 		}
+		if err := r.checkWhole(); err != nil {
+			return err
+		}
 		if len(r.plan.Steps) < len(left) {
 			futile = 0
 		}

@@ -24,7 +24,7 @@ import (
 type undoer struct {
 	review
 	undo.Request
-	skipChanged bool
+	skipChanged, partial bool
 }
 
 func undoCommand(app *cli.App) *cobra.Command {
@@ -36,7 +36,9 @@ func undoCommand(app *cli.App) *cobra.Command {
 INDEX can also be a range such as 812..815, or a list such as 812,815..817.
 
 Without DIR, the whole change is reverted. With DIR, only its keys at and below
-DIR are, and a warning tells you if the change has other keys.
+DIR are, and a warning tells you if the change has other keys. If it moved a value
+into DIR from elsewhere, undo changes nothing, because it would delete the only
+copy. Undo the whole change instead, or add --delete-added.
 
 If one of the keys has changed again since, undo names it and changes nothing.
 Add --skip-changed to revert the other keys. Keys that had a TTL or a lease are
@@ -45,9 +47,9 @@ If that leaves nothing to restore, undo fails, unless it has skipped a changed k
 
 A range without DIR leaves queues, topics, locks, elections and barriers alone.
 
-If some old values are no longer known, undo restores the others and fails. It
-keeps the keys that the change added, because after a move they are the only
-copy. Add --delete-added to delete them anyway.
+If some old values are no longer known, undo changes nothing and fails. Add
+--partial to restore the others. It then keeps the keys that the change added,
+because after a move they are the only copy. --delete-added deletes them anyway.
 
 undo shows its plan first, and asks for confirmation on a terminal. It is safe to
 repeat, for example after an interruption. You can also undo an undo.`,
@@ -65,7 +67,8 @@ repeat, for example after an interruption. You can also undo an undo.`,
 	u.bind(cmd)
 	cmd.Flags().BoolVar(&u.skipChanged, "skip-changed", false, "leave keys that have changed since, and revert the others")
 	cmd.Flags().BoolVar(&u.WithoutTTL, "without-ttl", false, "restore a deleted or expired directory that had a TTL as a permanent one")
-	cmd.Flags().BoolVar(&u.DeleteAdded, "delete-added", false, "delete the keys that the change added, even if some of its old values are unknown")
+	cmd.Flags().BoolVar(&u.DeleteAdded, "delete-added", false, "delete the keys that the change added, even if they may be the only copy")
+	cmd.Flags().BoolVar(&u.partial, "partial", false, "if some old values are no longer known, revert the other keys")
 	return cmd
 }
 
@@ -81,7 +84,7 @@ func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) err
 	if err := u.parse(s, args); err != nil {
 		return err
 	}
-	source := &exactNames{Source: kvclient.UndoSource(s), layout: u.Layout}
+	source := &exactNames{Source: kvclient.UndoSource(s), layout: u.Layout, root: u.Root}
 	change, err := undo.Find(ctx, source, u.Request)
 	otherapi.Found(ctx, !errors.Is(err, undo.ErrNoChange))
 	if err != nil {
@@ -117,9 +120,9 @@ func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) err
 	if len(change.Spared) > 0 {
 		u.app.Warnf("A range leaves %s alone, apart from any settings there. To revert the rest, name the directory of the queue or topic.", listKeys(change.Spared))
 	}
-	if len(p.Kept) > 0 {
-		u.app.Warnf("Added keys are kept, because they may be the only copy of values that cannot be restored: %s", listKeys(p.Kept))
-		u.app.Warnf("To delete them anyway, add --delete-added.")
+	incomplete := u.checkLosses(p, source.misnamed)
+	if incomplete != nil && !u.dryRun {
+		return incomplete
 	}
 	if len(p.Steps) > 0 || !p.Futile { // otherwise "Nothing to change" would be false
 		err = u.carryOut(ctx, s, undoSteps{p.Steps, s.Layout()})
@@ -128,14 +131,37 @@ func (u *undoer) undo(ctx context.Context, s kvclient.Client, args []string) err
 		u.app.Warnf("Warning: %s.", cli.Message(err))
 		err = nil
 	}
-	return cmp.Or(err, failIfLost(u.app, "undo", p.Unknown), failIfMisnamed(source.misnamed), u.failIfLeftOut(p))
+	return cmp.Or(err, incomplete, u.failIfLeftOut(p))
+}
+
+// checkLosses names the keys that cannot be reverted, and fails if there are any, unless --partial allows that.
+func (u *undoer) checkLosses(p *undo.Plan, misnamed []string) error {
+	if !p.Lossy() && len(misnamed) == 0 {
+		return nil
+	}
+	if len(p.Unknown) > 0 {
+		u.app.Warnf("Versions were evicted or forgotten, so the past is no longer known at or below %s", listKeys(p.Unknown))
+	}
+	if len(misnamed) > 0 {
+		u.app.Warnf("Names that are not UTF-8 cannot be read exactly: %s", listKeys(misnamed))
+	}
+	if len(p.Kept) > 0 {
+		u.app.Warnf("Added keys are kept, because they may be the only copy of values that cannot be restored: %s", listKeys(p.Kept))
+		u.app.Warnf("To delete them anyway, add --delete-added.")
+	}
+	if u.partial {
+		return nil
+	}
+	err := cli.Failf(cli.ExitServer, "nothing was changed, because the undo would be incomplete; add --partial to revert the other keys")
+	if len(p.Unknown) > 0 {
+		return withArchiveHint(u.app, err)
+	}
+	return err
 }
 
 // failIfLeftOut returns the error for a plan that does not do what was asked. Warnings have named the keys and the cure.
 func (u *undoer) failIfLeftOut(p *undo.Plan) error {
 	switch {
-	case len(p.Kept) > 0:
-		return cli.Failf(cli.ExitServer, "the undo is incomplete: it keeps %s that the change added", cli.Count(len(p.Kept), "key"))
 	case p.Futile && len(p.Conflicts) > 0: // which --skip-changed has allowed
 		u.app.Warnf("The undo restores no key.")
 	case p.Futile:
@@ -231,11 +257,12 @@ func (u undoSteps) ByKey() iter.Seq[kvclient.Change] {
 type exactNames struct {
 	undo.Source
 	layout   undo.Layout
+	root     string
 	misnamed []string
 }
 
 func (s *exactNames) History(ctx context.Context, q undo.Query, visit func(changelist.Row) error) (undo.Coverage, error) {
-	if s.layout == undo.V3 || q.KeysOnly { // without values, nothing is going to be written
+	if s.layout == undo.V3 || q.Root != s.root { // nothing beyond the root is going to be written
 		return s.Source.History(ctx, q, visit)
 	}
 	return s.Source.History(ctx, q, func(row changelist.Row) error {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/kvclient"
 	"github.com/witan-kv/witan/internal/undo"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -18,6 +19,8 @@ import (
 func (u *undoer) checkScope(ctx context.Context, change *undo.Change, p *undo.Plan) error {
 	u.app.WarnUnknown(change.Busy, "left alone")
 	switch {
+	case len(p.Moved) > 0:
+		return u.refuseMove(p.Moved, change.Outside.Whole.String())
 	case !change.Unverified:
 		u.warnOfOutside(change.Outside)
 	case u.isWhole():
@@ -36,21 +39,39 @@ func (u *undoer) warnOfOutside(outside undo.Outside) {
 	if more := outside.Count - len(outside.Keys); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	command := u.app.OtherCommandLine("undo", outside.Whole.String())
+	u.app.Warnf("Warning: this is only a part of the change, which also has keys outside %s: %s", cli.Printable(u.Root), names)
+	u.app.Warnf("To revert the whole change, run: %s", u.wholeCommand(outside.Whole.String()))
+}
+
+func (u *undoer) wholeCommand(selection string) string {
+	command := u.app.OtherCommandLine("undo", selection)
 	if u.dryRun {
 		command += " --dry-run"
 	}
-	u.app.Warnf("Warning: this is only a part of the change, which also has keys outside %s: %s", cli.Printable(u.Root), names)
-	u.app.Warnf("To revert the whole change, run: %s", command)
+	return command
+}
+
+func (u *undoer) refuseMove(keys []string, whole string) error {
+	err := cli.Failf(cli.ExitServer, "nothing was changed, because the change has moved values here from outside %s, and this undo would delete the only copy: %s",
+		cli.Printable(u.Root), listKeys(keys))
+	return cli.WithHint(err, "to delete them anyway, add --delete-added. To move them back, a user who may write both places can run: "+u.wholeCommand(whole))
 }
 
 // checkUnseen is warnOfOutside for a user who may have seen only some of the keys outside the directory.
 func (u *undoer) checkUnseen(ctx context.Context, seen undo.Outside, p *undo.Plan) error {
 	part, err := u.askServer(ctx, u.Root, u.Selection.String())
+	if kvclient.IsTemporary(err) { // the next run may learn of a move
+		return err
+	}
 	if err != nil {
 		u.warnOfOutside(seen)
 		u.app.Warnf("Note: you may not read all keys, so witanctl cannot tell whether the change has more than these.")
 		return nil
+	}
+	for _, notice := range part.Notices {
+		if notice.Code == "moved" && !u.DeleteAdded {
+			return u.refuseMove(notice.Keys, part.WholeIndex)
+		}
 	}
 	if err := u.checkKept(p, part); err != nil || part.WholeIndex == "" {
 		return err
@@ -59,8 +80,8 @@ func (u *undoer) checkUnseen(ctx context.Context, seen undo.Outside, p *undo.Pla
 		u.warnOfOutside(seen)
 		return nil
 	}
-	u.app.Warnf("Warning: this is only a part of the change, which also has keys that you may not read. If it was a move, "+
-		"this undo deletes the only copy. Ask a user who may read and write all of its keys to undo %s.", part.WholeIndex)
+	u.app.Warnf("Warning: this is only a part of the change, which also has keys that you may not read. "+
+		"Ask a user who may read and write all of its keys to undo %s.", part.WholeIndex)
 	return nil
 }
 
