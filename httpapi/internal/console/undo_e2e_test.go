@@ -176,6 +176,55 @@ func TestE2EUndoWholeChange(t *testing.T) {
 	}, "--groups=4")
 }
 
+func TestE2EUndoIsWholeOrRefused(t *testing.T) {
+	t.Parallel()
+	s := valueStore{t, witantest.Start(t).URL, "v2"}
+	s.put("/a/motto", "precious")
+	send(t, http.MethodPost, s.url+"/v2/batch", `{"ops":[{"op":"set","key":"/b/motto","value":"precious"},{"op":"delete","key":"/a/motto"}]}`)
+	p := openPage(t, s.url, "#/past?dir=/b")
+	p.expectStatus(http.StatusConflict)
+	p.click("motto")
+	p.click("Undo this change")
+	dialog := p.within("dialog")
+	dialog.see("would delete the only copy: /b/motto", "Delete the added keys")
+	dialog.click("Undo")
+	dialog.see("Nothing was changed. Undo the whole change")
+	s.holds("/b/motto", "precious")
+	dialog.click("Undo the whole change, including")
+	dialog.see("1 key will be created")
+	p.confirm("Undo")
+	s.holds("/a/motto", "precious")
+
+	s.putAll("1", "/app/host", "/app/port")
+	s.putAll("2", "/app/host", "/app/port")
+	s.eraseHistory("/app/host")
+	p.open("#/past?dir=/app")
+	p.see("port")
+	p.eval(`document.querySelector(".history-row button").click()`, nil)
+	p.click("Undo this change")
+	dialog.see("no longer in the history", "Undo the rest")
+	dialog.click("Undo")
+	dialog.see("Nothing was changed. Restore the old values", "1 overwritten")
+	s.holds("/app/port", "2")
+	dialog.click("Undo the rest, although")
+	p.confirm("Undo")
+	s.holds("/app/port", "1")
+}
+
+func TestE2ERollbackRefusesHalfOfABatch(t *testing.T) {
+	t.Parallel()
+	s := valueStore{t, witantest.Start(t).URL, "v2"}
+	s.putAll("1", "/app/host", "/app/port")
+	var host struct{ Node struct{ ModifiedIndex int } }
+	if err := json.Unmarshal([]byte(send(t, http.MethodGet, s.url+"/v2/keys/app/host", "")), &host); err != nil {
+		t.Fatal(err)
+	}
+	inside := host.Node.ModifiedIndex
+	p := openPage(t, s.url, fmt.Sprint("#/past?dir=/app&at=", inside))
+	p.click("Roll back…")
+	p.within("dialog").see(fmt.Sprintf("Enter %d for the state before the batch, or %d", inside-1, inside+1))
+}
+
 func TestE2EUndoOfUnusualDeletions(t *testing.T) {
 	inBothAPIs(t, func(t *testing.T, s valueStore) {
 		key := map[string]string{"v2": "/odd/a b?&%#", "v3": "/odd/\xff?&%#"}[s.api]
@@ -242,7 +291,7 @@ func TestE2EUndoAfterForget(t *testing.T) {
 		s.put("/app/motto", "leaked")
 		s.put("/app/motto", "harmless")
 		p := openPage(t, s.url, "#/past?dir=/app&api="+s.api)
-		p.expectStatus(http.StatusGone)
+		p.expectStatus(http.StatusGone, http.StatusConflict)
 		p.click("motto")
 		p.click("Undo this change")
 		dialog := p.within("dialog")
@@ -314,7 +363,7 @@ func TestE2EUndoWarnsOfUnreadableKeys(t *testing.T) {
 	p.click("motto")
 	p.click("Undo this change")
 	dialog := p.within("dialog")
-	dialog.see("this undo deletes the only copy")
+	dialog.see("keys that you may not read", "would delete the only copy: /public/motto")
 	p.shot("undo-unreadable")
 	if strings.Contains(dialog.text(), "Undo the whole change") {
 		t.Error("the dialog offers an undo that this user may not make")

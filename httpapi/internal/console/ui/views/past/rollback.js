@@ -11,6 +11,7 @@ import { changeList } from "../value/import.js";
 import { apply } from "../value/merge.js";
 import { formatMoment, lossOf, unknownNotices } from "./moment.js";
 import { plan, readState } from "./plan.js";
+import { readChanges } from "./routes.js";
 
 /** @typedef {import("../value/merge.js").Change} Change */
 
@@ -75,6 +76,7 @@ export async function rollBack(api, dir, moment, effect = "") {
     shown = undefined;
     fill(preview, h("p", { class: "muted" }, "Comparing…"));
     try {
+      await checkBatch(api, dir, moment, signal);
       const past = await readState(api, dir, moment.position, signal);
       const now = await readState(api, dir, undefined, signal);
       const { changes, left } = plan(api, past, now, expiring.checked);
@@ -88,6 +90,22 @@ export async function rollBack(api, dir, moment, effect = "") {
       if (!signal.aborted) fill(preview, errorNotice(error, compare));
     }
   }
+}
+
+/**
+ * Throws if an index has only a part of a batch that changed several keys in the directory. That state never existed.
+ * @param {import("../../core/api.js").Api} api
+ * @param {string} dir
+ * @param {import("./moment.js").Moment} moment
+ * @param {AbortSignal} signal
+ */
+async function checkBatch(api, dir, { position, time }, signal) {
+  if (api !== "v2" || time || !position) return;
+  const { changes } = await readChanges(api, dir, { index: position }, signal);
+  const batch = changes.find(({ index, keys }) => position < index && keys.length > 1);
+  if (!batch) return;
+  throw new Error(`Index ${position} is inside the batch from ${batch.firstIndex} to ${batch.index}, and has only a part of it. `
+    + `Enter ${batch.firstIndex - 1} for the state before the batch, or ${batch.index} for the state after it.`);
 }
 
 /** @type {(created: number, overwritten: number, deleted: number) => string} */

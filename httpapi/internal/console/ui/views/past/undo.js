@@ -18,6 +18,14 @@ import { isDirectory, keyOf, request, undoCall, valueOf } from "./routes.js";
 const MAX_LISTED = 200;
 const MAX_NAMED = 10;
 
+/** @type {Record<string, string>} by the reason of a refusal */
+const CURES = {
+  changed: "Skip the changed keys, or undo their later changes first.",
+  expired: "Skip the changed keys, or undo their later changes first.",
+  moved: "Undo the whole change, or choose to delete the added keys.",
+  incomplete: "Restore the old values from a backup, or choose to undo the rest.",
+};
+
 /**
  * @param {import("./routes.js").Api} api
  * @param {string} dir only the keys at and below it are reverted, unless the user chooses the whole change
@@ -31,6 +39,7 @@ export async function undo(api, dir, index, title, refresh) {
   const whole = option("Undo the whole change, including the keys outside this directory", plan);
   const withoutTTL = option("Restore directories that had a TTL as permanent directories", plan);
   const deleteAdded = option("Delete the added keys, even if they are the only copy", plan);
+  const partial = option("Undo the rest, although some keys cannot be reverted");
   /** @type {UndoResult | undefined} set only while the preview is on screen */
   let shown;
   let wholeIndex = index;
@@ -42,7 +51,7 @@ export async function undo(api, dir, index, title, refresh) {
     wide: true,
     danger: true,
     action: "Undo",
-    content: [h("p", {}, "Later changes are kept."), preview, skip.label, whole.label, withoutTTL.label, deleteAdded.label],
+    content: [h("p", {}, "Later changes are kept."), preview, skip.label, whole.label, withoutTTL.label, deleteAdded.label, partial.label],
     aside: curlButton(() => call({})),
     submit,
   });
@@ -51,7 +60,13 @@ export async function undo(api, dir, index, title, refresh) {
 
   /** @type {(query: import("./routes.js").Query) => import("./routes.js").Call} */
   function call(query) {
-    const options = { skipChanged: skip.box.checked, withoutTTL: withoutTTL.box.checked, deleteAdded: deleteAdded.box.checked, ...query };
+    const options = {
+      skipChanged: skip.box.checked,
+      withoutTTL: withoutTTL.box.checked,
+      deleteAdded: deleteAdded.box.checked,
+      partial: partial.box.checked || undefined, // behind a gateway, a member of 0.11.0 would reject it
+      ...query,
+    };
     return whole.box.checked ? undoCall(api, ROOT[api], { index: wholeIndex, ...options }) : undoCall(api, dir, { index, ...options });
   }
 
@@ -72,7 +87,8 @@ export async function undo(api, dir, index, title, refresh) {
       if (result.counts.skipped) skip.label.hidden = false;
       if (result.wholeIndex && !hasNotice(result, "unreadable")) whole.label.hidden = false;
       if (hasNotice(result, "directoryTTL")) withoutTTL.label.hidden = false;
-      if (hasNotice(result, "kept")) deleteAdded.label.hidden = false;
+      if (result.counts.kept) deleteAdded.label.hidden = false;
+      if (hasNotice(result, "incomplete")) partial.label.hidden = false;
       fill(preview, warnings(result), describe(api, result));
     } catch (error) {
       if (!signal.aborted) fill(preview, errorNotice(error, plan));
@@ -87,7 +103,7 @@ export async function undo(api, dir, index, title, refresh) {
     try {
       /** @type {UndoResult} */
       const result = await request(call({ keysOnly: true, limit: 1 }));
-      if (result.counts.unknown || result.counts.kept || result.counts.skipped > expected.skipped) {
+      if (result.counts.unknown > expected.unknown || result.counts.kept > expected.kept || result.counts.skipped > expected.skipped) {
         throw new Error("The keys in the warning above could not be reverted. All other keys were reverted.");
       }
       toast(outcome(result));
@@ -95,9 +111,8 @@ export async function undo(api, dir, index, title, refresh) {
     } catch (error) {
       plan();
       // A conflict after the first batch keeps the server's text, which says how many changes were made.
-      if (hasStatus(error, 409) && ["changed", "expired"].includes(error.body.reason)) {
-        throw new Error("Nothing was changed. Skip the changed keys, or undo their later changes first.");
-      }
+      const cure = hasStatus(error, 409) && CURES[error.body.reason];
+      if (cure) throw new Error(`Nothing was changed. ${cure}`);
       throw error;
     }
   }
@@ -136,9 +151,11 @@ function warnings({ notices, warnings: texts = [], counts }) {
       case "skipped": return notice("bad", `These keys were changed again later, so they cannot be reverted: ${names(counts.skipped)}`);
       case "unknown": return notice("bad", `Old values are no longer in the history, and can only be restored from a backup, at or below: ${names(counts.unknown)}`);
       case "kept": return notice("bad", `These added keys will be kept, because they may be the only copy of values that cannot be restored: ${names(counts.kept)}`);
+      case "moved": return notice("bad", `These keys were moved here from another directory, so this undo would delete the only copy: ${names(keys.length)}`);
       case "expiring": return notice("warn", `These keys will be skipped, because they or their directory had a TTL or a lease: ${names(counts.expiring)}`);
       case "outside": return notice("warn", "This reverts only part of the change, which also affected keys outside this directory", keys.length ? `: ${names(counts.outside)}` : ".");
-      case "directoryTTL": return false; // its checkbox explains it
+      case "directoryTTL":
+      case "incomplete": return false; // their checkboxes explain them
       default: return notice("warn", text);
     }
   });

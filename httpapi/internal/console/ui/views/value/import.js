@@ -57,11 +57,15 @@ function dumpSource(api, dir, dump) {
     proposed: below(dump.root).startsWith(below(dir)) ? dump.root : dir,
     hint: `The file was exported from ${dump.root.length > 1 ? printable(dump.root) : "the root directory"}.`,
     async plan(target, signal) {
-      const nodes = moved(dump, target), changes = await compare(api, target, nodes, signal);
+      const nodes = moved(dump, target);
+      const { changes, spared } = await compare(api, target, nodes, signal);
       const isOneKey = nodes.length === 1 && nodes[0].key === target && !nodes[0].dir;
       return {
         dir: isOneKey ? target.replace(/[^/]*$/, "") : below(target),
-        description: describe(changes, nodes.filter((node) => !node.dir).length),
+        description: [
+          listNotice("These keys are not imported, because they hold or await a lock or an election:", spared),
+          ...describe(changes, nodes.filter((node) => !node.dir).length - spared.length),
+        ],
         write: (progress) => writeInBatches(api, changes, progress),
       };
     },

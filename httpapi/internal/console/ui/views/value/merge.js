@@ -1,10 +1,12 @@
 // Merges a dump into the keys, by the rules of "witanctl load". It writes only what differs, deletes
 // nothing, and each write requires its key to be as it was when it was compared. A rollback uses apply too, and does delete.
 
-import { ApiError, fetchJSON, hasStatus, keyPath } from "../../core/api.js";
-import { printable, toBase64 } from "../../core/bytes.js";
+import { ApiError, fetchJSON, hasStatus, keyPath, send } from "../../core/api.js";
+import { printable, toBase64, toText } from "../../core/bytes.js";
 import { may } from "../../core/session.js";
 import { messageOf } from "../../core/widgets.js";
+import { fitsLayout } from "../past/layout.js";
+import { isContender } from "./contender.js";
 import { commonEnds } from "./diff.js";
 import { below, hasBelow } from "./dumpfile.js";
 import { Conflict, cleanKey, commit, deleteCalls, key64, putCalls, read, sameValue, unchanged, v3Call } from "./store.js";
@@ -56,7 +58,7 @@ function isInPlace(node, old) {
   return sameValue(node.value, old.value) && (node.lease || old.lease ? node.lease === old.lease : !node.ttl && !old.ttl);
 }
 
-/** @type {(api: Api, target: string, nodes: DumpNode[], signal: AbortSignal) => Promise<Change[]>} what must be written, in order */
+/** @type {(api: Api, target: string, nodes: DumpNode[], signal: AbortSignal) => Promise<{changes: Change[], spared: string[]}>} what must be written, in order, and the keys of locks and elections, which are not */
 export async function compare(api, target, nodes, signal) {
   /** @type {Map<string, Change>} */
   const changes = new Map(nodes.map((node) => [node.key, node]));
@@ -70,8 +72,32 @@ export async function compare(api, target, nodes, signal) {
       else if (node) changes.set(old.key, { ...node, old });
     }
   }
+  const spared = [...changes.values()].filter((change) => isContender(change) || (change.old && isContender({ ...change.old, key: change.key }))).map(({ key }) => key);
+  for (const key of spared) changes.delete(key);
+  if (api === "v2") await checkIDs(target, [...changes.values()], signal);
   for (const key of changes.keys()) if (!may(api, "write", key)) throw new Error(`You do not have permission to write ${printable(key)}.`);
-  return [...changes.values()];
+  return { changes: [...changes.values()], spared };
+}
+
+/**
+ * Throws if jobs or messages would not be delivered in order. Their IDs are indexes, so new ones must come after them.
+ * An empty position stands for the index at which it is created, so its subscriber would skip the imported messages.
+ * @param {string} target
+ * @param {Change[]} changes
+ * @param {AbortSignal} signal
+ */
+async function checkIDs(target, changes, signal) {
+  const values = changes.filter(({ key, dir }) => !dir && fitsLayout(key));
+  if (!values.length) return;
+  const call = { path: keyPath("v2", target), query: { quorum: true, keysOnly: true, limit: 1 } };
+  const { headers } = await send(call, signal).catch((error) => (hasStatus(error, 404) ? error : Promise.reject(error)));
+  const index = BigInt(headers.get("X-Etcd-Index") ?? 0);
+  const misfit = values.find(({ key, value }) => {
+    const isPosition = /\/_subscribers\/[^/]+\/position$/.test(key);
+    const id = isPosition ? /^\d+$/.exec(toText(value) ?? "")?.[0] : /[/_](\d{20})$/.exec(key)?.[1];
+    return id === undefined ? isPosition : BigInt(id) > index;
+  });
+  if (misfit) throw new Error(`${printable(misfit.key)} belongs to a queue or a topic that needs new IDs in this cluster. Use witanctl load --renumber.`);
 }
 
 /** @type {(api: Api, changes: Change[], wrote: (count: number) => void) => Promise<void>} skips the keys that others have changed, and then fails */

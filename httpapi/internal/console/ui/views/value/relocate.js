@@ -18,13 +18,13 @@ export function relocate(verb, api, from, isDir) {
   return openDialog({
     title: `${verb} ${printable(from)}`,
     action: verb,
-    content: [field("To", input, `The destination must not exist yet. ${api === "v2" ? "TTLs" : "Leases"} are preserved.`), advice],
-    aside: curlButton(async () => (await plan(api, from, target(), isDir))[moves ? "move" : "copy"]),
+    content: [field("To", input, `The destination must not exist yet. ${api === "v2" ? "TTLs" : "Leases"} are preserved.${isDir && !moves ? " Locks are not copied." : ""}`), advice],
+    aside: curlButton(async () => (await plan(api, from, target(), isDir, moves))[moves ? "move" : "copy"]),
     async submit() {
       const to = target();
       fill(advice);
       try {
-        const steps = await plan(api, from, to, isDir);
+        const steps = await plan(api, from, to, isDir, moves);
         toast(moves ? await move(steps) : await commit(steps.copy).then(() => "Copied"));
       } catch (error) {
         if (error instanceof Conflict) throw new Error(`Nothing was changed: ${printable(to)} already exists${moves ? ", or the original has just changed" : ""}.`);

@@ -1,6 +1,7 @@
 // Plans a copy or a move. Each write has conditions, so that none replaces a key or removes one that has changed.
 
-import { toBase64 } from "../../core/bytes.js";
+import { printable, toBase64 } from "../../core/bytes.js";
+import { isContender } from "./contender.js";
 import { deleteCalls, key64, putCalls, read, unchanged, v3Call } from "./store.js";
 import { checkNames, readSubtree } from "./subtree.js";
 
@@ -12,13 +13,18 @@ import { checkNames, readSubtree } from "./subtree.js";
 /** More than one request can hold. */
 export class TooLarge extends Error {}
 
-/** @type {(api: Api, from: string, to: string, isDir: boolean) => Promise<Plan>} */
-export async function plan(api, from, to, isDir) {
+/** @type {(api: Api, from: string, to: string, isDir: boolean, moves: boolean) => Promise<Plan>} */
+export async function plan(api, from, to, isDir, moves) {
   if (to === from) throw new Error("Choose another name.");
   if (isDir && to.startsWith(api === "v2" ? `${from}/` : from)) throw new Error("The destination cannot be inside the source directory.");
   const entry = isDir ? undefined : await read(api, from);
-  const items = isDir ? await list(api, from) : entry && !entry.dir ? [{ ...entry, key: from }] : [];
-  if (!items.length) throw new Error("The original no longer exists.");
+  const found = isDir ? await list(api, from) : entry && !entry.dir ? [{ ...entry, key: from }] : [];
+  if (!found.length) throw new Error("The original no longer exists.");
+  const items = found.filter((item) => !isContender(item));
+  const contender = found.find(isContender);
+  if (contender && (moves || !items.length)) {
+    throw new Error(`Nothing was changed, because ${printable(contender.key)} belongs to a lock or an election that is in use. Try again when that key is gone.`);
+  }
   const target = (/** @type {Item} */ item) => to + item.key.slice(from.length);
   const all = api === "v2" ? batches(items, target) : transactions(items, target, isDir ? [from, to] : undefined);
   // A plain write takes a larger value than a batch does.
