@@ -60,6 +60,10 @@ type WalkOptions struct {
 	Whole   bool   // v3: fail if the user may read only the key root, or only the keys below it
 	TTLs    bool   // also how long leases have left, which takes a request for each
 
+	// MarkContenders is for TTLs. A key whose lease has ended has a TTL of 1 and no lease, so that it can be written. With
+	// this option a contender keeps the lease, by which it is recognized.
+	MarkContenders bool
+
 	Unknown *[]string // see client.GetOptions
 	Causes  *client.Causes
 }

@@ -3,6 +3,8 @@ package kvclient
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -16,27 +18,39 @@ import (
 func WarnOfMoment(ctx context.Context, app *cli.App, s Client, root string, at cli.Point[uint64]) {
 	ctx, cancel := app.Bounded(ctx)
 	defer cancel()
-	switch {
-	case at.Time == nil && at.Number != 0 && s.Layout() == treefile.V2:
-		warnOfBatch(ctx, app, s, root, at.Number)
-	case at.Time != nil && at.Time.Nanosecond() == 0:
+	if inside, ok := errors.AsType[*InsideBatchError](CheckBatch(ctx, s, root, at)); ok {
+		app.Warnf("Warning: %v.", inside)
+	}
+	if at.Time != nil && at.Time.Nanosecond() == 0 {
 		warnOfSameSecond(ctx, app, s, root, at)
 	}
 }
 
-// warnOfBatch warns of an index inside a batch that has changed several keys at or below root. No client has
-// seen that state, but the command history shows such indexes.
-func warnOfBatch(ctx context.Context, app *cli.App, s Client, root string, index uint64) {
-	page, err := s.Changes(ctx, root, client.ChangesOptions{Index: index})
+// InsideBatchError says that an index has only a part of a batch. No client has seen that state, but the command
+// history shows such indexes.
+type InsideBatchError struct{ index, first, last uint64 }
+
+func (e *InsideBatchError) Error() string {
+	return fmt.Sprintf("index %d is inside the batch from %d to %d, and has only a part of it. Give %d for the state before the batch, or %d for the state after it",
+		e.index, e.first, e.last, e.first-1, e.last)
+}
+
+// CheckBatch returns an *InsideBatchError if at is an index inside a batch that has changed several keys at or below
+// root. Any other error means that the server has not told.
+func CheckBatch(ctx context.Context, s Client, root string, at cli.Point[uint64]) error {
+	if at.Time != nil || at.Number == 0 || s.Layout() != treefile.V2 {
+		return nil
+	}
+	page, err := s.Changes(ctx, root, client.ChangesOptions{Index: at.Number})
 	if err != nil {
-		return
+		return err
 	}
 	for _, c := range page.Changes {
-		if index < c.Index && len(c.Keys) > 1 {
-			app.Warnf("Warning: index %d is inside the batch from %d to %d, and has only a part of it. Give %d for the state before the batch, or %d for the state after it.",
-				index, c.FirstIndex, c.Index, c.FirstIndex-1, c.Index)
+		if at.Number < c.Index && len(c.Keys) > 1 {
+			return &InsideBatchError{index: at.Number, first: c.FirstIndex, last: c.Index}
 		}
 	}
+	return nil
 }
 
 // warnOfSameSecond warns if keys at or below root changed within the second of a time that has no fraction.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/contender"
 	"github.com/witan-kv/witan/internal/keyrange"
 )
 
@@ -88,14 +89,13 @@ func rangesOf(root string) []keyrange.Range {
 // listing is one reading of a root.
 type listing struct {
 	revision int64 // 0 until the first response, unless one was asked for
-	ttls     bool
-	whole    bool
+	options  WalkOptions
 	visit    func(treefile.Node) error
 	visited  int
 }
 
 func (s *v3) Walk(ctx context.Context, root string, o WalkOptions, visit func(treefile.Node) error) (uint64, error) {
-	l := listing{revision: revisionOf(o.At), ttls: o.TTLs, whole: o.Whole, visit: visit}
+	l := listing{revision: revisionOf(o.At), options: o, visit: visit}
 	err := s.list(ctx, root, &l)
 	return uint64(l.revision), err
 }
@@ -112,7 +112,7 @@ func (s *v3) list(ctx context.Context, root string, l *listing) error {
 		switch err := s.listRange(ctx, part, l); {
 		case err == nil:
 			s.denied.Delete(part)
-		case IsDenied(err) && !l.whole && l.visited == visited && (i < len(ranges)-1 || visited > 0):
+		case IsDenied(err) && !l.options.Whole && l.visited == visited && (i < len(ranges)-1 || visited > 0):
 			denied = &part
 		default:
 			return err
@@ -159,7 +159,7 @@ func (s *v3) listRange(ctx context.Context, part keyrange.Range, l *listing) err
 
 func (s *v3) visitPage(ctx context.Context, kvs []*mvccpb.KeyValue, l *listing) (err error) {
 	var ttls map[int64]int64
-	if l.ttls {
+	if l.options.TTLs {
 		if ttls, err = s.timesToLive(ctx, kvs); err != nil {
 			return err
 		}
@@ -167,7 +167,10 @@ func (s *v3) visitPage(ctx context.Context, kvs []*mvccpb.KeyValue, l *listing) 
 	for _, kv := range kvs {
 		n := v3Node(kv)
 		if n.TTL = ttls[n.Lease]; n.TTL == leaseEnded { // the key must not become permanent, nor bring the lease back
-			n.TTL, n.Lease = 1, 0
+			n.TTL = 1
+			if !l.options.MarkContenders || !contender.Is(n.Key, n.TTL, n.Lease) {
+				n.Lease = 0
+			}
 		}
 		l.visited++
 		if err := l.visit(n); err != nil {

@@ -8,14 +8,21 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// Read returns every node at and below root, hidden ones too, as they were right after the index at,
-// or as they are now if at is 0. A root that does not exist gives an empty tree.
+// ReadOptions are the options of Read; see kvclient.WalkOptions.
+type ReadOptions struct {
+	At             uint64
+	MarkContenders bool
+}
+
+// Read returns every node at and below root, hidden ones too, as they were right after the index o.At,
+// or as they are now if that is 0. A root that does not exist gives an empty tree.
 // A plan from a tree of the past needs LeaveUnknown.
-func Read(ctx context.Context, s kvclient.Client, root string, at uint64) (*treefile.Tree, error) {
+func Read(ctx context.Context, s kvclient.Client, root string, o ReadOptions) (*treefile.Tree, error) {
 	var nodes treefile.Builder
 	var unknown []string
 	var causes client.Causes
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, OrKey: true, Hidden: true, TTLs: true, Unknown: &unknown, Causes: &causes}, func(n treefile.Node) error {
+	walk := kvclient.WalkOptions{At: o.At, MarkContenders: o.MarkContenders, OrKey: true, Hidden: true, TTLs: true, Unknown: &unknown, Causes: &causes}
+	index, err := s.Walk(ctx, root, walk, func(n treefile.Node) error {
 		nodes.Add(n)
 		return nil
 	})

@@ -2,7 +2,10 @@ package treefile
 
 import (
 	"errors"
+	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/contender"
 )
 
 // addV3 adds a key of a store without directories. In a tree, a key that ends with a slash stands for one.
@@ -17,6 +20,15 @@ func (l *loader) addV3(r record) error {
 	}
 	r.Key, r.Dir, r.Lease = key, isDir || key == "/", 0
 	return l.nodes.add(r)
+}
+
+// skipsContender is for a key that is about to lose its lease, after which no plan could recognize it as a contender.
+func (l *loader) skipsContender(key string, lease int64) bool {
+	skips := contender.Is(key, 0, lease)
+	if skips {
+		l.note(key, "keys that held or awaited a lock or an election are skipped")
+	}
+	return skips
 }
 
 // readConsul reads the output of `consul kv export`, or of Consul's GET /v1/kv/?recurse. Values are in base64.
@@ -97,6 +109,7 @@ func (l *loader) readV3(root value) error {
 
 func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
 	r := record{line: item.Line}
+	var lease int64
 	leased := false
 	err := item.Fields(func(name string, v value) (err error) {
 		switch name {
@@ -106,6 +119,7 @@ func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
 			r.Value, err = v.AsBase64(name)
 			hasValue = true
 		case "lease":
+			lease, _ = strconv.ParseInt(v.Text, 10, 64) // 0 if a tool has rewritten the number
 			leased, err = v.Text != "0", v.Skip()
 		case "create_revision", "mod_revision", "version":
 			err = v.Skip()
@@ -116,6 +130,9 @@ func (l *loader) readV3Pair(item value) (hasValue bool, _ error) {
 	})
 	if err != nil {
 		return false, err
+	}
+	if l.skipsContender(r.Key, lease) {
+		return hasValue, nil
 	}
 	if leased {
 		l.note(r.Key, "keys with a lease become permanent: the file does not have its TTL")

@@ -85,6 +85,9 @@ func (l *loader) readV3DumpNode(item value) error {
 	case n.Lease != 0 && n.TTL == 0:
 		return errorAt(n.line, `%q has a "lease" but no "ttl"`, n.Key)
 	}
+	if l.Layout == V2 && l.skipsContender(n.Key, n.Lease) {
+		return nil
+	}
 	if l.Layout == V2 && !strings.HasPrefix(n.Key, "/") {
 		l.note(n.Key, "keys get a slash at their start")
 	}

@@ -31,7 +31,7 @@ func cpCommand(app *cli.App) *cobra.Command {
 		Long: `Copy a key or a directory from a consistent snapshot, including TTLs and hidden
 keys. TARGET is the path of the copy. If TARGET ends with a slash, the copy is
 created inside that directory. In v3, each copy is attached to the same lease as
-its original.`,
+its original. Locks and elections are not copied.`,
 		Example: "  witanctl cp -r /app/staging /app/production\n  witanctl cp --force /defaults/timeout /app/",
 	})
 	cmd.Flags().BoolVarP(&cp.recursive, "recursive", "r", false, "copy a directory and everything below it")
@@ -45,7 +45,7 @@ func mvCommand(app *cli.App) *cobra.Command {
 		Short: "Move or rename a key or a directory",
 		Long: `Move a key or a directory in one atomic batch, including TTLs and hidden keys.
 TARGET is the new path. If TARGET ends with a slash, SOURCE is moved into that
-directory.
+directory. Locks and elections that are in use stay where they are.
 
 An atomic move is limited to about 1 MiB. In v2, it can include about 500 keys,
 within one Raft group. In v3, the number of keys is limited to half of the
@@ -78,7 +78,7 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 	if treefile.Within(to, from) || treefile.Within(from, to) {
 		return fmt.Errorf("%s and %s overlap; choose another target", from, to)
 	}
-	source, err := plan.Read(ctx, s, from, 0)
+	source, err := plan.Read(ctx, s, from, plan.ReadOptions{MarkContenders: true})
 	otherapi.Found(ctx, err != nil || source.Len() > 0)
 	switch {
 	case err != nil:
@@ -98,6 +98,9 @@ func (p *copier) run(ctx context.Context, s kvclient.Client, args []string) erro
 		source = treefile.New(s.Layout(), from)
 	}
 	removals := plan.Replace(source, treefile.New(s.Layout(), from))
+	if err := leaveContenders(p.app, removals); err != nil {
+		return err
+	}
 	changes := concat(writes.InOrder(), removals.InOrder())
 	switch {
 	case p.dryRun && from < to:
@@ -125,7 +128,10 @@ func (p *copier) writes(ctx context.Context, s kvclient.Client, source *treefile
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first, or end the target with a slash to write inside a directory", err)
 	}
-	if err != nil || p.force {
+	if err != nil {
+		return nil, err
+	}
+	if err := leaveContenders(p.app, writes); err != nil || p.force {
 		return writes, err
 	}
 	for change := range writes.ByKey() {

@@ -55,7 +55,7 @@ func dump(ctx context.Context, app *cli.App, s kvclient.Client, w *treefile.Dump
 		return cli.Failf(cli.ExitServer, "%d: the past of some keys is no longer known, at or below: %s; dump another directory, or see the known keys with: %s tree --at %d %s",
 			int(client.ErrHistoryCleared), cli.Printable(strings.Join(unknown, ", ")), app.Program(), at, cli.ShellQuote(root))
 	}
-	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, Unknown: &unknown}, func(n treefile.Node) error {
+	index, err := s.Walk(ctx, root, kvclient.WalkOptions{At: at, Hidden: true, TTLs: true, MarkContenders: true, Unknown: &unknown}, func(n treefile.Node) error {
 		if err := whole(); err != nil {
 			return err
 		}

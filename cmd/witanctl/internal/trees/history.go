@@ -143,7 +143,7 @@ have been lost, diff shows the other keys and exits with status 4.
 				if err != nil {
 					return err
 				}
-				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), &at); kvclient.IsCompacted(err) {
+				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), &at, false); kvclient.IsCompacted(err) {
 					return explainCleared(app, err)
 				} else if err != nil {
 					return err
@@ -170,12 +170,12 @@ func parsePoint(app *cli.App, text string) (at cli.Point[uint64], _ error) {
 }
 
 // readAt resolves a point that the user has given, and reads a tree there.
-func readAt(ctx context.Context, app *cli.App, s kvclient.Client, root string, at *cli.Point[uint64]) (*treefile.Tree, error) {
+func readAt(ctx context.Context, app *cli.App, s kvclient.Client, root string, at *cli.Point[uint64], markContenders bool) (*treefile.Tree, error) {
 	if err := at.Resolve(ctx, app, s, s.Layout().Key(root)); err != nil {
 		return nil, err
 	}
 	kvclient.WarnOfMoment(ctx, app, s, s.Layout().Key(root), *at)
-	t, err := plan.Read(ctx, s, s.Layout().Key(root), at.Number)
+	t, err := plan.Read(ctx, s, s.Layout().Key(root), plan.ReadOptions{At: at.Number, MarkContenders: markContenders})
 	if kvclient.IsFuture(err) {
 		return nil, cli.Usagef("the cluster has not reached %s %d; give a number from '%s history KEY'", app.IndexName(), at.Number, app.Program())
 	}

@@ -86,8 +86,11 @@ client modifies a key after that, load skips it, makes the other changes, and
 fails. With --if-unchanged, it stops at that key instead. After a failure or an
 interruption, run the same command again to make the remaining changes.
 
-In v2, --prune leaves and lists the keys of locks and elections that are in use.
-In v3 it deletes them, so keep v3's locks out of directories with settings.
+load never creates, changes or deletes the keys with which clients hold or await
+a lock or an election, not even with --prune.
+
+If the jobs of a queue or the messages of a topic need new IDs to work in this
+cluster, load writes nothing unless you add --renumber.
 
 A large file takes several batches, so it is not loaded atomically. load then
 prints the undo command that reverts all of them.
@@ -136,7 +139,6 @@ func (l *loader) load(ctx context.Context, s kvclient.Client, args []string) err
 		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
 	}
 	l.Name, l.Layout = args[0], s.Layout()
-	l.sparesContenders = l.prune && l.Layout == treefile.V2
 	file, err := readFile(ctx, l.app, "load", l.Name, func(in io.Reader) (*treefile.File, error) { return treefile.Parse(in, l.Options) })
 	if err != nil {
 		return err

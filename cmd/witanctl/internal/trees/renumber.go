@@ -27,7 +27,7 @@ type numbered struct {
 
 func (n numbered) isItem() bool { return n.Part == coord.PartJob || n.Part == coord.PartMessage }
 
-// fitIDs returns wanted with queues and topics that work in the cluster. Without renumber it only warns.
+// fitIDs returns wanted with queues and topics that work in the cluster. Without renumber it fails if they would not.
 func (r *review) fitIDs(ctx context.Context, s kvclient.Client, wanted *treefile.Tree) (*treefile.Tree, error) {
 	if wanted.Layout != treefile.V2 {
 		return wanted, nil
@@ -109,7 +109,8 @@ func (r *review) fitDir(ctx context.Context, s kvclient.Client, root string, nod
 	tooHigh := slices.ContainsFunc(nodes, func(n numbered) bool { return n.ID > index })
 	if !r.renumber {
 		if pinned || tooHigh {
-			r.app.Warnf("Warning: the ids or positions in %q do not fit this cluster, so jobs lose their order and subscribers skip messages; --renumber changes them.", root)
+			return nil, fmt.Errorf("nothing was changed, because the ids or positions in %q do not fit this cluster: "+
+				"jobs would lose their order, and subscribers would skip messages; add --renumber to change them", root)
 		}
 		return nil, nil
 	}

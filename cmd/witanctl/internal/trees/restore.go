@@ -24,8 +24,8 @@ func restoreCommand(app *cli.App) *cobra.Command {
 		Long: `Write the keys from a backup into the running cluster, as "witanctl load" does.
 With DIR, restore only the keys at and below DIR. Restored keys receive new
 indexes, and watchers are notified. In v3, a lease that no longer exists is
-granted again with its original ID and full TTL. Unlike load, --prune also
-deletes locks and elections that are in use.
+granted again with its original ID and full TTL. Locks and elections are neither
+restored nor deleted.
 
 This command restores only the keys of the chosen API, without users or roles. To
 restore a whole backup as a new cluster, including its indexes, see

@@ -25,7 +25,7 @@ type review struct {
 	leaveExpiring             bool
 	ownPast                   bool // the wanted tree is from this cluster's past
 	renumber                  bool // queues and topics may be changed so that they work
-	sparesContenders          bool // pruning leaves the keys of v2's locks and elections that are in use
+	touchContenders           bool // the keys of locks and elections are changed like any other
 	unedited                  bool // the nodes are as a cluster had them, so a job with another value is another job
 
 	spared []string // directories whose queues and topics are left alone
@@ -62,6 +62,14 @@ func (r *review) run(ctx context.Context, s kvclient.Client, wanted *treefile.Tr
 		if left > 0 {
 			r.app.Warnf("Left %s alone; --expiring includes such keys.", cli.Count(left, "expiring key"))
 		}
+	}
+	if !r.touchContenders {
+		if err := leaveContenders(r.app, p); err != nil {
+			return err
+		}
+	}
+	if err := r.checkUnchanged(p, wanted); err != nil {
+		return err
 	}
 	p.LeaveUnknown(wanted)
 	warnOfUnknown(r.app, "left alone", wanted)
@@ -150,25 +158,30 @@ func (r *review) compare(ctx context.Context, s kvclient.Client, wanted *treefil
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first", err)
 	}
-	if err == nil && r.sparesContenders {
-		err = r.leaveContenders(p)
-	}
-	if err != nil || !r.ifUnchanged {
-		return p, err
+	return p, err
+}
+
+// checkUnchanged implements --if-unchanged.
+func (r *review) checkUnchanged(p *plan.Plan, wanted *treefile.Tree) error {
+	if !r.ifUnchanged {
+		return nil
 	}
 	for change := range p.ByKey() {
 		if change.Destroys() && change.Old.Index > wanted.Index {
-			return nil, fmt.Errorf("%s was written after the dump; see: %s diff %d now %s", change.Key(), r.app.Program(), wanted.Index, cli.ShellQuote(wanted.Root))
+			return fmt.Errorf("%s was written after the dump; see: %s diff %d now %s", change.Key(), r.app.Program(), wanted.Index, cli.ShellQuote(wanted.Root))
 		}
 	}
-	return p, nil
+	return nil
 }
 
-// leaveContenders spares and lists the keys that PUT /v2/settings spares.
-func (r *review) leaveContenders(p *plan.Plan) error {
-	spared, err := p.LeaveContenders()
-	for _, key := range spared {
-		r.app.Warnf("Left %s alone, because it belongs to a lock or an election that is in use.", cli.Printable(key))
+// leaveContenders takes the keys of locks and elections out of a plan, and lists them.
+func leaveContenders(app *cli.App, p *plan.Plan) error {
+	left, err := p.LeaveContenders()
+	for _, key := range left.Live {
+		app.Warnf("Left %s alone, because it belongs to a lock or an election that is in use.", cli.Printable(key))
+	}
+	if len(left.Absent) > 0 {
+		app.Warnf("Keys with which a client held or awaited a lock or an election are not created: %s", listKeys(left.Absent))
 	}
 	return err
 }

@@ -58,9 +58,12 @@ makes them as new writes, so you can revert a rollback too.
 
 ` + whenHelp + `
 
-A rollback to a time skips locks and other expiring keys: those that have or had
-a TTL, a lease, or a parent directory with a TTL. To revert them too, give an index
-or add --expiring. A key whose lease has ended then expires again immediately.
+rollback leaves locks and elections alone. A rollback to a time also skips other
+expiring keys: those that have or had a TTL, a lease, or a parent directory with a
+TTL. --expiring reverts all of these, so it can take a lock from its holder. A key
+whose lease has ended then expires again immediately.
+
+An index in the middle of a batch is refused, because that state never existed.
 
 If the old values of some keys are no longer available, rollback lists those keys,
 reverts the others, and fails. It only warns about keys that normally have a short
@@ -75,7 +78,7 @@ several batches saves the old values in ~/.local/state/witanctl until it is done
 	}
 	r.cmd, r.write = cmd, r.writeWithJournal
 	r.bind(cmd)
-	cmd.Flags().BoolVar(&r.expiring, "expiring", false, "with a time, also restore and delete locks and other expiring keys")
+	cmd.Flags().BoolVar(&r.expiring, "expiring", false, "also restore and delete locks and other expiring keys")
 	cmd.Flags().StringVar(&r.when, "at", "", "the `time` or index, instead of WHEN")
 	return cmd
 }
@@ -101,6 +104,10 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		return err
 	}
 	r.root, r.leaveExpiring = s.Layout().Key(args[0]), r.at.Time != nil && !r.expiring
+	r.touchContenders = r.expiring
+	if err := r.checkBatch(ctx, s); err != nil {
+		return err
+	}
 	if s.Layout() == treefile.V2 && r.root == "/" { // otherwise waiting jobs would go, and finished ones come back
 		r.spared = []string{coord.QueuesDir, coord.TopicsDir}
 	}
@@ -133,6 +140,19 @@ func (r *rollback) rollBack(ctx context.Context, s kvclient.Client, args []strin
 		r.app.Warnf("Warning: %v.", err)
 	}
 	return incomplete
+}
+
+// checkBatch refuses to create a state that never existed. It goes on if the server has no list of changes for this
+// user, but not after a failure that may pass.
+func (r *rollback) checkBatch(ctx context.Context, s kvclient.Client) error {
+	err := kvclient.CheckBatch(ctx, s, r.root, r.at)
+	if inside, ok := errors.AsType[*kvclient.InsideBatchError](err); ok {
+		return cli.Usagef("nothing was changed, because %v", inside)
+	}
+	if kvclient.IsTemporary(err) {
+		return err
+	}
+	return nil
 }
 
 // chooseJournal finds out whether the command continues an unfinished rollback, and then takes the moment of that one.
@@ -173,7 +193,7 @@ func (r *rollback) chooseJournal(ctx context.Context, s kvclient.Client, when st
 
 // readWanted prefers a complete history to the journal, because the cluster knows which leases have ended since.
 func (r *rollback) readWanted(ctx context.Context, s kvclient.Client) (err error) {
-	r.wanted, err = readAt(ctx, r.app, s, r.root, &r.at)
+	r.wanted, err = readAt(ctx, r.app, s, r.root, &r.at, !r.expiring)
 	if worse := err == nil && len(r.wanted.Unknown) > 0 && r.journal.hasTree(); !worse && !kvclient.IsCompacted(err) {
 		return err
 	}
