@@ -65,7 +65,7 @@ func expectGuest(t *testing.T, address, api string, read, write int) {
 }
 
 func serveKeyInBothAPIs(t *testing.T, m apitest.TwoAPIs) (address string) {
-	address = apitest.Serve(t, m, httpapi.Config{})
+	address = apitest.Serve(t, m, httpapi.Config{AuthGuest: "all"})
 	m.SetUnified(true)
 	apitest.Expect(t, address, "PUT /v2/keys/k", "", 201, "")
 	apitest.Expect(t, address, "PUT /v3/keys/%2Fk", "", 201, "")

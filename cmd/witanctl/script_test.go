@@ -48,6 +48,10 @@ func TestUnprotectedV3(t *testing.T) {
 	runScripts(t, "unprotected", "--bcrypt-cost", "4", "--unprotected-api", "v3")
 }
 
+func TestOpenGuest(t *testing.T) {
+	runScripts(t, "openguest", "--bcrypt-cost", "4", "--auth-guest", "all")
+}
+
 func TestV3Users(t *testing.T) { runScripts(t, "v3users", "--bcrypt-cost", "4") }
 
 // runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each

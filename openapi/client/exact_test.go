@@ -37,11 +37,15 @@ func TestWritesRejectDots(t *testing.T) {
 	wantEqual(t, r.Index, index)
 }
 
-func TestGetIsExact(t *testing.T) {
+func TestValuesAreExact(t *testing.T) {
 	t.Parallel()
 	c, ctx := connect(t, witantest.Start(t).URL), testContext(t)
 	for _, value := range []string{"", "\xff\x00\xfe", strings.Repeat("\x80", 100_000)} {
-		must(c.Set(ctx, "/d/k", value, nil))
+		index := must(c.Set(ctx, "/d/k", value, nil)).Node.ModifiedIndex
+		for r, err := range c.Watch(ctx, "/d/k", &client.WatchOptions{Since: index}) {
+			wantEqual(t, must(r, err).Node.Value, value)
+			break
+		}
 		wantEqual(t, must(c.Get(ctx, "/d/k", nil)).Node.Value, value)
 		wantEqual(t, must(c.Get(ctx, "/d", nil)).Node.Nodes[0].Value, value)
 	}

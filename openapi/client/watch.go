@@ -35,7 +35,7 @@ type WatchOptions struct {
 	Stream bool
 	// Hidden is as in [GetOptions].
 	Hidden bool
-	// Base64 transfers values as base64, which keeps bytes that are not UTF-8.
+	// Base64 has no effect: witan always returns the exact bytes of a value.
 	Base64 bool
 	// ProbeInterval is how often the health of the member is checked while the
 	// watch waits; 10 s by default. A member that has lost its quorum reports no

@@ -80,7 +80,7 @@ func (w *watcher) open(loop, attempt context.Context, checked bool) (*watchConn,
 
 func (w *watcher) send(loop, attempt context.Context, checked bool) (*watchConn, error) {
 	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden}.params()
-	p.Encoding = when(w.Base64, api.GetKeyParamsEncodingBase64)
+	p.Encoding = new(api.GetKeyParamsEncodingBase64) // JSON would replace the bytes that are not UTF-8
 	p.Wait, p.WaitIndex = new(true), optionalIndex(w.Since)
 	p.Stream, p.Heartbeat = optional(checked || w.Stream), when(checked, heartbeatInterval.String())
 	req, err := api.NewGetKeyRequest(anyEndpoint, keyParam(w.key), p)
