@@ -96,6 +96,21 @@ func (l *Log) Scan(from, to uint64, visit func(index uint64, data []byte) error)
 	return nil
 }
 
+// Term returns the term of the entry at index, or 0 if the log cannot tell.
+func (l *Log) Term(index uint64) uint64 {
+	if index == l.snapshot.Index {
+		return l.snapshot.Term
+	}
+	if index < l.First || index > l.Last {
+		return 0
+	}
+	entries, err := l.readBatch(index, index)
+	if err != nil || len(entries) == 0 {
+		return 0
+	}
+	return entries[0].Term
+}
+
 // readBatch returns consecutive entries from the start of [from, to].
 func (l *Log) readBatch(from, to uint64) (entries []raftpb.Entry, err error) {
 	defer recoverDamage(&err)
