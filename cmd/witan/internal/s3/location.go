@@ -67,8 +67,11 @@ func parse(text string, transport *http.Transport) (*Location, error) {
 	if !s.anonymous {
 		options.Creds = credentials.New(&credentialChain{client: &http.Client{Transport: transport, Timeout: roleTimeout}})
 	}
-	l.client.Client, err = minio.New(s.endpoint.Host, options)
-	return l, err
+	if l.client.Client, err = minio.New(s.endpoint.Host, options); err != nil {
+		return nil, err
+	}
+	l.client.SetS3EnableDualstack(s.dualStack)
+	return l, nil
 }
 
 // Path returns the URL of the object with the given name below l, as Parse takes it.

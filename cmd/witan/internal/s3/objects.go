@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io/fs"
+	"net/http"
 	"strings"
 	"time"
 
@@ -65,7 +66,12 @@ func (l *Location) Size(ctx context.Context, name string) (int64, error) {
 func (l *Location) Remove(ctx context.Context, name string) error {
 	ctx, cancel := withRequestTimeout(ctx)
 	defer cancel()
-	return l.wrap("remove "+name+" from", l.client.RemoveObject(ctx, l.bucket, l.key(name), minio.RemoveObjectOptions{}))
+	err := l.client.RemoveObject(ctx, l.bucket, l.key(name), minio.RemoveObjectOptions{})
+	// The library expects Amazon's 204. Other stores confirm with 200, and respond with 404 if the object is gone already.
+	if status := minio.ToErrorResponse(err).StatusCode; status == http.StatusOK || status == http.StatusNotFound {
+		return nil
+	}
+	return l.wrap("remove "+name+" from", err)
 }
 
 // RemoveUnfinished aborts the uploads of names that begin with prefix and are own. No listing

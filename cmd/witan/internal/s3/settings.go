@@ -31,6 +31,7 @@ type settings struct {
 	region    string // "" to ask the store
 	style     minio.BucketLookupType
 	anonymous bool
+	dualStack bool // at Amazon, use the host names that also have IPv6 addresses
 }
 
 // getenv returns a variable without the white space that an environment file can leave in it.
@@ -61,6 +62,8 @@ func readSettings(rawQuery string) (s settings, err error) {
 	if s.endpoint = parseEndpoint(cmp.Or(endpoint, defaultEndpoint)); s.endpoint == nil {
 		return s, fmt.Errorf("%s must be https://HOST:PORT or http://HOST:PORT", source)
 	}
+	// A firewall or a proxy may allow only the name that the operator has given.
+	s.dualStack = endpoint == "" || strings.Contains(s.endpoint.Hostname(), ".dualstack.")
 	var known bool
 	if s.style, known = styles[query.Get("style")]; !known {
 		return s, errors.New("the style must be host (BUCKET.HOST) or path (HOST/BUCKET)")

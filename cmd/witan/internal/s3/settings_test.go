@@ -48,6 +48,9 @@ func TestEndpointRegionAndStyle(t *testing.T) {
 		{"region=q", []string{all, "http://all.test", "AWS_DEFAULT_REGION", "r"}, "all.test/bucket/a", "q"},
 		{"", []string{all, "http://all.test", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true"}, amazon, "us-east-1"},
 		{"endpoint=url.test", []string{s3, "http://s3.test"}, "url.test/bucket/a", "us-east-1"},
+		{"endpoint=s3.eu-west-1.amazonaws.com", nil, "bucket.s3.eu-west-1.amazonaws.com/a", "eu-west-1"},
+		{"", []string{s3, "https://s3.eu-west-1.amazonaws.com"}, "bucket.s3.eu-west-1.amazonaws.com/a", "eu-west-1"},
+		{"endpoint=s3.dualstack.eu-west-1.amazonaws.com", nil, "bucket.s3.dualstack.eu-west-1.amazonaws.com/a", "eu-west-1"},
 		{"endpoint=url.test&style=host", nil, "bucket.url.test/a", "us-east-1"},
 		{"endpoint=storage.googleapis.com&style=path", nil, "storage.googleapis.com/bucket/a", "us-east-1"},
 	} {
