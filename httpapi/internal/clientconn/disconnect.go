@@ -64,6 +64,15 @@ func OnDisconnect(r *http.Request, cancel func()) (stop func()) {
 	return cancel // net/http is reading, and cancels r's context itself
 }
 
+// Gone reports whether the client of r is known to have disconnected. OnDisconnect does not end r's context.
+func Gone(r *http.Request) bool {
+	if r.Context().Err() != nil {
+		return true
+	}
+	c := bufferedConnOf(httpserver.ConnOf(r))
+	return c != nil && c.gone.Load()
+}
+
 // readInBackground buffers the client's bytes for later Reads, on a new goroutine. When that ends
 // it calls ended with the reason, which after stop is os.ErrDeadlineExceeded. It returns nil if
 // net/http's own background read is running.
@@ -77,6 +86,9 @@ func (c *bufferedConn) readInBackground(ended func(error)) (stop func()) {
 		for buf := make([]byte, 256); len(c.buffered) <= MaxPipelined; {
 			n, err := c.readSocket(buf)
 			if c.buffered = append(c.buffered, buf[:n]...); err != nil {
+				if !errors.Is(err, os.ErrDeadlineExceeded) {
+					c.gone.Store(true)
+				}
 				ended(err)
 				return
 			}
