@@ -167,6 +167,14 @@ groups:
           summary: '{{ $labels.instance }} has no recent backup.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannorecentbackup
 
+      - alert: WitanBackupLost
+        expr: witan_backup_newest_missing == 1 or witan_backup_newest_damaged == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The newest backup of {{ $labels.instance }} is missing or damaged.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanbackuplost
+
       - alert: WitanArchiveBehind
         expr: witan_archive_age_seconds > 30
         for: 5m

@@ -236,6 +236,24 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="WitanNoRecentBackup", instance="bad"}', value: 1 }]
 
+  - name: WitanBackupLost
+    interval: 1m
+    input_series:
+      - { series: 'witan_backup_newest_missing{job="witan", instance="deleted"}', values: 1x30 }
+      - { series: 'witan_backup_newest_damaged{job="witan", instance="deleted"}', values: 0x30 }
+      - { series: 'witan_backup_newest_missing{job="witan", instance="truncated"}', values: 0x30 }
+      - { series: 'witan_backup_newest_damaged{job="witan", instance="truncated"}', values: 1x30 }
+      - { series: 'witan_backup_newest_missing{job="witan", instance="good"}', values: 1 1 0x28 }
+      - { series: 'witan_backup_newest_damaged{job="witan", instance="good"}', values: 0x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="WitanBackupLost", instance="deleted"}', value: 1 }
+          - { labels: '{alertname="WitanBackupLost", instance="truncated"}', value: 1 }
+
   - name: WitanArchiveBehind
     interval: 1m
     input_series:

@@ -106,6 +106,17 @@ func waitsForClients(rt *route.Route) bool {
 	return rt.Waits != route.Never && !rt.Streams && !rt.StreamsResponses
 }
 
+// isCallersFault reports whether a code that stands for the status 500 is no failure of the server. As in etcd, these
+// methods use Unknown for results such as "election: no leader". The method decides and not the text, because a gateway
+// does not read the responses that it forwards.
+func isCallersFault(rt *route.Route, code codes.Code) bool {
+	if code != codes.Unknown {
+		return false
+	}
+	return strings.HasPrefix(rt.Pattern, "/v3electionpb.") || strings.HasPrefix(rt.Pattern, "/v3lockpb.") ||
+		rt.Pattern == "/etcdserverpb.Auth/Authenticate"
+}
+
 // ObserveCallBytes counts the bytes of a read from, or a write to, the connection of a gRPC client.
 func (o *Observer) ObserveCallBytes(received, sent int) {
 	if received > 0 {
@@ -147,6 +158,7 @@ func (o *Observer) ObserveCall(rt *route.Route, c caller, serve func() (code cod
 	code, bytes := serve()
 	took := time.Since(o.epoch) - start
 	rec.status, rec.bytes, rec.code = reply.HTTPStatusOf(code), bytes, code.String()
+	rec.callersFault = isCallersFault(rt, code)
 	o.calls.observe(rt, code, took)
 	if rec.span != nil {
 		rec.span.SetAttributes(attribute.String("rpc.system", "grpc"), attribute.Int("rpc.grpc.status_code", int(code)))

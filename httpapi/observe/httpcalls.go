@@ -53,6 +53,7 @@ func (rec *recorder) RecordCode(code int) { rec.call.code = codes.Code(code) }
 
 func (rec *recorder) endCall(r *http.Request, took time.Duration) {
 	code := rec.callCode()
+	rec.callersFault = rec.status == http.StatusInternalServerError && isCallersFault(rec.call.method, code)
 	rec.call.metrics.observe(rec.call.method, code, took)
 	if rec.status < http.StatusBadRequest && r.ContentLength > 0 { // a rejected body may never have been sent
 		rec.call.metrics.received.Add(float64(r.ContentLength))

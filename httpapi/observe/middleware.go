@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
@@ -57,7 +58,7 @@ func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
 	if rec.status == 0 {
 		rec.status = http.StatusInternalServerError
 	}
-	if rec.status >= http.StatusInternalServerError && r.Context().Err() != nil {
+	if rec.status >= http.StatusInternalServerError && clientconn.Gone(r) {
 		rec.status = statusClientGone
 	}
 	if rec.call.method != nil {
@@ -68,7 +69,11 @@ func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
 
 // record counts a request that has ended, logs it, and ends its span. r is needed only for the log.
 func (o *Observer) record(rec *recorder, r *http.Request, took time.Duration) {
-	o.requests.observe(rec.route, rec.method, rec.status, took)
+	counted := rec.status
+	if rec.callersFault {
+		counted = http.StatusBadRequest
+	}
+	o.requests.observe(rec.route, rec.method, counted, took)
 	if rec.logged {
 		o.logRequest(rec, r, took)
 	}
@@ -106,6 +111,8 @@ type recorder struct {
 	call   httpCall
 	logged bool
 	span   trace.Span // nil if the request is not traced
+
+	callersFault bool // the status is 500 only as in etcd; see isCallersFault
 }
 
 var recorders = sync.Pool{New: func() any { return new(recorder) }}

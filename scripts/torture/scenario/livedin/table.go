@@ -136,6 +136,13 @@ var Rows = []Row{
 		cure:    []step{endFault},
 	},
 	{
+		Name:    "truncated-backup",
+		steps:   []step{eventually(`truncate --no-create --size 100 backups/m0-*.wbk && ls backups/m0-*.wbk`)},
+		alerts:  []string{"WitanBackupLost"},
+		finding: `the newest backup of m0.* is cut short`,
+		cure:    []step{sh(`rm backups/m0-*.wbk`), restart(0)},
+	},
+	{
 		Name: "undeletable-backup", flags: []string{"--backup-interval", "10s", "--backup-keep", "1"},
 		steps:   []step{protectBackups},
 		alerts:  []string{"WitanRetentionFailing"},
