@@ -103,6 +103,8 @@ const (
 
 	// MirrorStateV3 is the state of a copy into the v3 key space.
 	MirrorStateV3 = 2
+	// MirrorStateSwitch is the state of a copy whose clients may have switched to the destination.
+	MirrorStateSwitch = 3
 
 	// EnvCache is the file of witanctl env --cache.
 	EnvCache = 1
@@ -132,7 +134,10 @@ const (
 	fifth   = "0.5.0"
 	sixth   = "0.6.0"
 	seventh = "0.7.0"
+	twelfth = "0.12.0"
 )
+
+const mirrorState = "mirror state"
 
 // All lists the formats in the order in which they came.
 var All = []Format{
@@ -153,7 +158,7 @@ var All = []Format{
 	{"store snapshot", SnapshotHistory, second, ClusterInitial, "times, users and batches in the history"},
 	{"backup", BackupAuth, second, ClusterInitial, "users and roles"},
 	{"dump", Dump, second, ClusterInitial, "keys as JSON or YAML"},
-	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
+	{mirrorState, MirrorState, second, ClusterInitial, "the progress of a copy"},
 
 	{"identity", IdentityVersioned, third, ClusterGroups, "the cluster version that a binary must support; added groups; restored users of the v3 API"},
 	{"meta group", MetaVersioned, third, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
@@ -161,7 +166,7 @@ var All = []Format{
 	{"checkpoint", CheckpointV3, third, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
 	{"backup", BackupV3, third, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
 	{"dump", DumpV3, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
-	{"mirror state", MirrorStateV3, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
+	{mirrorState, MirrorStateV3, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 
 	{"cluster version", ClusterContinuity, fourth, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
 	{"meta group", MetaRenumbered, fourth, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it; the setting unified"},
@@ -178,13 +183,15 @@ var All = []Format{
 
 	{"cluster version", ClusterForget, seventh, ClusterForget, "a value in the identity and the meta group that earlier releases refuse"},
 	{"lasting versions", LastingDetails, seventh, ClusterForget, "the ends of batches; why a past is unknown; values that the new command forget has ended"},
+
+	{mirrorState, MirrorStateSwitch, twelfth, ClusterForget, "the mark that clients may have switched; a client writes it at any cluster version"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
-// The archive does not count, because no member reads it.
+// The archive and a mirror's state do not count, because no member reads them.
 func OldestRelease(cluster int) (release string) {
 	for _, f := range All {
-		if f.Cluster <= cluster && f.Version != Archive {
+		if f.Cluster <= cluster && f.Version != Archive && f.Of != mirrorState {
 			release = f.Release
 		}
 	}
