@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/localpath"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -52,15 +53,17 @@ source index or revision at which it is safe to switch clients. With --follow, t
 comparison is repeated whenever the source stops changing.
 
 Switching is not safe while the destination is missing users, roles, or keys from
-the other API. The report lists what is missing, and any other differences that
-clients will notice. If you choose an API, for example with --api, only losses in
-that API make the command fail.
+the other API, or while new in-order keys would sort before the copied ones. The
+report lists these losses, and any other differences that clients will notice. If
+you choose an API, for example with --api, only losses in that API make the
+command fail.
 
 Without --follow, exit status 0 means only that the copy is complete. A script
 that switches clients should therefore use --follow --until-quiet.
 
 To switch, stop all clients that write, wait for "Safe to switch", stop this
-command, and start the clients against the destination. See docs/migrate.md.`,
+command, and start the clients against the destination. After that message, a
+full copy that would change the destination needs --overwrite. See docs/migrate.md.`,
 		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
   witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate-v3.json
   witanctl migrate --to-api 3 --from http://witan:2379 --to http://witan:2379 /app`,
@@ -150,6 +153,9 @@ func (c *copier) checkFlags(from cli.Connection) error {
 		if !slices.Contains(lossKinds, kind) {
 			return cli.Usagef("--accept: %q is none of %s", kind, strings.Join(lossKinds, ", "))
 		}
+	}
+	if err := localpath.Check(c.stateFile); err != nil {
+		return cli.Usagef("--state-file: %v", err)
 	}
 	switch {
 	case strings.TrimSpace(strings.Join(from.Endpoints, "")) == "":

@@ -177,6 +177,9 @@ func (c *copier) copySnapshot(ctx context.Context, s snapshot) error {
 	if err := c.checkFirstCopy(ctx, s); err != nil {
 		return err
 	}
+	if err := c.checkAfterSwitch(s); err != nil {
+		return err
+	}
 	size, writes, err := c.ends.write(ctx, s)
 	if err != nil {
 		return err
@@ -210,6 +213,25 @@ func (c *copier) checkFirstCopy(ctx context.Context, s snapshot) error {
 			return nil
 		}
 		return fmt.Errorf("the destination has data that would be changed or removed, such as %q; --verify lists it, --overwrite allows it", c.to.absolute(p.key))
+	})
+	return err
+}
+
+// checkAfterSwitch keeps a full copy from reverting the writes of clients that have switched. A key that the destination
+// lacks counts too, because a client may have deleted it.
+func (c *copier) checkAfterSwitch(s snapshot) error {
+	if c.overwrite {
+		c.state.MayHaveSwitched = false // the destination belongs to the copy again
+	}
+	if !c.state.MayHaveSwitched {
+		return nil
+	}
+	_, err := s.merge(func(p pair) error {
+		if p.kind == "" {
+			return nil
+		}
+		return fmt.Errorf("clients may have switched to the destination since migrate completed this copy, and another full copy would revert their writes, such as %q (%s); "+
+			"--verify lists the differences, and --overwrite allows the copy", c.to.absolute(p.key), p.kind)
 	})
 	return err
 }

@@ -141,6 +141,7 @@ func TestMirror(t *testing.T) {
 	from, to := witantest.Start(t, "--event-history", fmt.Sprint(shortHistory)), witantest.Start(t, "--groups", "4")
 	for name, test := range map[string]func(pair){
 		"once": testOnce, "follow": testFollow, "refresh": testRefresh, "hidden and binary": testHiddenAndBinary, "resume": testResume,
+		"after the switch": testAfterSwitch,
 	} {
 		t.Run(name, func(t *testing.T) { test(pair{t, connect(t, from), connect(t, to)}) })
 	}
@@ -169,7 +170,9 @@ func testOnce(p pair) {
 	}
 	p.run("mirror --verify -o json"+keys, 0, `"differences":[]`)
 	p.from.set("/once/00000000009000000000", "job", nil)
-	p.run("migrate"+keys, 0, "Note: New in-order keys will sort before")
+	p.run("migrate"+keys, 0, "Lost: New in-order keys will sort before")
+	p.run("migrate --follow --until-quiet 1ms"+keys, 1, "--accept revisions allows that")
+	p.run("migrate --follow --until-quiet 1ms --accept revisions"+keys, 0, "Safe to switch")
 }
 
 func testFollow(p pair) {
@@ -216,14 +219,38 @@ func testHiddenAndBinary(p pair) {
 	p.awaitEqual("/hidden")
 }
 
+func testAfterSwitch(p pair) {
+	state := " /switch --state-file " + filepath.Join(p.t.TempDir(), "state")
+	p.from.set("/switch/a", "old", nil)
+	p.run("mirror"+state, 0, "Copied")
+	p.from.set("/switch/job", "1", nil)
+	p.run("migrate"+state, 0, "Safe to switch")
+	p.run("migrate"+state, 0, "Safe to switch") // it changes nothing
+
+	for name, write := range map[string]func(){
+		"a":   func() { p.to.set("/switch/a", "new", nil) },
+		"new": func() { p.to.set("/switch/new", "1", nil) },
+		"job": func() { p.to.remove("/switch/job") },
+	} {
+		write()
+		before := p.to.tree("/switch")
+		p.run("migrate"+state, 1, `would revert their writes, such as "/switch/`+name+`"`)
+		p.run("mirror"+state, 1, "--overwrite allows the copy")
+		if diff := cmp.Diff(before, p.to.tree("/switch")); diff != "" {
+			p.t.Error(diff)
+		}
+		p.run("migrate --overwrite"+state, 0, "Safe to switch")
+	}
+}
+
 func testResume(p pair) {
 	const line = "migrate /resume --follow --until-quiet 1ms --state-key /_state"
 	p.from.set("/resume/a", "1", nil)
 	p.from.set("/resume/b", "1", nil)
 	p.run(line, 0, "Copied")
 	p.run("mirror /other --state-key /_state", 1, "not the state of this copy")
-	p.to.set("/_later", `{"format":3}`, nil)
-	p.run("mirror /resume --state-key /_later", 1, "format 3 is unknown")
+	p.to.set("/_later", `{"format":4}`, nil)
+	p.run("mirror /resume --state-key /_later", 1, "format 4 is unknown")
 
 	// As after a crash between a write and the saving of the state.
 	p.from.set("/resume/c", "1", nil)
@@ -241,7 +268,8 @@ func testResume(p pair) {
 	for range shortHistory + 1 {
 		p.from.set("/elsewhere", "1", nil)
 	}
-	p.run(line, 0, "Comparing both sides again")
+	p.run(line, 1, `would revert their writes, such as "/resume/b"`)
+	p.run(line+" --overwrite", 0, "Comparing both sides again")
 	p.awaitEqual("/resume")
 
 	p.to.set("/resume/switched", "1", nil)

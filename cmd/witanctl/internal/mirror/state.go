@@ -15,7 +15,7 @@ import (
 )
 
 // state records the progress of a copy. If it exists, the destination belongs to this copy and may
-// be overwritten.
+// be overwritten, until clients may have switched to it.
 type state struct {
 	strictjson.Format
 	// Source and Destination are each a cluster id followed by a prefix. Format 2 marks those of v3,
@@ -27,6 +27,9 @@ type state struct {
 	// DestinationIndex is one that the destination has reached. A cluster that
 	// was bootstrapped again has its old id, but a lower index.
 	DestinationIndex uint64 `json:"destinationIndex"`
+	// MayHaveSwitched says that migrate has reported the copy as complete. A later change of the source does not
+	// clear it, because the source's keys go on expiring after a switch.
+	MayHaveSwitched bool `json:"mayHaveSwitched,omitempty"`
 }
 
 // loadState continues from the saved state, if there is one.
@@ -40,7 +43,7 @@ func (c *copier) loadState(ctx context.Context) error {
 		return fmt.Errorf("read the state: %w", err)
 	}
 	var saved state
-	if err := strictjson.DecodeFormat(data, &saved, formats.MirrorStateV3); err != nil {
+	if err := strictjson.DecodeFormat(data, &saved, formats.MirrorStateSwitch); err != nil {
 		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", c.stateFile+c.stateKey, err)
 	}
 	_, savedKeys := splitIdentity(saved.Source) // checkState judges another cluster id
@@ -107,6 +110,9 @@ func (c *copier) saveState(ctx context.Context, index uint64) error {
 	c.copied, c.gap = index, false
 	if c.toV3 {
 		c.state.Format.Format = formats.MirrorStateV3
+	}
+	if c.state.MayHaveSwitched {
+		c.state.Format.Format = formats.MirrorStateSwitch
 	}
 	data, err := json.Marshal(c.state)
 	if err == nil {

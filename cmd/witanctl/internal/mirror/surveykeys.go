@@ -219,6 +219,13 @@ func (s *survey) compareV2(ctx context.Context, v *verdict) error {
 		args = append(args, dir)
 	}
 	s.addGap(v, 2, "v2 node", g, args...)
+	if g.missing.n < g.size { // otherwise the run that copies them judges their order
+		reached, err := s.to.v2.index(ctx)
+		if err != nil {
+			return err
+		}
+		v.addOvertaken(source, reached)
+	}
 	return cmp.Or(s.addSetback(ctx, v, 2, "index", g, s.to.v2), s.compareHidden(ctx, v, hidden, s.from.v2, s.to.v2))
 }
 

@@ -185,11 +185,12 @@ func testV3HistoryGone(p v3pair) {
 	line := "migrate --api 3 gone/ --no-leases --follow --until-quiet 1ms --state-file " + state
 	p.source.fill("gone/", 2, "1")
 	p.run(line, 0, "Copied")
-	if saved, err := os.ReadFile(state); err != nil || !strings.HasPrefix(string(saved), `{"format":2,`) {
+	if saved, err := os.ReadFile(state); err != nil || !strings.HasPrefix(string(saved), `{"format":3,`) {
 		p.t.Errorf("the state is %s, %v", saved, err)
 	}
 	p.source.check(p.source.Compact(p.t.Context(), p.source.txn(clientv3.OpDelete("gone/0"))))
-	p.run(line, 0, "Comparing both sides again")
+	p.run(line, 1, "--overwrite allows the copy")
+	p.run(line+" --overwrite", 0, "Comparing both sides again")
 	p.expectEqual("gone/", "gone/")
 }
 

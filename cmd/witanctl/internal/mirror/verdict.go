@@ -11,23 +11,23 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
-// The kinds of findings. Scripts read them in JSON, and name the first five in --accept.
+// The kinds of findings. Scripts read them in JSON, and name the first six in --accept.
 const (
 	kindOtherAPI    = "other-api" // keys and leases of the API that this run does not copy
 	kindAuth        = "auth"
 	kindHidden      = "hidden"
 	kindValues      = "values" // and names
 	kindLeases      = "leases"
+	kindRevisions   = "revisions" // and indexes
 	kindOutside     = "outside-prefix"
 	kindExtra       = "extra"
 	kindDirectories = "directories"
-	kindRevisions   = "revisions"
 	kindAlarm       = "alarm"
 	kindUnchecked   = "unchecked"
 )
 
 // lossKinds are the kinds that a loss can have.
-var lossKinds = []string{kindOtherAPI, kindAuth, kindHidden, kindValues, kindLeases}
+var lossKinds = []string{kindOtherAPI, kindAuth, kindHidden, kindValues, kindLeases, kindRevisions}
 
 // finding is one thing that clients would find missing or different after the switch.
 type finding struct {
@@ -56,6 +56,18 @@ func (v *verdict) addf(lost bool, kind string, api, count int, format string, ar
 
 func (v *verdict) changef(kind string, api, count int, format string, args ...any) {
 	v.addf(false, kind, api, count, format, args...)
+}
+
+// addOvertaken records the in-order keys before which new ones will sort, if the destination is at index.
+func (v *verdict) addOvertaken(nodes tree, index uint64) {
+	if n := inOrderAbove(nodes, index).n; n > 0 {
+		v.addf(true, kindRevisions, 2, n, "New in-order keys will sort before %s; see \"Indexes\" in docs/migrate.md before you switch.", cli.Count(n, "copied key"))
+	}
+}
+
+// losesIn reports whether a loss concerns an API of the source.
+func (v *verdict) losesIn(api int) bool {
+	return slices.ContainsFunc(v.losses, func(f finding) bool { return f.API == api })
 }
 
 // lostKinds returns the value of --accept that makes the switch safe.
@@ -114,6 +126,13 @@ func (c *copier) checkSwitch(ctx context.Context) error {
 			return err
 		}
 	}
+	// Clients of one API may switch while the other API is still to be copied.
+	if !v.losesIn(c.survey.copied) && !c.state.MayHaveSwitched {
+		c.state.MayHaveSwitched = true
+		if err := c.saveState(ctx, result.index); err != nil {
+			return err
+		}
+	}
 	return c.printVerdict(result, v)
 }
 
@@ -132,8 +151,8 @@ func (c *copier) judgeCopy(ctx context.Context, result comparison, v *verdict) e
 		back = fmt.Sprintf(", and the %s goes back from %d to %d", c.unit(), result.index, index)
 	}
 	v.changef(kindRevisions, c.survey.copied, 0, "The copied keys have new %s and no history%s; restart the clients.", numbers, back)
-	if n := inOrderAbove(result.tree, index).n; n > 0 && !c.toV3 {
-		v.changef(kindRevisions, 2, n, "New in-order keys will sort before %s; see \"Indexes\" in docs/migrate.md before you switch.", cli.Count(n, "copied key"))
+	if err == nil && !c.toV3 {
+		v.addOvertaken(result.tree, index)
 	}
 	return err
 }
@@ -182,5 +201,5 @@ func (c *copier) hasLosses() bool { return c.reported != nil && len(c.reported.l
 // namedAPIDone reports whether the user has named an API, and the last comparison found losses only in the other API.
 // The run then succeeds although the switch is not safe, so that a script can move the other API next.
 func (c *copier) namedAPIDone() bool {
-	return c.app.APIChosen && c.hasLosses() && !slices.ContainsFunc(c.reported.losses, func(f finding) bool { return f.API == c.survey.copied })
+	return c.app.APIChosen && c.hasLosses() && !c.reported.losesIn(c.survey.copied)
 }

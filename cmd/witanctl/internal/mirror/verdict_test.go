@@ -1,6 +1,7 @@
 package mirror_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -42,6 +43,7 @@ func TestVerdict(t *testing.T) {
 	p.to.set("/b", "1", nil)
 
 	testVerdictOnNamesAndAlarms(p)
+	testVerdictOnOtherAPI(p)
 
 	held := connect(t, witantest.Start(t, "--max-cluster-version", "1"))
 	pair{t, p.from, held}.run("migrate", 0, "Lost: The destination lacks 2 v3 keys")
@@ -101,6 +103,22 @@ func testVerdictOnNamesAndAlarms(p v3pair) {
 	p.source.check(pb.NewMaintenanceClient(p.destination.ActiveConnection()).Alarm(ctx, alarm))
 	p.run("migrate --overwrite", 0, "Note: The destination has the alarm NOSPACE")
 	p.source.check(p.destination.AlarmDisarm(ctx, &clientv3.AlarmMember{}))
+}
+
+// testVerdictOnOtherAPI begins with equal clusters, and leaves them so.
+func testVerdictOnOtherAPI(p v3pair) {
+	const job = "/00000000009000000000"
+	p.from.set(job, "1", nil)
+	p.to.set(job, "1", nil)
+	line := "migrate --api 3 --state-file " + filepath.Join(p.t.TempDir(), "state")
+	p.run(line, 0, "Lost: New in-order keys will sort before")
+	p.from.remove(job)
+	p.to.remove(job)
+
+	// The clients of v3 may have switched, although those of v2 could not.
+	p.destination.put("order", "17", 0)
+	p.run(line, 1, `would revert their writes, such as "order"`)
+	p.run(line+" --overwrite", 0, "Safe to switch")
 }
 
 // testVerdictOnUsers begins with equal clusters, and enables auth in both.
