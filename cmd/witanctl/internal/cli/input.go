@@ -14,6 +14,8 @@ import (
 	"golang.org/x/term"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/witan-kv/witan/internal/localpath"
 )
 
 // ReadInput reads a whole file, or standard input if name is "-".
@@ -29,6 +31,9 @@ func ParseInput[T any](ctx context.Context, a *App, name string, parse func(io.R
 	return interruptible(ctx, func() (none T, _ error) {
 		if name == "-" {
 			return parse(a.Stdin)
+		}
+		if err := localpath.Check(name); err != nil {
+			return none, err
 		}
 		file, err := os.Open(name) //nolint:gosec // the user names the file
 		if err != nil {
