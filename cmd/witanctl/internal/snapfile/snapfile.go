@@ -1,5 +1,5 @@
 // Package snapfile has what the commands for backups and for snapshots share: reading etcd's format with the
-// help of the server's program, and the rule for copies without a quorum.
+// help of the server's program, and the rule for their destinations.
 package snapfile
 
 import (
@@ -7,12 +7,9 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/localpath"
 )
 
 // etcdMagic is in the first page of etcd's database, at etcdMagicAt.
@@ -44,27 +41,10 @@ func AsBackup(ctx context.Context, app *cli.App, file io.Reader, read func(io.Re
 	return err
 }
 
-// WarnIfBucket warns of a destination that is written like a bucket. The server accepts such URLs, but witanctl
-// takes one for a local path, and a script may rely on that.
-func WarnIfBucket(app *cli.App, path string) {
-	if strings.HasPrefix(path, "s3://") {
-		app.Warnf("witanctl cannot upload to S3, and takes %s for a path on this machine. "+
-			"Upload the file yourself, or start a member with --backup-to.", path)
-	}
-}
-
-// Stale is the flag --stale.
-type Stale bool
-
-// Bind adds the flag to a command.
-func (s *Stale) Bind(cmd *cobra.Command) {
-	cmd.Flags().BoolVar((*bool)(s), "stale", false, "overwrite an existing FILE even if the data comes from a member without a quorum")
-}
-
-// Check returns an error unless the copy of a member without a quorum may be saved as file.
-func (s Stale) Check(file string) error {
-	if _, err := os.Stat(file); err == nil && !s {
-		return fmt.Errorf("%s exists and is kept, because it may be newer than a copy without a quorum; name another file, or add --stale to replace it", file)
+// CheckDestination rejects a URL as the place of a backup.
+func CheckDestination(path string) error {
+	if err := localpath.Check(path); err != nil {
+		return fmt.Errorf("%w, and upload the file yourself, or let a member upload its backups to S3 with --backup-to", err)
 	}
 	return nil
 }

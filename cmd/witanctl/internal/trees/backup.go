@@ -27,9 +27,12 @@ import (
 // stallTimeout ends a download from a member that has stopped sending.
 const stallTimeout = time.Minute
 
+var errNoQuorum = errors.New("no endpoint has a quorum, so a backup could lack acknowledged writes; " +
+	"add --stale to save one member's local data anyway")
+
 func backupCommand(app *cli.App) *cobra.Command {
 	var dir string
-	var stale snapfile.Stale
+	var stale bool
 	var keys, keyFiles []string
 	cmd := &cobra.Command{
 		Use:   "backup [FILE]",
@@ -39,9 +42,8 @@ appears only after the download is complete and its checksum is verified. Use "-
 for standard output. The default file name identifies the cluster, the v2 index
 and the v3 revision.
 
-If no endpoint has a quorum, witanctl downloads one member's local data and prints
-a warning. Because that data may be out of date, it overwrites an existing FILE
-only if you pass --stale.
+If no endpoint has a quorum, the command fails. With --stale, it then downloads one
+member's local data, which may lack acknowledged writes.
 
 With --recipient or --recipients-file, the backup is encrypted with age before it
 is written, and the default name ends in .wbk.age. Any recipient's private key can
@@ -57,7 +59,9 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 				return err
 			}
 			file := cli.Arg(args, 0, "")
-			snapfile.WarnIfBucket(app, cmp.Or(dir, file))
+			if err := snapfile.CheckDestination(cmp.Or(dir, file)); err != nil {
+				return err
+			}
 			if len(recipients) == 0 && filepath.Ext(file) == agefile.Suffix {
 				app.Warnf("the backup is not encrypted without --recipient or --recipients-file.")
 			}
@@ -67,7 +71,7 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 			case file == "-" && cli.IsTerminal(app.Stdout):
 				return errors.New("a backup is binary; redirect the output or name a file")
 			case file == "-":
-				_, err := downloadFor(ctx, app, c, recipients, app.Stdout)
+				_, err := downloadFor(ctx, app, c, recipients, app.Stdout, stale)
 				return err
 			case err == nil && !stat.Mode().IsRegular():
 				return fmt.Errorf("%s is not a regular file; use --backup-dir for a directory and - for a pipe", file)
@@ -75,7 +79,7 @@ flags --data-dir, --wal-dir, --backup-wal-dir and --with-v3 with a warning.`,
 			return saveBackup(ctx, app, c, recipients, cmp.Or(dir, filepath.Dir(file)), file, stale)
 		}),
 	}
-	stale.Bind(cmd)
+	cmd.Flags().BoolVar(&stale, "stale", false, "if no endpoint has a quorum, accept one member's local data")
 	cmd.Flags().StringVar(&dir, "backup-dir", "", "write into this `directory`")
 	cmd.Flags().StringArrayVar(&keys, "recipient", nil, "encrypt to this age or SSH public `key`; may be repeated")
 	cmd.Flags().StringArrayVar(&keyFiles, "recipients-file", nil, "encrypt to the public keys in this `file`; may be repeated")
@@ -117,7 +121,7 @@ func withBackupClient(app *cli.App, run func(context.Context, *client.Client, []
 }
 
 // saveBackup writes a backup to file, which is in dir, or gets the default name there if it is "".
-func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string, stale snapfile.Stale) error {
+func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, dir, file string, stale bool) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
@@ -128,10 +132,7 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, recipients 
 		return err
 	}
 	defer temp.Discard()
-	info, err := downloadFor(ctx, app, c, recipients, temp)
-	if err == nil && info.NoQuorum && file != "" { // a default name tells the state of the keys
-		err = stale.Check(file)
-	}
+	info, err := downloadFor(ctx, app, c, recipients, temp, stale)
 	if err != nil {
 		return err
 	}
@@ -164,20 +165,23 @@ func (a arrivals) Write(p []byte) (int, error) {
 }
 
 // downloadFor is download with encryption, if there are recipients.
-func downloadFor(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, out io.Writer) (info treefile.BackupInfo, err error) {
+func downloadFor(ctx context.Context, app *cli.App, c *client.Client, recipients agefile.Recipients, out io.Writer, stale bool) (info treefile.BackupInfo, err error) {
 	err = recipients.Encrypt(out, func(w io.Writer) (err error) {
-		info, err = download(ctx, app, c, w)
+		info, err = download(ctx, app, c, w, stale)
 		return err
 	})
 	return info, err
 }
 
-// download copies a backup to out and verifies it on the way.
-func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer) (info treefile.BackupInfo, err error) {
+// download copies a backup to out and verifies it on the way. stale allows the copy of a member without a quorum.
+func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer, stale bool) (info treefile.BackupInfo, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	resp, err := requestBackup(ctx, c, "/v2/backup")
 	if err != nil && strings.Contains(err.Error(), "stale=true") { // no endpoint has a quorum, and one offers its own copy
+		if !stale {
+			return info, errNoQuorum
+		}
 		resp, err = requestBackup(ctx, c, "/v2/backup?stale=true")
 	}
 	if err != nil {

@@ -158,7 +158,7 @@ directory as witanctl or on PATH. It may be named witan, etcd or etcdutl.`,
 	flags.String("initial-cluster", "default=http://localhost:2380", "names and peer URLs of all members of the new cluster")
 	flags.String("initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs")
 	flags.String("initial-cluster-token", "etcd-cluster", "name that distinguishes the new cluster from others")
-	flags.Uint64("bump-revision", 0, "add exactly this number to the snapshot's revision; requires --mark-compacted")
+	flags.Uint64("bump-revision", 0, "add this number to the snapshot's revision, unless that would put it ahead of the clock; requires --mark-compacted")
 	flags.Bool("mark-compacted", false, "mark older revisions as compacted, which witan does in every restore")
 	flags.Bool("skip-hash-check", false, "accept an etcd snapshot whose SHA-256 checksum is missing or wrong")
 	flags.String("wal-dir", "", "has no effect")

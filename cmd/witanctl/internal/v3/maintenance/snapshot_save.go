@@ -31,7 +31,7 @@ const (
 )
 
 func saveCommand(app *cli.App) *cobra.Command {
-	var stale snapfile.Stale
+	var stale bool
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Download a snapshot of the cluster",
@@ -47,7 +47,6 @@ if you pass --stale.`,
 		PreRunE: cli.V3Args(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			app.WaitForServer(cmd)
-			snapfile.WarnIfBucket(app, args[0])
 			version, err := save(cmd.Context(), app, args[0], stale)
 			if err != nil {
 				return cli.Failf(exitNotSaved, "%w", err)
@@ -58,11 +57,14 @@ if you pass --stale.`,
 			return app.Printf("Snapshot saved at %s\n%s", args[0], version)
 		},
 	}
-	stale.Bind(cmd)
+	cmd.Flags().BoolVar(&stale, "stale", false, "overwrite an existing FILE even if the data comes from a member without a quorum")
 	return cmd
 }
 
-func save(ctx context.Context, app *cli.App, file string, stale snapfile.Stale) (version string, _ error) {
+func save(ctx context.Context, app *cli.App, file string, stale bool) (version string, _ error) {
+	if err := snapfile.CheckDestination(file); err != nil {
+		return "", err
+	}
 	if stat, err := os.Stat(file); file == "" || err == nil && !stat.Mode().IsRegular() {
 		return "", fmt.Errorf("%q is not a regular file; 'witanctl backup -' writes to a pipe", file)
 	}
@@ -74,7 +76,7 @@ func save(ctx context.Context, app *cli.App, file string, stale snapfile.Stale) 
 	}
 	defer temp.Discard()
 	err = app.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) (err error) {
-		version, err = download(ctx, app, c, temp, func() error { return stale.Check(file) })
+		version, err = download(ctx, app, c, temp, func() error { return checkStale(file, stale) })
 		return err
 	})
 	if err != nil {
@@ -83,9 +85,17 @@ func save(ctx context.Context, app *cli.App, file string, stale snapfile.Stale) 
 	return version, temp.Commit(file)
 }
 
+// checkStale returns an error unless the copy of a member without a quorum may be saved as file.
+func checkStale(file string, allowed bool) error {
+	if _, err := os.Stat(file); err == nil && !allowed {
+		return fmt.Errorf("%s exists and is kept, because it may be newer than a copy without a quorum; name another file, or add --stale to replace it", file)
+	}
+	return nil
+}
+
 // download copies a snapshot to out. Its last message is the SHA-256 of all the others. It fails with
-// the error of checkStale if the member had no quorum.
-func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer, checkStale func() error) (version string, _ error) {
+// the error of onStale if the member had no quorum.
+func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writer, onStale func() error) (version string, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := pb.NewMaintenanceClient(c.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
@@ -104,7 +114,7 @@ func download(ctx context.Context, app *cli.App, c *clientv3.Client, out io.Writ
 			if header, _ := stream.Header(); len(header.Get(backup.NoQuorumHeader)) > 0 {
 				progress.Clear()
 				app.Warnf("Warning: %s.", backup.NoQuorumWarning)
-				return version, checkStale()
+				return version, onStale()
 			}
 			return version, nil
 		case errors.Is(err, io.EOF):
