@@ -159,7 +159,7 @@ func TestAutoWaitsForTheSurvivor(t *testing.T) {
 		a.waits(a.told, "only 1 of 3", "(this member)", "m1=", "(it has no data)", "witan recover")
 		survivor.waits(survivor.told, "m0=", "m1=", "(it has no data)", "witan recover")
 		survivor.stop()
-		if _, err := offline.Recover(t.Context(), c.Config(2).Offline(), false); err != nil {
+		if _, err := offline.Recover(t.Context(), c.Config(2).Offline()); err != nil {
 			t.Fatal(err)
 		}
 		c.Restart(2)

@@ -180,7 +180,7 @@ func TestAddedGroupIsVerifiedAndRecovered(t *testing.T) {
 		if err := errors.Join(os.RemoveAll(dir), os.Rename(filepath.Join(earlier, v3StoreDir), dir)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := offline.Recover(t.Context(), cfg, false); err != nil {
+		if _, err := offline.Recover(t.Context(), cfg); err != nil {
 			t.Fatal(err)
 		}
 		c.Restart(0)

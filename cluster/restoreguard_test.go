@@ -24,7 +24,7 @@ func TestRecoveryDoesNotLiftARefusedRestore(t *testing.T) {
 		record := filepath.Join(cfg.DataDir, "restore-refused")
 		begin(t, c, 0).failsWith(record)
 
-		if _, err := offline.Recover(t.Context(), cfg.Offline(), false); err == nil || !strings.Contains(err.Error(), record) {
+		if _, err := offline.Recover(t.Context(), cfg.Offline()); err == nil || !strings.Contains(err.Error(), record) {
 			t.Errorf("the recovery returns %v", err)
 		}
 		cfg.ForceNewCluster = true

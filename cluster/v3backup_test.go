@@ -246,7 +246,7 @@ func TestV3SpaceIsRecovered(t *testing.T) {
 		if behind := found[1]; behind.Revision != revision || behind.FlatKeys != 3 || behind.Leases != 2 || !slices.Equal(behind.Missing.Keys, []string{"v3:lost"}) {
 			t.Errorf("%+v", behind)
 		}
-		if r, err := offline.RecoverAndReport(t.Context(), cfg, false); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != int64(r.FirstIndex) {
+		if r, err := offline.Recover(t.Context(), cfg); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != int64(r.FirstIndex) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		if r, err := offline.VerifyDir(cfg); err != nil || len(r.Added) != 1 || r.Added[0].Nodes != 3 || r.Added[0].WithTTL != 2 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/internal/v3auth"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -19,34 +20,42 @@ type Exported struct {
 	Bytes        int64 // of the snapshot
 	LargestKey   int   // the most bytes of one v3 key with its value
 
-	// Undecided are the writes in the log of a data directory that are not known to be committed, and so are not exported.
-	Undecided Changes
-	Damage    Damage // of a data directory
+	// EtcdRevision is the revision at which etcd begins.
+	EtcdRevision int64
+
+	Damage Damage // of a data directory
 }
+
+// errOnlyV2Auth refuses an export that would open the keys. In witan, v2's auth also closes the v3 API.
+var errOnlyV2Auth = errors.New("only the v2 API has authentication enabled, and etcd ignores v2's users, so it would serve the keys to everybody; " +
+	"enable authentication for the v3 API first, or add --without-users and enable it in etcd before clients can connect")
 
 // Export writes the backup in r as a snapshot that etcd 3.4 to 3.7 restore. The snapshot also carries what etcd has no
 // place for, so Restore brings all of the backup back.
 //
+// etcd begins at a revision from the clock, as a restored cluster does. That is above the revisions of any writes after
+// the backup, and below those of a later Restore. Of c, only the clock, the logger, WithoutUsers and KeepRevision count.
+//
 // The file must be empty, and open for reading and writing. Temporary files as large as the v3 keys go to its
 // directory. Memory does not grow with the keys.
-func Export(ctx context.Context, r io.Reader, to *os.File) (Exported, error) {
-	return export(ctx, r, to, func() error { return nil })
+func Export(ctx context.Context, c Config, r io.Reader, to *os.File) (Exported, error) {
+	return export(ctx, &c, r, to, func() error { return nil })
 }
 
 // ExportTemp is Export to a file in dir that has no name. The caller reads the file and closes it. checkSpace is
-// called often, and its error ends the work.
+// called often, and its error ends the work. The file stands in for a snapshot of etcd, so it is a plain copy.
 func ExportTemp(ctx context.Context, r io.Reader, dir string, checkSpace func() error) (io.ReadCloser, error) {
 	f, err := etcdsnap.TempFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := export(ctx, r, f, checkSpace); err != nil {
+	if _, err := export(ctx, &Config{WithoutUsers: true, KeepRevision: true}, r, f, checkSpace); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil // export has not moved its offset
 }
 
-func export(ctx context.Context, r io.Reader, to *os.File, checkSpace func() error) (x Exported, err error) {
+func export(ctx context.Context, c *Config, r io.Reader, to *os.File, checkSpace func() error) (x Exported, err error) {
 	dir := filepath.Dir(to.Name())
 	in, err := openSource(ctx, r, dir, false)
 	if err != nil {
@@ -58,13 +67,20 @@ func export(ctx context.Context, r io.Reader, to *os.File, checkSpace func() err
 	if err := errors.Join(v2Err, v3Err); err != nil {
 		return x, err
 	}
+	if v2, v3 := userReports(v2Users, v3Users); v2.Enabled && !v3.Enabled && !c.WithoutUsers {
+		return x, errOnlyV2Auth
+	}
 	out := etcdsnap.NewWriter(to, dir, checkSpace)
 	defer out.Close()
 	if err := x.copyKeys(ctx, in, out); err != nil {
 		return x, err
 	}
 	x.BackupReport = reportOf(in, v2Users, v3Users)
-	x.Bytes, err = out.Finish(ctx, in.Info().Revision, v3Users)
+	x.EtcdRevision = max(in.Info().Revision, 1)
+	if !c.KeepRevision {
+		x.EtcdRevision = max(x.EtcdRevision, int64(origin.First(c.now(), uint64(x.EtcdRevision), c.log())))
+	}
+	x.Bytes, err = out.Finish(ctx, x.EtcdRevision, v3Users)
 	return x, err
 }
 

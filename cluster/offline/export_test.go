@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/origin"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -72,7 +74,7 @@ func TestExport(t *testing.T) {
 		time.Sleep(3 * time.Second) // the lease has less than its TTL left
 		backup, _ := clustertest.Backup(t, c.Nodes[0])
 		file, _ := exported(t, func(f *os.File) (offline.Exported, error) {
-			return offline.Export(t.Context(), bytes.NewReader(backup), f)
+			return offline.Export(t.Context(), offline.Config{}, bytes.NewReader(backup), f)
 		})
 		want, _ := restoredState(t, c, backup)
 		got, restored := restoredState(t, c, file)
@@ -82,10 +84,10 @@ func TestExport(t *testing.T) {
 
 		c.Stop(0)
 		for name, dir := range map[string]string{"a stopped member": c.Config(0).DataDir, "a member that was only restored": restored} {
-			file, x := exportDir(t, dir)
+			file, _ := exportDir(t, dir)
 			r, err := offline.VerifyBackup(bytes.NewReader(file))
-			if err != nil || r.Nodes != 6 || r.FlatKeys != 6 || r.Leases != 1 || !r.Etcd.FromWitan || r.Etcd.RanInEtcd || x.Undecided.Count > 0 {
-				t.Errorf("%s: %+v, %v, %v", name, r, x.Undecided, err)
+			if err != nil || r.Nodes != 6 || r.FlatKeys != 6 || r.Leases != 1 || !r.Etcd.FromWitan || r.Etcd.RanInEtcd {
+				t.Errorf("%s: %+v, %v", name, r, err)
 			}
 		}
 	})
@@ -107,4 +109,24 @@ func TestExportAfterCrashHasUsers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestExportRaisesTheRevision(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+		revision := nodetest.V3Put(t, nodetest.Space(t, n), "k", "v", 0)
+		backup, _ := clustertest.Backup(t, n)
+		now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+		for keep, want := range map[bool]int64{true: revision, false: int64(origin.First(now, 0, zerolog.Nop()))} {
+			cfg := offline.Config{KeepRevision: keep, Now: func() time.Time { return now }}
+			file, x := exported(t, func(f *os.File) (offline.Exported, error) {
+				return offline.Export(t.Context(), cfg, bytes.NewReader(backup), f)
+			})
+			status, err := offline.ReadSnapshotStatus(t.Context(), bytes.NewReader(file))
+			if err != nil || status.Revision != want || x.EtcdRevision != want {
+				t.Errorf("keep %t: the file has revision %d, and the report %d; want %d: %v", keep, status.Revision, x.EtcdRevision, want, err)
+			}
+		}
+	})
 }

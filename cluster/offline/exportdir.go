@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 )
 
-// ExportDir is Export for the data directory of a stopped member, with all writes that it knows to be committed. It
+// ExportDir is Export for the data directory of a stopped member, with all changes that a recovery would keep. It
 // has to apply the log, so it works on a copy beside the snapshot, and does not change c.DataDir. program names this
 // build in the snapshot.
 func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Exported, err error) {
@@ -46,7 +46,7 @@ func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Ex
 		return x, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	m, undecided, err := openForExport(ctx, &c, id, lock)
+	m, err := openForExport(ctx, &c, id, lock)
 	if err != nil {
 		return x, fmt.Errorf("cluster: %s: %w", from, err)
 	}
@@ -58,38 +58,28 @@ func ExportDir(ctx context.Context, c Config, to *os.File, program string) (x Ex
 	defer b.Close()
 	r := pipe.From(func(w io.Writer) error { return b.WriteTo(w, ctx.Done()) })
 	defer r.Close()
-	x, err = Export(ctx, r, to)
-	x.Undecided, x.Damage = undecided, m.damage.of(c.DataDir, from)
+	x, err = Export(ctx, c, r, to)
+	x.Damage = m.damage.of(c.DataDir, from)
 	x.Damage.Faults = append(faults, x.Damage.Faults...)
 	return x, err
 }
 
 // openForExport opens a copy of a directory, and applies its log.
-func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (m *member, undecided Changes, err error) {
+func openForExport(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (*member, error) {
 	switch {
 	case !id.Started && !hasInitialState(id):
-		return nil, undecided, errors.New("the member has never run, and has no keys")
+		return nil, errors.New("the member has never run, and has no keys")
 	case !id.Started: // the stores have all, and there is no log
-		m, err = openUnstarted(c, id)
-		return m, undecided, err
+		return openUnstarted(c, id)
 	}
-	if m, _, err = openForRecovery(ctx, c, id, lock); err != nil {
-		return nil, undecided, err
-	}
-	if m.alone() {
-		for _, g := range m.groups {
-			err = errors.Join(err, g.applyUpTo(ctx, g.log.Last))
-		}
-	} else {
-		s := &Survivor{open: m}
-		s.readPositions()
-		err = s.compare([]*Survivor{s})
-		undecided = s.Undecided
-	}
+	m, _, err := openForRecovery(ctx, c, id, lock)
 	if err != nil {
-		return nil, undecided, errors.Join(err, m.close())
+		return nil, err
 	}
-	return m, undecided, nil
+	if err := m.applyTails(ctx); err != nil {
+		return nil, errors.Join(err, m.close())
+	}
+	return m, nil
 }
 
 // pin returns a backup of all that the stores have.
@@ -97,7 +87,7 @@ func (m *member) pin(program string) (*store.Backup, error) {
 	v2Users, v3Users := m.users()
 	info := backup.Info{
 		ClusterID: m.id.ClusterID, Groups: m.id.Groups, Time: time.Now(), Version: fmt.Sprintf("%.64s", program),
-		Unified: isUnified(v3Users), FoundedWithV3: m.meta.ClaimsV3(),
+		Unified: isUnified(v3Users), FoundedWithV3: m.loggedMeta.ClaimsV3(),
 	}
 	info.Auth, info.FlatAuth = encodeUsers(v2Users, v3Users)
 	_, v3 := m.v3()

@@ -20,7 +20,7 @@ import (
 // again only after a start without it. A flag that was left in a unit file must not remove the
 // members that were added since.
 func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool) (*datadir.Identity, error) {
-	if err := finishRecovery(&c); err != nil {
+	if err := resumeRecovery(ctx, &c, lock); err != nil {
 		return nil, err
 	}
 	id, err := datadir.LoadIdentity(c.DataDir)
@@ -51,55 +51,56 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 		}
 	}
 	log.Warn().Msg("--force-new-cluster: this member goes on alone; all other members are removed for good")
-	next, err := forcedIdentity(ctx, &c, id, lock)
+	next, err := forceLeave(ctx, &c, id, lock)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: --force-new-cluster: %w", err)
-	}
-	if err := next.SaveNext(c.DataDir); err != nil {
-		return nil, err
 	}
 	var removed []string
 	for _, other := range next.Removed {
 		removed = append(removed, peer.Target(other))
 	}
 	log.Warn().Strs("removed", removed).Msg("--force-new-cluster: these members never come back")
-	return next, finishRecovery(&c)
+	return next, new(Recovered).finish(&c, next)
 }
 
-// forcedIdentity does step 1 of a recovery, and returns the identity for step 2. id may be nil.
-func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (*datadir.Identity, error) {
+// forceLeave does steps 1 to 3 of a recovery, and returns the new identity. id may be nil.
+func forceLeave(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *datadir.Identity, err error) {
+	m, err := openForced(ctx, c, id, lock)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, m.close()) }()
+	next, err := m.soleIdentity(c)
+	if err != nil {
+		return nil, err
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	return next, m.leaveCluster(ctx, next)
+}
+
+// openForced does step 1 of a recovery. id may be nil.
+func openForced(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (*member, error) {
 	if id != nil && !id.Started && hasInitialState(id) {
-		return unstartedIdentity(c, id)
+		return openUnstarted(c, id)
 	}
 	if id == nil || !id.Started {
 		return nil, fmt.Errorf("%s holds no member that has been in a cluster; there is nothing to go on with", c.DataDir)
 	}
 	m, err := openApplied(ctx, c, id, lock)
-	if err == nil {
-		err = errors.Join(m.keepDamagedLog(), m.close())
-	}
-	if ctx.Err() != nil {
+	switch {
+	case err == nil:
+		return m, nil
+	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("this directory cannot be gone on with: %w", err)
-	}
-	return m.soleIdentity(c)
+	return nil, fmt.Errorf("this directory cannot be gone on with: %w", err)
 }
 
 // hasInitialState reports whether a member got its data from a restore or a recovery, and so has the keys
 // without having met its cluster.
 func hasInitialState(id *datadir.Identity) bool { return id.Lineage != "" && !id.Joined }
-
-// unstartedIdentity is forcedIdentity for such a member before its first start. It has no log to apply.
-func unstartedIdentity(c *Config, id *datadir.Identity) (_ *datadir.Identity, err error) {
-	m, err := openUnstarted(c, id)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, m.close()) }()
-	return m.soleIdentity(c)
-}
 
 // openUnstarted opens the stores of a member that hasInitialState, before its first start.
 func openUnstarted(c *Config, id *datadir.Identity) (*member, error) {

@@ -24,6 +24,8 @@ type group struct {
 	datadir.Replica
 	store machine
 	log   *raftlog.Log
+	// committed is the store's Position before the tail of the log was applied.
+	committed struct{ index, raftIndex uint64 }
 }
 
 // machine is a store of either kind, without a replica.

@@ -18,7 +18,7 @@ func (e lostIdentityError) fault() string {
 
 func (e lostIdentityError) Error() string {
 	return "cluster: " + e.fault() + "; replace the member, or, if it has the last copy, save its keys with " +
-		"witan export --salvage --from DIR --to FILE, and give FILE to witan restore"
+		"witan export --salvage --without-users --from DIR --to FILE, and give FILE to witan restore"
 }
 
 // standInIdentity returns an identity that lists the stores in dir. It has no members.

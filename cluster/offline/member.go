@@ -28,8 +28,18 @@ type member struct {
 
 	meta      *membership.State // with all committed entries applied
 	metaIndex uint64            // raft index of the last command or snapshot in meta
+	// The same with the tail of the log. Its members do not count; see recover.go.
+	loggedMeta      *membership.State
+	loggedMetaIndex uint64
 
 	damage Damage
+}
+
+// newMember returns a member of which nothing is open yet. beforeWrite may be nil.
+func newMember(c *Config, id *datadir.Identity, beforeWrite func()) *member {
+	m := &member{id: id, storeCfg: c.stores(id), metaLog: &raftlog.Log{}, meta: membership.NewState(id), loggedMeta: membership.NewState(id)}
+	m.storeCfg.BeforeWrite = beforeWrite
+	return m
 }
 
 // openMember opens the stores and the raft log in a locked directory, and loads the member table.
@@ -60,7 +70,7 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 		}
 	}
 	if m.metaLog, err = m.host.ReadLog(id.MetaReplica()); err == nil {
-		m.metaIndex, err = m.meta.Replay(m.metaLog)
+		err = m.replayMeta()
 	}
 	if err := cmp.Or(err, m.checkBootstrap()); err != nil {
 		return nil, fmt.Errorf("cluster: group meta: %w", err)
@@ -106,8 +116,7 @@ func (m *member) openLog(c *Config) (err error) {
 
 // openStores opens the stores in a locked directory, but not the raft log. beforeWrite may be nil.
 func openStores(c *Config, id *datadir.Identity, beforeWrite func()) (*member, error) {
-	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
-	m.storeCfg.BeforeWrite = beforeWrite
+	m := newMember(c, id, beforeWrite)
 	for _, r := range id.StoreReplicas() {
 		g, err := openGroup(r, m.storeCfg.Existing(r))
 		if err != nil {
@@ -118,7 +127,9 @@ func openStores(c *Config, id *datadir.Identity, beforeWrite func()) (*member, e
 	return m, nil
 }
 
+// add adds a group, whose log is empty until it is read.
 func (m *member) add(g *group) {
+	g.log = &raftlog.Log{}
 	m.groups = append(m.groups, g)
 	if t, ok := g.store.(tree); ok {
 		m.stores = append(m.stores, t.Store)
@@ -127,10 +138,8 @@ func (m *member) add(g *group) {
 
 // applied returns the raft index of a group's store, or 0 if the member has no such group.
 func (m *member) applied(shard uint64) uint64 {
-	for _, g := range m.groups {
-		if g.Shard == shard {
-			return g.store.Applied()
-		}
+	if g := m.group(shard); g != nil {
+		return g.store.Applied()
 	}
 	return 0
 }
@@ -157,17 +166,42 @@ func (m *member) checkBootstrap() error {
 // bootstrap returns the bootstrap id of the member's cluster, or 0 if the directory does not tell.
 func (m *member) bootstrapID() uint64 { return cmp.Or(m.id.BootstrapID, m.meta.BootstrapID()) }
 
-// alone reports whether the member is the only one. Its next start would then commit its whole log.
-func (m *member) alone() bool {
-	only, _ := m.meta.OnlyMember(m.id.MemberID)
-	return only
-}
-
 // applyCommitted brings every store up to the commit index of its log, durably.
 func (m *member) applyCommitted(ctx context.Context) error {
 	for _, g := range m.groups {
 		if err := g.applyUpTo(ctx, g.log.Commit); err != nil {
 			return fmt.Errorf("group %s: %w", g.Name(), err)
+		}
+		g.committed.index, g.committed.raftIndex = g.store.Position()
+	}
+	return nil
+}
+
+// applyTails brings every store up to the end of its log, durably. The stores cannot rejoin their cluster afterwards.
+func (m *member) applyTails(ctx context.Context) error {
+	for _, g := range m.groups {
+		if err := g.applyUpTo(ctx, g.log.Last); err != nil {
+			return fmt.Errorf("group %s: %w", g.Name(), err)
+		}
+	}
+	return nil
+}
+
+// replayMeta loads meta and loggedMeta from the meta group's log.
+func (m *member) replayMeta() error {
+	whole := *m.metaLog
+	whole.Commit = whole.Last
+	var committedErr, loggedErr error
+	m.metaIndex, committedErr = m.meta.Replay(m.metaLog)
+	m.loggedMetaIndex, loggedErr = m.loggedMeta.Replay(&whole)
+	return cmp.Or(committedErr, loggedErr)
+}
+
+// group returns the group of a shard, or nil if the member has none.
+func (m *member) group(shard uint64) *group {
+	for _, g := range m.groups {
+		if g.Shard == shard {
+			return g
 		}
 	}
 	return nil

@@ -100,7 +100,7 @@ func checkRecoveryWithOldStore(t *testing.T, cfg offline.Config, old string) {
 	must(t, os.Rename(filepath.Join(old, "group-0"), o.Dir))
 	_, err = offline.VerifyDir(cfg)
 	must(t, err)
-	_, err = offline.Recover(t.Context(), cfg, false)
+	_, err = offline.Recover(t.Context(), cfg)
 	must(t, err)
 	got, err := store.Verify(o)
 	must(t, err)

@@ -27,12 +27,13 @@ type start struct {
 	clock    uint64 // the least number to which the first start raises all three, or 0
 	version  int    // of the cluster
 	mark     string // of the lineage
+	exact    bool   // a bump was given, and applied
 }
 
 // planStart returns the start of a cluster that is restored from a backup. users may be nil.
 func (c *Config) planStart(info *backup.Info, users *v3auth.Table, bump uint64) (start, error) {
-	exact := bump != DefaultIndexBump || c.RevisionBump > 0
-	if exact && bump == DefaultIndexBump {
+	exactIndex := bump != DefaultIndexBump || c.ExactBump
+	if !exactIndex && c.RevisionBump > 0 {
 		bump = 0
 	}
 	bump = max(bump, c.RevisionBump)
@@ -44,10 +45,13 @@ func (c *Config) planStart(info *backup.Info, users *v3auth.Table, bump uint64) 
 	leastIndex := uint64(2*len(c.InitialCluster) + 1) // where a new cluster begins
 	s := start{version: min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.ClusterContinuity), mark: datadir.Numbered}
 	if s.version < formats.ClusterContinuity {
-		return heldStart(info, s.version, max(bump, leastIndex))
+		held, err := heldStart(info, s.version, max(bump, leastIndex))
+		held.exact = exactIndex || c.RevisionBump > 0
+		return held, err
 	}
 	usersVersion := cmp.Or(users, new(v3auth.Table)).Version
-	if exact {
+	s.exact = exactIndex || (c.RevisionBump > 0 && !c.overtakesClock(info, newest, bump))
+	if s.exact {
 		s.index, s.revision = max(info.Index+bump, leastIndex), revision+bump
 		// Only the clock ends the tokens of other restores. Members may differ here: the log keeps the first seed.
 		s.users = origin.First(c.now(), max(newest, usersVersion), c.log())
@@ -64,6 +68,19 @@ func (c *Config) planStart(info *backup.Info, users *v3auth.Table, bump uint64) 
 	}
 	s.index, s.revision, s.clock, s.mark = info.Index+bump, revision+bump, first, datadir.Continued
 	return s, nil
+}
+
+// overtakesClock reports whether a bump would put numbers that follow the clock ahead of it. Until the clock caught
+// up, a later restore would begin below the numbers that clients have seen.
+func (c *Config) overtakesClock(info *backup.Info, newest, bump uint64) bool {
+	if !origin.FromClock(newest) {
+		return false
+	}
+	if len(c.InitialCluster) > 1 { // the members are restored at different times, and must decide alike
+		return !origin.ClockServes(info.Time, newest+bump)
+	}
+	now := c.now()
+	return origin.ClockServes(now, newest) && !origin.ClockServes(now, newest+bump)
 }
 
 // heldStart is planStart for a cluster that is held at version 1 or 2. It has the v3 key space from its

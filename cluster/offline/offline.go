@@ -36,6 +36,11 @@ type Config struct {
 	// Salvage makes Survey, Recover and ExportDir take what can be read of a damaged directory, and report the
 	// Damage. Without it, they reject a directory of which something may be missing.
 	Salvage bool
+	// WithoutUsers allows a result that may be open to everybody although the data was not: a salvage that loses
+	// the users, or an export of which only v2 has auth enabled.
+	WithoutUsers bool
+	// KeepRevision makes Export and ExportDir keep the revision of the data, instead of raising it to the clock.
+	KeepRevision bool
 
 	// The member and the cluster that Restore and Found create.
 	Name           string
@@ -45,7 +50,10 @@ type Config struct {
 	Groups         int // 0 means as many as the backup's cluster had
 	// MaxClusterVersion is the newest cluster version with which it may begin; 0 means any.
 	MaxClusterVersion int
-	// RevisionBump is etcdutl's --bump-revision. Unless it is 0, it is an exact bump, even if it equals DefaultIndexBump.
+	// ExactBump says that the bump of Restore is exact, even if it equals DefaultIndexBump.
+	ExactBump bool
+	// RevisionBump is etcdutl's --bump-revision. Unless it is 0, it is an exact bump too, except where it would
+	// put numbers that follow the clock ahead of it.
 	RevisionBump uint64
 
 	// What Restore demands of a snapshot of etcd. By default its SHA-256 may be missing, but not wrong.

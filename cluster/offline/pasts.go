@@ -32,8 +32,8 @@ func (m *member) isOlderCopy(other *member) bool {
 // wentOnFromCopy reports whether m is an older copy, and yet ahead of the intact directory that says so. This shows
 // even if the logs were cut.
 func (m *member) wentOnFromCopy(other *member) bool {
-	return m.isOlderCopy(other) && len(other.damage.Faults) == 0 &&
-		slices.ContainsFunc(m.groups, func(g *group) bool { return g.store.Applied() > other.applied(g.Shard) })
+	isAhead := func(g *group) bool { return g.committed.raftIndex > other.progress(g.Shard).committed }
+	return m.isOlderCopy(other) && len(other.damage.Faults) == 0 && slices.ContainsFunc(m.groups, isAhead)
 }
 
 // contradicts reports whether two directories have committed different entries at the same place.

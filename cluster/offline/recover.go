@@ -22,26 +22,24 @@ import (
 
 // A recovery makes one survivor the only member of its cluster (docs/internals/v2-contract.md §5.7). The member keeps its
 // id, the cluster id, all keys, their indexes and the tree's history. New indexes, revisions and
-// tokens begin at the FirstIndex of the new identity (package startindex). There are three steps:
+// tokens begin at the FirstIndex of the new identity (package startindex). There are four steps:
 //
 //  1. Apply the entries that the member knows to be committed.
 //  2. Write the new identity beside the old one. This is the point of no return.
-//  3. Make the stores the initial state of new, empty logs, and switch to the new identity.
+//  3. Apply the rest of each log, its tail.
+//  4. Make the stores the initial state of new, empty logs, and switch to the new identity.
 //
-// Step 3 is idempotent. If it is interrupted, the next start repeats it, whatever its flags are.
-
-// Recover makes the stopped member in c.DataDir the only member of its cluster, and returns the ids
-// that are banned from now on. If it is interrupted, the member either still belongs to the old
-// cluster, or its next start finishes the recovery.
+// The leader acknowledges a write as soon as a quorum has synced it, and the followers learn that later. So the
+// tail may have the only copy of acknowledged writes. Its other writes have had no response, or a timeout, and their
+// clients must expect either outcome. Step 3 cannot come before step 2, because a store with entries that were
+// never committed must not rejoin the old cluster.
 //
-// With keepUncommitted, the entries that are not known to be committed are applied too. Otherwise,
-// or after a crash, they are dropped. A member that was the only one always keeps them, as its start would.
-func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uint64, err error) {
-	r, err := RecoverAndReport(ctx, c, keepUncommitted)
-	return r.Removed, err
-}
+// Users have no store, so the new identity carries them, with the changes in the meta group's tail. That tail's
+// changes of members are ignored: all other members are removed anyway, and this one must stay.
+//
+// Steps 3 and 4 are idempotent. If they are interrupted, the next start repeats them, whatever its flags are.
 
-// Recovered is the result of RecoverAndReport.
+// Recovered is the result of Recover.
 type Recovered struct {
 	Removed    []uint64 // the ids that are banned from now on
 	FirstIndex uint64   // the first change of the tree gets a higher index
@@ -54,8 +52,10 @@ type Recovered struct {
 	Damage Damage // what was damaged stays in the directory, in folders that end in .damaged
 }
 
-// RecoverAndReport is Recover with a fuller result.
-func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Recovered, err error) {
+// Recover makes the stopped member in c.DataDir the only member of its cluster, with all changes of keys, leases and
+// users in its logs. If it is interrupted, the member either still belongs to the old cluster, or its next start
+// finishes the recovery.
+func Recover(ctx context.Context, c Config) (r Recovered, err error) {
 	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
 		return r, err
@@ -69,20 +69,13 @@ func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Re
 		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
 	r.Damage = m.damage.of(c.DataDir, c.DataDir)
-	switch err = m.keepDamagedLog(); {
-	case err != nil:
-	case keepUncommitted || m.alone():
-		err = m.saveWithUncommitted(ctx, next)
-	default:
-		err = next.SaveNext(c.DataDir)
-	}
-	if err := errors.Join(err, m.close()); err != nil {
+	if err := errors.Join(m.leaveCluster(ctx, next), m.close()); err != nil {
 		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
 	r.Removed, r.FirstIndex = next.Removed, next.FirstIndex
 	r.TreeUsers, r.FlatUsers = userReports(next.Auth, next.V3Auth)
 	r.Unified = isUnified(next.V3Auth)
-	err = r.finish(&c)
+	err = r.finish(&c, next)
 	return r, err
 }
 
@@ -101,18 +94,15 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 	return m, next, nil
 }
 
-// saveWithUncommitted does step 2 and then applies the rest of each log. The order matters: a store
-// with uncommitted entries must never rejoin the old cluster.
-func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity) error {
+// leaveCluster does steps 2 and 3.
+func (m *member) leaveCluster(ctx context.Context, next *datadir.Identity) error {
+	if err := m.keepDamagedLog(); err != nil {
+		return err
+	}
 	if err := next.SaveNext(m.storeCfg.DataDir); err != nil {
 		return err
 	}
-	for _, g := range m.groups {
-		if err := g.applyUpTo(context.WithoutCancel(ctx), g.log.Last); err != nil {
-			return fmt.Errorf("group %s: %w", g.Name(), err)
-		}
-	}
-	return nil
+	return m.applyTails(context.WithoutCancel(ctx))
 }
 
 // soleIdentity returns the identity of m as the only member of its cluster, with a new lineage.
@@ -139,7 +129,9 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	next.Members = []datadir.Member{{ID: id.MemberID, Name: cmp.Or(self.Name, c.Name), PeerURLs: self.PeerURLs}}
 	next.Removed, next.Lineage = removed, hex.EncodeToString(random)+datadir.Continued
 	next.Auth, next.V3Auth = m.users()
-	next.FirstVersion, next.ClaimsV3 = t.Version, t.ClaimsV3
+	logged := m.loggedMeta.Table() // the users may need a version to which only the tail has risen
+	next.FirstVersion, next.ClaimsV3 = logged.Version, logged.ClaimsV3
+	next.Require(max(id.Required(), logged.Version))
 	next.BootstrapID, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.bootstrapID()) // the new log gives a new id
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	next.Added, next.Inherited = nil, nil
@@ -148,7 +140,7 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 		next.Inherited = append(next.Inherited, g.Kind)
 	}
 	if len(id.Added) > 0 { // the stored log may lack the commit index of the rise
-		next.FirstVersion = id.Required()
+		next.FirstVersion = next.Required()
 	}
 	next.FirstIndex = m.firstNumber(c)
 	if next.FirstVersion >= formats.ClusterGroups {
@@ -159,7 +151,7 @@ func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 
 // firstNumber returns the number at which the recovered cluster begins. Its stores may be closed.
 func (m *member) firstNumber(c *Config) uint64 {
-	highest := m.meta.Auth().V3.Version
+	highest := m.loggedMeta.Auth().V3.Version
 	for _, g := range m.groups {
 		index, _ := g.store.Position()
 		highest = max(highest, index)
@@ -167,16 +159,9 @@ func (m *member) firstNumber(c *Config) uint64 {
 	return origin.First(c.now(), highest, c.log())
 }
 
-// finishRecovery does step 3 if step 2 has been done, and otherwise nothing.
-func finishRecovery(c *Config) error { return new(Recovered).finish(c) }
-
-// finish is finishRecovery, and notes the state of the v3 key space.
-func (r *Recovered) finish(c *Config) error {
+// finish does step 4, and notes the state of the v3 key space.
+func (r *Recovered) finish(c *Config, next *datadir.Identity) error {
 	dir := c.DataDir
-	next, err := datadir.LoadNextIdentity(dir)
-	if err != nil || next == nil {
-		return err
-	}
 	for _, replica := range next.StoreReplicas() {
 		o := c.stores(next).Options(replica.Entry)
 		o.FirstIndex = next.FirstIndex
@@ -200,11 +185,10 @@ func (r *Recovered) finish(c *Config) error {
 	return nil
 }
 
-// damagedMark is the file in a raft log that makes step 3 keep the log. It lists the faults.
+// damagedMark is the file in a raft log that makes step 4 keep the log. It lists the faults.
 const damagedMark = "DAMAGED"
 
-// keepDamagedLog marks a log that could not be read in full, which may hold the only copy of some writes. It comes
-// before step 2.
+// keepDamagedLog marks a log that could not be read in full, which may hold the only copy of some writes.
 func (m *member) keepDamagedLog() error {
 	dir := m.storeCfg.DataDir
 	if !m.damage.inLog || !exists(datadir.RaftDir(dir)) {

@@ -33,6 +33,7 @@ type Restored struct {
 	MemberID   uint64
 	Groups     int
 	FirstIndex uint64 // the first change gets a higher index
+	Bumped     bool   // the numbers come from an exact bump
 
 	// Of the v3 API. FirstRevision is 0 if the cluster begins without it, and gains it when its version rises.
 	FlatKeys, Leases uint64
@@ -121,7 +122,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	return Restored{
 		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: max(first.index, first.clock),
 		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: flatUsers, FirstRevision: int64(max(first.revision, first.clock)),
-		TreeUsers: treeUsers, Unified: unified, Etcd: etcdReport(in),
+		TreeUsers: treeUsers, Unified: unified, Bumped: first.exact, Etcd: etcdReport(in),
 	}, nil
 }
 

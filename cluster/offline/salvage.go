@@ -61,20 +61,29 @@ func openApplied(ctx context.Context, c *Config, id *datadir.Identity, lock *dat
 	if err := space.Check(); err != nil {
 		return nil, err
 	}
-	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id), metaLog: &raftlog.Log{}}
-	m.storeCfg.BeforeWrite = space.BeforeWrite
+	m := newMember(c, id, space.BeforeWrite)
 	defer func() {
 		if err != nil {
 			err = originalError(errors.Join(err, m.close()), c.DataDir, c.DataDir)
 		}
 	}()
+	// The users come first, because salvageStore moves files, and a refusal should change nothing.
+	if err := m.salvageMeta(c); err != nil {
+		return nil, err
+	}
+	if err := m.checkUsers(c); err != nil {
+		return nil, err
+	}
 	for _, r := range id.StoreReplicas() {
 		if err := m.salvageStore(c, r); err != nil {
 			return nil, fmt.Errorf("group %s: %w", r.Name(), err)
 		}
 	}
-	short, err := m.salvageLogs(c)
+	short, err := m.salvageLogs()
 	if err != nil {
+		return nil, err
+	}
+	if err := m.checkUsers(c); err != nil { // see salvageLog
 		return nil, err
 	}
 	if !c.Salvage && (len(short) > 0 || m.damage.UsersLost) {
@@ -90,6 +99,16 @@ func openApplied(ctx context.Context, c *Config, id *datadir.Identity, lock *dat
 		m.damage.Missing = append(m.damage.Missing, "members, users and roles, or their latest changes")
 	}
 	return m, nil
+}
+
+// checkUsers refuses a salvage that may lose the users, unless c allows that.
+func (m *member) checkUsers(c *Config) error {
+	if !c.Salvage || !m.damage.UsersLost || c.WithoutUsers {
+		return nil
+	}
+	return fmt.Errorf("%s; the users and roles may be lost or outdated, so the salvaged keys may be open to everybody; "+
+		"use another member's directory or a backup, or add --without-users and enable authentication before clients can connect",
+		strings.Join(m.damage.Faults, "; "))
 }
 
 // salvageStore verifies and opens the store of a replica. With c.Salvage it sets a damaged store aside, and opens a
@@ -118,31 +137,37 @@ func (m *member) salvageStore(c *Config, r datadir.Replica) error {
 	if err != nil {
 		return err
 	}
-	g.log = &raftlog.Log{}
 	m.add(g)
 	return g.store.ClearCorrupt()
 }
 
-// salvageLogs reads the logs as far as they continue the stores, and loads the member table. It returns the groups
-// whose log may have had more.
-func (m *member) salvageLogs(c *Config) (short []*group, err error) {
+// salvageMeta opens the raft log, and loads the members and users as far as it can be read.
+func (m *member) salvageMeta(c *Config) error {
 	if err := m.openLog(c); err != nil {
 		if !isDamage(err) {
-			return nil, err
+			return err
 		}
 		m.damage.addLogFault("the raft log", err)
 		m.damage.UsersLost = true
-		return m.groups, nil
+		return nil
 	}
 	var cut error
 	m.metaLog, cut = m.host.Salvage(m.id.MetaReplica(), 0)
-	m.metaIndex, err = m.meta.Replay(m.metaLog)
-	if err := cmp.Or(err, cut); err != nil {
+	if err := cmp.Or(m.replayMeta(), cut); err != nil {
 		if !isDamage(err) {
-			return nil, fmt.Errorf("group meta: %w", err)
+			return fmt.Errorf("group meta: %w", err)
 		}
 		m.damage.addLogFault("the raft log of group meta", err)
 		m.damage.UsersLost = true
+	}
+	return nil
+}
+
+// salvageLogs reads the logs as far as they continue the stores, after salvageMeta. It returns the groups whose log
+// may have had more.
+func (m *member) salvageLogs() (short []*group, err error) {
+	if m.host == nil {
+		return m.groups, nil
 	}
 	for _, g := range m.groups {
 		if err = m.salvageLog(g); err != nil {

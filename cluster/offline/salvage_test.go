@@ -75,7 +75,7 @@ func filesBelow(dir string) map[string][]byte {
 func salvageExport(t *testing.T, dir string) offline.Exported {
 	t.Helper()
 	_, x := exported(t, func(f *os.File) (offline.Exported, error) {
-		return offline.ExportDir(t.Context(), offline.Config{DataDir: dir, Salvage: true}, f, "test")
+		return offline.ExportDir(t.Context(), offline.Config{DataDir: dir, Salvage: true, WithoutUsers: true}, f, "test")
 	})
 	return x
 }
@@ -116,7 +116,7 @@ func TestSalvage(t *testing.T) {
 				if _, err := offline.VerifyDir(cfg); err == nil || !strings.Contains(err.Error(), "witan recover") {
 					t.Errorf("verify: %v", err)
 				}
-				found, err := offline.Survey(t.Context(), offline.Config{Salvage: true}, []string{dir})
+				found, err := offline.Survey(t.Context(), offline.Config{Salvage: true, WithoutUsers: true}, []string{dir})
 				must(t, err)
 				must(t, found[0].Err)
 				check("the dry run", found[0].Damage)
@@ -125,12 +125,19 @@ func TestSalvage(t *testing.T) {
 					t.Errorf("exported %+v", x)
 				}
 
-				r, err := offline.RecoverAndReport(t.Context(), cfg, false)
+				r, err := offline.Recover(t.Context(), cfg)
 				if cfg.Salvage = true; !tc.harmless {
 					if err == nil || !strings.Contains(err.Error(), "--salvage") {
 						t.Fatalf("without Salvage: %v", err)
 					}
-					r, err = offline.RecoverAndReport(t.Context(), cfg, false)
+					r, err = offline.Recover(t.Context(), cfg)
+				}
+				if tc.usersLost {
+					if err == nil || !strings.Contains(err.Error(), "--without-users") {
+						t.Fatalf("without WithoutUsers: %v", err)
+					}
+					cfg.WithoutUsers = true
+					r, err = offline.Recover(t.Context(), cfg)
 				}
 				must(t, err)
 				check("the recovery", r.Damage)
@@ -174,14 +181,31 @@ func TestSalvageWithoutIdentity(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		cfg := lastCopy(t, clustertest.Options{Groups: 2}).Config(0).Offline()
-		_, err := offline.Recover(t.Context(), cfg, false) // so that the stores have a lineage
+		_, err := offline.Recover(t.Context(), cfg) // so that the stores have a lineage
 		must(t, err)
 		spoil(t, cfg.DataDir, "identity.json")
-		if _, err := offline.Recover(t.Context(), cfg, false); err == nil || !strings.Contains(err.Error(), "export --salvage") {
+		if _, err := offline.Recover(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "export --salvage") {
 			t.Errorf("a recovery: %v", err)
 		}
 		if x := salvageExport(t, cfg.DataDir); x.Nodes != 1 || x.FlatKeys != 1 || !x.Damage.UsersLost {
 			t.Errorf("%+v", x)
+		}
+	})
+}
+
+// A salvage that is refused for its users has not set a damaged store aside.
+func TestRefusedSalvageChangesNothing(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		cfg := lastCopy(t, clustertest.Options{}).Config(0).Offline()
+		spoil(t, cfg.DataDir, "raft")
+		spoil(t, cfg.DataDir, "group-0/db-*/*.sst")
+		cfg.Salvage = true
+		if _, err := offline.Recover(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "--without-users") {
+			t.Errorf("a recovery: %v", err)
+		}
+		if moved, _ := filepath.Glob(filepath.Join(cfg.DataDir, "*.damaged")); len(moved) > 0 {
+			t.Errorf("it has left %s", moved)
 		}
 	})
 }
@@ -219,7 +243,7 @@ func TestSalvageRepairsStore(t *testing.T) {
 				}
 				putAndStop("/first")
 				cfg := c.Config(0).Offline()
-				_, err := offline.Recover(t.Context(), cfg, false)
+				_, err := offline.Recover(t.Context(), cfg)
 				must(t, err)
 				c.Restart(0) // the first start cuts the log
 				putAndStop("/other")
@@ -235,8 +259,8 @@ func TestSalvageRepairsStore(t *testing.T) {
 				}
 				before := filesBelow(filepath.Join(cfg.DataDir, "group-0"))
 
-				cfg.Salvage = true
-				r, err := offline.RecoverAndReport(t.Context(), cfg, false)
+				cfg.Salvage, cfg.WithoutUsers = true, !whole
+				r, err := offline.Recover(t.Context(), cfg)
 				if must(t, err); len(r.Damage.Faults) < 2 || (len(r.Damage.Missing) == 0) != whole {
 					t.Errorf("reported %+v", r.Damage)
 				}
@@ -289,7 +313,7 @@ func TestEmptiedLogIsCalledDamaged(t *testing.T) {
 		cfg := c.Config(0).Offline()
 		spoil(t, cfg.DataDir, "raft/*/*/logdb-0")
 		_, verifyErr := offline.VerifyDir(cfg)
-		_, recoverErr := offline.Recover(t.Context(), cfg, false)
+		_, recoverErr := offline.Recover(t.Context(), cfg)
 		for _, err := range []error{verifyErr, recoverErr} {
 			if err == nil || !strings.Contains(err.Error(), "none of its entries can be read") {
 				t.Error(err)

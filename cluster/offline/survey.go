@@ -1,7 +1,6 @@
 package offline
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,16 +26,16 @@ type Survivor struct {
 	Founding  uint64 // tells clusters with the same id apart; 0 if the directory does not record it
 	Self      membership.Member
 	Members   []membership.Member // from its member table, including Self
-	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
+	Indexes   []uint64            // the frontier of each key group, with the whole log applied
 	// The v3 key space of the v3 API, likewise. Revision is 0 if the directory has none.
 	Revision, FlatKeys, Leases int64
-	// LastWrite is the time of its newest committed write of a key in either API, or zero if its history has none.
+	// LastWrite is the time of its newest write of a key in either API, or zero if its history has none.
 	LastWrite time.Time
 
 	// Missing are the changes that another of the directories has and this one lacks.
 	Missing Changes
 	// Undecided are the writes in its log that none of the directories knows to be
-	// committed. Clients may have been told that they were done.
+	// committed. Clients may have been told that they were done, so a recovery keeps them.
 	Undecided Changes
 	// MetaBehind says that another directory has newer changes of members or users.
 	MetaBehind bool
@@ -120,7 +119,7 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 	return all, nil
 }
 
-// load copies the directory to c.DataDir, opens the copy, and applies its committed entries.
+// load copies the directory to c.DataDir, opens the copy, and applies its logs.
 func (s *Survivor) load(ctx context.Context, c Config) error {
 	id, err := copyStopped(s.Dir, c.DataDir, loadStopped)
 	if err != nil {
@@ -131,6 +130,11 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	}
 	if s.open, _, err = openForRecovery(ctx, &c, id, s.lock); err != nil {
 		return errors.Join(err, s.lock.Close())
+	}
+	if err := s.open.applyTails(ctx); err != nil {
+		err = errors.Join(err, s.open.close(), s.lock.Close())
+		s.open = nil
+		return err
 	}
 	self, _ := s.open.self()
 	s.Damage = s.open.damage.of(c.DataDir, s.Dir)
@@ -155,26 +159,28 @@ func (s *Survivor) readPositions() {
 	}
 }
 
-// applied returns the raft index of a key group's store.
-func (s *Survivor) applied(group int) uint64 { return s.open.stores[group].Applied() }
+// lacks reports whether other has changes of a group that s lacks.
+func (s *Survivor) lacks(other *Survivor, shard uint64) bool {
+	return s.open.progress(shard).lacks(other.open.progress(shard))
+}
 
 // compare compares each group of s with the directory that is furthest ahead in that group.
 func (s *Survivor) compare(all []*Survivor) error {
-	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return other.open.metaIndex > s.open.metaIndex })
+	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return s.lacks(other, groupid.MetaShard) })
 	if slices.ContainsFunc(all, func(other *Survivor) bool { return s.open.isOlderCopy(other.open) }) {
 		s.Damage.Faults = append(s.Damage.Faults, "it is an older copy of the member's directory, which the cluster rejects")
 		s.Damage.Missing = append(s.Damage.Missing, "the changes since the copy was made")
 	}
 	for _, other := range all {
 		for _, g := range other.open.groups[len(other.Indexes):] {
-			if g.store.Applied() > s.open.applied(g.Shard) && !slices.Contains(s.AddedBehind, g.Name()) {
+			if s.lacks(other, g.Shard) && !slices.Contains(s.AddedBehind, g.Name()) {
 				s.AddedBehind = append(s.AddedBehind, g.Name())
 			}
 		}
 	}
 	for g := range s.Indexes {
-		best := slices.MaxFunc(all, func(a, b *Survivor) int { return cmp.Compare(a.applied(g), b.applied(g)) })
-		if err := errors.Join(s.findMissing(g, best), s.findUndecided(g, best.applied(g)+1)); err != nil {
+		shard := s.open.groups[g].Shard
+		if err := errors.Join(s.findMissing(g, furthest(all, shard)), s.findUndecided(g, firstUndecided(all, shard))); err != nil {
 			return fmt.Errorf("group %d: %w", g, err)
 		}
 	}
@@ -187,7 +193,7 @@ func (s *Survivor) compare(all []*Survivor) error {
 // findMissing counts the events of a group that best has and s lacks.
 func (s *Survivor) findMissing(group int, best *Survivor) error {
 	q := store.HistoryQuery{
-		From: s.Indexes[group] + 1, To: best.Indexes[group],
+		From: s.open.sharedIndex(s.open.groups[group], best.open) + 1, To: best.Indexes[group],
 		Scope: store.Scope{Recursive: true, Hidden: true}, Events: 1024, Bytes: 1 << 20,
 	}
 	for q.From <= q.To {

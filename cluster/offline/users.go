@@ -26,7 +26,7 @@ func userReports(v2 *auth.Table, v3 *v3auth.Table) (tree, flat UserReport) {
 
 // users returns the tables of both APIs, which may be nil. Restored users may not be in the log yet.
 func (m *member) users() (*auth.Table, *v3auth.Table) {
-	t := m.meta.Table()
+	t := m.loggedMeta.Table()
 	return cmp.Or(t.Auth, m.id.Auth), cmp.Or(t.V3Auth, m.id.V3Auth)
 }
 

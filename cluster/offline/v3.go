@@ -53,7 +53,6 @@ func loadV3(ctx context.Context, stores *groupstore.Config, in source, revision 
 
 // v3Store is what a survey, a recovery and an export read of a flat.Store.
 type v3Store interface {
-	Applied() uint64
 	Stats() flat.Stats
 	Times() (timeindex.History, error)
 	Export() (*flat.Export, error)
@@ -72,16 +71,8 @@ func (m *member) v3() (*group, v3Store) {
 
 // compareV3 adds the changes of the v3 key space to s.Missing and s.Undecided.
 func (s *Survivor) compareV3(all []*Survivor) error {
-	var best v3Store
-	for _, other := range all {
-		if _, st := other.open.v3(); st != nil && (best == nil || st.Applied() > best.Applied()) {
-			best = st
-		}
-	}
-	if best == nil {
-		return nil
-	}
-	if err := s.findMissingV3(best); err != nil {
+	shard := restoredV3.Shard
+	if err := s.findMissingV3(furthest(all, shard).open); err != nil {
 		return err
 	}
 	g, _ := s.open.v3()
@@ -89,7 +80,7 @@ func (s *Survivor) compareV3(all []*Survivor) error {
 		return nil
 	}
 	seen := map[[3]uint64]bool{} // see findUndecided
-	return g.log.Scan(best.Applied()+1, g.log.Last, func(_ uint64, data []byte) error {
+	return g.log.Scan(firstUndecided(all, shard), g.log.Last, func(_ uint64, data []byte) error {
 		commands, err := proposal.DecodeEntry(flat.Codec{}, data, nil)
 		for _, c := range commands {
 			if id := [3]uint64{c.Origin, c.Boot, c.Seq}; !seen[id] {
@@ -101,13 +92,17 @@ func (s *Survivor) compareV3(all []*Survivor) error {
 	})
 }
 
-// findMissingV3 counts the events that best has and s lacks. A revision that best has compacted
+// findMissingV3 counts the events that ahead has and s lacks. A revision that ahead has compacted
 // counts as one.
-func (s *Survivor) findMissingV3(best v3Store) error {
+func (s *Survivor) findMissingV3(ahead *member) error {
+	_, best := ahead.v3()
+	if best == nil {
+		return nil
+	}
 	stats := best.Stats()
-	q := flat.EventQuery{Key: []byte{0}, RangeEnd: []byte{0}, From: s.Revision + 1}
-	if s.Revision == 0 {
-		q.From = max(stats.Compacted, 1) // the directory has yet to gain the group
+	q := flat.EventQuery{Key: []byte{0}, RangeEnd: []byte{0}, From: max(stats.Compacted, 1)}
+	if g, _ := s.open.v3(); g != nil { // otherwise the directory has yet to gain the group
+		q.From = int64(s.open.sharedIndex(g, ahead)) + 1
 	}
 	for q.From <= stats.Revision {
 		events, next, err := best.Events(q)

@@ -41,8 +41,9 @@ func TestE2EExport(t *testing.T) {
 	wantSubcommand(t, []string{"export", "--from", dataDir, "--to", filepath.Join(files, "x")}, 1, "stop the member first")
 	first.Stop(t, syscall.SIGKILL)
 	ofBackup, ofDir := filepath.Join(files, "backup.db"), filepath.Join(files, "dir.db")
-	for from, to := range map[string]string{backup: ofBackup, dataDir: ofDir} {
-		wantSubcommand(t, []string{"export", "--from", from, "--to", to}, 0, "v3 keys exported: 1000, leases: 10",
+	gaps := map[string]int64{ofBackup: 1e13} // the clock
+	for _, args := range [][]string{{"export", backup, "--to", ofBackup}, {"export", dataDir, "--to", ofDir, "--keep-revision"}} {
+		wantSubcommand(t, args, 0, "v3 keys exported: 1000, leases: 10",
 			"v3 users exported: 3", "cannot take the keys and directories of v2: 1;", "cannot take the users of v2: 1,")
 	}
 	wantSubcommand(t, []string{"export", "--from", backup, "--to", ofDir}, 1, "exists")
@@ -54,7 +55,7 @@ func TestE2EExport(t *testing.T) {
 			t.Run(name+" to "+filepath.Base(etcd), func(t *testing.T) {
 				t.Parallel()
 				url := restoreInEtcd(t, etcd, tool, file)
-				checkRestoredAbove(t, old, url, 0)
+				checkRestoredAbove(t, old, url, gaps[file])
 				if file == saved && etcd == "etcd" { // once is enough
 					checkBackInWitan(t, old, saved, saveSnapshot(t, url))
 				}

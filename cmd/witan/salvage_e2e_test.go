@@ -36,10 +36,12 @@ func TestE2ESalvage(t *testing.T) {
 		}
 		file := filepath.Join(t.TempDir(), "s.db")
 		witan(exitFailed, "--salvage", "export", "--from", dir, "--to", file)
-		witan(exitOK, "auth may be DISABLED", "export", "--salvage", "--from", dir, "--to", file)
+		witan(exitFailed, "--without-users", "export", "--salvage", "--from", dir, "--to", file)
+		witan(exitOK, "may be missing: members, users", "export", "--salvage", "--without-users", "--from", dir, "--to", file)
 		witan(exitOK, "may lack keys and users", "restore", file, "--data-dir", t.TempDir())
-		witan(exitOK, "recover --apply --salvage", "recover", dir)
-		witan(exitOK, "auth may be DISABLED", "recover", "--apply", "--salvage", dir)
+		witan(exitOK, "recover --apply --salvage --without-users", "recover", dir)
+		witan(exitFailed, "--without-users", "recover", "--apply", "--salvage", dir)
+		witan(exitOK, "may be missing: members, users", "recover", "--apply", "--salvage", "--without-users", dir)
 		p = startProcess(t, dir)
 		if _, body := get(t, p.url+"/v2/keys/k"); !strings.Contains(body, "the last copy") {
 			t.Errorf("%s: %s", pattern, body)

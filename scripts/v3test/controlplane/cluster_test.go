@@ -211,17 +211,15 @@ func (c *cluster) leader(t *testing.T) (leader *procs.Member) {
 }
 
 // replaceByEtcd exports a backup or a data directory, restores the file for each stopped member, and starts etcd with the members' flags.
-func (c *cluster) replaceByEtcd(t *testing.T, from string, restoreFlags ...string) {
+func (c *cluster) replaceByEtcd(t *testing.T, from string, exportFlags ...string) {
 	t.Helper()
 	dir := t.TempDir()
 	snapshot := filepath.Join(dir, "snapshot.db")
-	run(t, servers.Binary(), "export", "--from", from, "--to", snapshot)
+	run(t, servers.Binary(), append([]string{"export", "--from", from, "--to", snapshot}, exportFlags...)...)
 	for _, m := range c.Members {
 		m.DataDir = filepath.Join(filepath.Dir(c.command), m.Name+".etcd")
-		run(t, filepath.Join(*bin, "test/etcdutl-3.7"), append([]string{
-			"snapshot", "restore", snapshot, "--name", m.Name, "--data-dir", m.DataDir,
-			"--initial-cluster", c.Initial(), "--initial-advertise-peer-urls", m.Peer,
-		}, restoreFlags...)...)
+		run(t, filepath.Join(*bin, "test/etcdutl-3.7"), "snapshot", "restore", snapshot, "--name", m.Name, "--data-dir", m.DataDir,
+			"--initial-cluster", c.Initial(), "--initial-advertise-peer-urls", m.Peer)
 	}
 	c.install(t, filepath.Join(*bin, "test/etcd-3.7"))
 	c.start(t, c.Members...)

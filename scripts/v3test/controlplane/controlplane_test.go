@@ -94,7 +94,7 @@ func TestRollingRestartFailsNoWrite(t *testing.T) {
 func TestExportIntoEtcd(t *testing.T) {
 	servers.NeedWitan(t)
 	for name, replace := range map[string]func(*testing.T, *cluster){
-		// The server may write after a backup, at least for its compactions. So the revision must jump.
+		// The server may write after a backup, at least for its compactions. So the export's revision must jump.
 		"backup": func(t *testing.T, c *cluster) {
 			backup := filepath.Join(t.TempDir(), "backup")
 			run(t, filepath.Join(*bin, "witanctl"), "--endpoints", c.Members[0].Client,
@@ -102,11 +102,11 @@ func TestExportIntoEtcd(t *testing.T) {
 			for _, m := range c.Members {
 				check(t, m.Stop())
 			}
-			c.replaceByEtcd(t, backup, "--bump-revision=1000000000", "--mark-compacted")
+			c.replaceByEtcd(t, backup)
 		},
 		// A leader that stops last has every write, so etcd can go on from the same revision.
 		"directory": func(t *testing.T, c *cluster) {
-			c.replaceByEtcd(t, c.stopLeaderLast(t).DataDir)
+			c.replaceByEtcd(t, c.stopLeaderLast(t).DataDir, "--keep-revision")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

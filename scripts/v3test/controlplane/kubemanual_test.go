@@ -25,7 +25,7 @@ func TestKubeMigration(t *testing.T) {
 		save, restore, export, restoreBack := there[0], there[1], back[0], back[1]
 		if binary == etcdBinary() {
 			restore, export = restoreWithEtcd.Replace(restore), exportWithEtcd
-			restoreBack = strings.Replace(restoreBack, "snapshot restore", "snapshot restore --skip-hash-check", 1)
+			restoreBack = strings.Replace(restoreBack, "snapshot restore", "snapshot restore --skip-hash-check --bump-revision 1000000 --mark-compacted", 1)
 		}
 		k := startKubernetes(t, etcdBinary(), kubeOptions{nodes: 3, managers: 1})
 		k.addWorkloads("configmaps", "events")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/internal/agefile"
+	"github.com/witan-kv/witan/internal/localpath"
 )
 
 // suggestedBackups is how many backups the error lists when an S3 URL names only a prefix.
@@ -73,6 +74,9 @@ func openRaw(ctx context.Context, from string) (io.ReadCloser, error) {
 		return interruptibleStdin(ctx), nil
 	}
 	if !s3.IsURL(from) {
+		if err := checkLocal(from); err != nil {
+			return nil, err
+		}
 		return os.Open(from)
 	}
 	location, err := s3.Parse(from)
@@ -91,6 +95,14 @@ func openRaw(ctx context.Context, from string) (io.ReadCloser, error) {
 		return nil, errors.Join(err, listErr)
 	}
 	return nil, fmt.Errorf("name one of the backups there; the newest are:\n  %s", strings.Join(urls, "\n  "))
+}
+
+// checkLocal rejects a source that is a URL, but not of S3.
+func checkLocal(from string) error {
+	if err := localpath.Check(from); err != nil {
+		return fmt.Errorf("%w, or an s3:// URL", err)
+	}
+	return nil
 }
 
 // interruptibleStdin returns standard input as a stream that fails when ctx ends, even while no data arrives.

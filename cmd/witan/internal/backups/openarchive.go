@@ -39,6 +39,9 @@ func parseTarget(from string) (archive.Target, error) {
 	if s3.IsURL(from) {
 		return s3.Parse(from)
 	}
+	if err := checkLocal(from); err != nil {
+		return nil, err
+	}
 	info, err := os.Stat(from)
 	if err == nil && !info.IsDir() {
 		err = fmt.Errorf("%s is a file; an archive is the --backup-dir or --backup-to of a member with --backup-continuous", from)

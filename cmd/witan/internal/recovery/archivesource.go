@@ -46,6 +46,7 @@ type archiveSource struct {
 	from, founding string
 	identityFiles  []string
 	zone           *time.Location // of the time that was asked for, and so of errors; nil is the local zone
+	needsNewest    bool           // --at latest fails if a scheduled backup has more
 }
 
 func (a *archiveSource) addFlags(set *flag.FlagSet) {
@@ -113,7 +114,7 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 			r.LookAhead = nearChange
 		}
 		if got, err = r.Replay(ctx, at.Time, w); err == nil && at.Equal(archive.Latest) {
-			command.Warn(stderr, a.newerBackup(ctx, r.Target, &got)...)
+			err = a.checkNewerBackup(ctx, r.Target, &got, stderr)
 		}
 		if errors.Is(err, archive.ErrEndLost) || errors.Is(err, archive.ErrNoMoment) {
 			return errors.Join(err, adviseBackup(ctx, r.Target))
@@ -135,17 +136,21 @@ func (a *archiveSource) replay(ctx context.Context, at askedMoment, scratch stri
 	return got, err
 }
 
-// newerBackup returns a warning if scheduled backups have gone on after the archive. The replay does not take
+// checkNewerBackup looks for scheduled backups that have gone on after the archive. The replay does not take
 // such a backup by itself, because the other members are restored with the moment that it prints.
-func (a *archiveSource) newerBackup(ctx context.Context, target archive.Target, got *archive.Replayed) []string {
+func (a *archiveSource) checkNewerBackup(ctx context.Context, target archive.Target, got *archive.Replayed, stderr io.Writer) error {
+	const newer = "a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: "
 	names, err := target.List(ctx, "")
 	switch name, sameFounding := backups.NewerThan(got, names); {
 	case err != nil:
-		return []string{"cannot look for a newer backup beside the archive: " + err.Error()}
+		command.Warn(stderr, "cannot look for a newer backup beside the archive: "+err.Error())
+	case sameFounding && a.needsNewest:
+		return fmt.Errorf("%s%s\nto restore the archive anyway, replace --at latest with --at %s",
+			newer, shell.Quote(target.Path(name)), timefmt.Format(got.At, a.zone))
 	case sameFounding:
-		return []string{"a newer backup has changes that the archive lacks; to keep them, restore this file instead, without --at: " + shell.Quote(target.Path(name))}
+		command.Warn(stderr, newer+shell.Quote(target.Path(name)))
 	case name != "" && a.founding == "":
-		return []string{"a backup of another timeline is newer than the archive; see what it holds with: witan verify " + shell.Quote(target.Path(name))}
+		command.Warn(stderr, "a backup of another timeline is newer than the archive; see what it holds with: witan verify "+shell.Quote(target.Path(name)))
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/cmd/witan/internal/command"
 )
 
 // salvagedPrefix begins the name of the program in a file of export --salvage, so that its readers can warn. A field
@@ -25,12 +24,5 @@ func printDamage(w io.Writer, indent string, d *offline.Damage) {
 	}
 	if len(d.Faults) > 0 && len(d.Missing) == 0 {
 		fmt.Fprintf(w, "%sthe damage costs no key and no user\n", indent)
-	}
-}
-
-// warnOfLostUsers writes to standard error, which scripts rarely discard.
-func warnOfLostUsers(stderr io.Writer, d *offline.Damage) {
-	if d.UsersLost {
-		command.Warn(stderr, usersLostWarning)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/command"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/localpath"
 	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/internal/writable"
 )
@@ -44,23 +45,29 @@ func defineRecover(flags *flag.FlagSet) command.Run {
 	flags.Func("from", "another way to give a DIR; may be repeated", appendTo(&dirs))
 	flags.Func("data-dir", "the same as --from", appendTo(&dirs))
 	apply := flags.Bool("apply", false, "make the member that owns DIR the only member of the cluster; this cannot be undone")
-	keep := flags.Bool("keep-uncommitted", false, "with --apply: also keep the writes in this member's Raft log that are not known to be committed")
-	salvage := flags.Bool("salvage", false, "with --apply: recover whatever is readable in a damaged DIR. If the users are lost and you have no cluster key, the member may start with authentication disabled")
+	keep := flags.Bool("keep-uncommitted", false, "has no effect: a recovery keeps all writes in the member's Raft log")
+	salvage := flags.Bool("salvage", false, "with --apply: recover whatever is readable in a damaged DIR")
+	withoutUsers := flags.Bool("without-users", false, "with --apply --salvage: continue although the users may be lost; without a cluster key, the member may then start with authentication disabled")
 	return func(ctx context.Context, call *command.Call) error {
-		switch dirs = append(dirs, call.Operands...); {
+		dirs = append(dirs, call.Operands...)
+		for _, dir := range dirs {
+			if err := localpath.Check(dir); err != nil {
+				return err
+			}
+		}
+		switch {
 		case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1:
 			return command.Usagef("write witan recover DIR... for a dry run, or witan recover --apply DIR")
 		case *apply: // warnings now concern the real directory
-			cfg := offline.Config{DataDir: dirs[0], Salvage: *salvage, Logger: command.NewLogger(call.Stderr, "warn")}
-			return applyRecovery(ctx, cfg, *keep, call.Stdout, call.Stderr)
+			cfg := offline.Config{DataDir: dirs[0], Salvage: *salvage, WithoutUsers: *withoutUsers, Logger: command.NewLogger(call.Stderr, "warn")}
+			return applyRecovery(ctx, cfg, call.Stdout)
 		}
-		return planRecovery(ctx, offline.Config{Salvage: true, Logger: command.NewLogger(call.Stderr, "error")}, dirs, call.Stdout)
+		return planRecovery(ctx, offline.Config{Salvage: true, WithoutUsers: true, Logger: command.NewLogger(call.Stderr, "error")}, dirs, call.Stdout)
 	}
 }
 
-func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout, stderr io.Writer) error {
-	r, err := offline.RecoverAndReport(ctx, cfg, keepUncommitted)
-	warnOfLostUsers(stderr, &r.Damage) // also after an error: the next start may finish the recovery
+func applyRecovery(ctx context.Context, cfg offline.Config, stdout io.Writer) error {
+	r, err := offline.Recover(ctx, cfg)
 	if err != nil {
 		return err
 	}
@@ -232,10 +239,8 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 		fmt.Fprintln(w, "If other members are a quorum, replace the damaged member instead, and nothing is lost.")
 	}
 	fmt.Fprintf(w, "Keep %s. Lost with it: %s.\n", best.Dir, lost)
-	if best.Undecided.Count > 0 && alone {
-		fmt.Fprintln(w, "It knows no other member, so the writes in its log are kept.")
-	} else if best.Undecided.Count > 0 {
-		fmt.Fprintln(w, "Clients may have been told that the writes in its log were done; --keep-uncommitted keeps them.")
+	if best.Undecided.Count > 0 {
+		fmt.Fprintln(w, "The writes in its log are kept, because clients may have been told that they were done.")
 	}
 	if best.Damage.UsersLost {
 		fmt.Fprintf(w, "Warning: %s.\n", usersLostWarning)
@@ -272,7 +277,7 @@ func adviseStart(w io.Writer, best *offline.Survivor, all []offline.Survivor, in
 	case moved:
 		fmt.Fprintf(w, "%d of %d members are a quorum, if they reach each other at the URLs that the cluster knows. Start them there, and nothing is lost.\n", intact, voters)
 		fmt.Fprintf(w, "If those addresses are gone for good, go on with %s:\n", best.Dir)
-		fmt.Fprintf(w, "  1. witan recover --apply --keep-uncommitted %s\n", applyArgs(best))
+		fmt.Fprintf(w, "  1. witan recover --apply %s\n", applyArgs(best))
 		fmt.Fprintf(w, "  2. Start that member, and run: witanctl member update %x NEW-PEER-URL\n", best.Self.ID)
 		fmt.Fprintln(w, "  3. Add the other members again, each with an empty data directory.")
 	case slices.ContainsFunc(all, isDamaged):
@@ -286,6 +291,9 @@ func adviseStart(w io.Writer, best *offline.Survivor, all []offline.Survivor, in
 
 // applyArgs returns the end of the command line that recovers s.
 func applyArgs(s *offline.Survivor) string {
+	if s.Damage.UsersLost {
+		return "--salvage --without-users " + shell.Quote(s.Dir)
+	}
 	if isDamaged(*s) {
 		return "--salvage " + shell.Quote(s.Dir)
 	}

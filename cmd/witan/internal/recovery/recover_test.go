@@ -15,12 +15,12 @@ func TestAdviseRecovery(t *testing.T) {
 	damaged := offline.Survivor{Damage: offline.Damage{Faults: []string{"a table"}, UsersLost: true}}
 	moved := offline.Survivor{Advertised: []string{"http://new:2380"}}
 	for want, all := range map[string][]offline.Survivor{
-		"witan recover --apply --salvage a\n": {damaged},
-		"auth may be DISABLED":                {damaged},
-		"witan recover --apply a\n":           {{}, damaged},
-		"Then replace each member":            {{}, {}, damaged},
-		"that the others have lost":           {{}, {}, {Rejected: "it differs"}},
-		"--apply DIR\n":                       {{Rejected: "it is old"}, {Rejected: "it is old"}, {}},
+		"witan recover --apply --salvage --without-users a\n": {damaged},
+		"auth may be DISABLED":                                {damaged},
+		"witan recover --apply a\n":                           {{}, damaged},
+		"Then replace each member":                            {{}, {}, damaged},
+		"that the others have lost":                           {{}, {}, {Rejected: "it differs"}},
+		"--apply DIR\n":                                       {{Rejected: "it is old"}, {Rejected: "it is old"}, {}},
 		"a: witan recover a b\n  For the steps to go on with the data of c: witan recover c\n": {
 			{OtherPasts: []string{"c"}}, {OtherPasts: []string{"c"}}, {OtherPasts: []string{"a", "b"}},
 		},

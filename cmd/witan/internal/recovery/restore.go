@@ -18,15 +18,16 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/internal/datafiles"
+	"github.com/witan-kv/witan/internal/localpath"
 	"github.com/witan-kv/witan/internal/origin"
 )
 
 // restoration is what `witan restore` and `witan snapshot restore` are asked to do, beside the member's settings.
 type restoration struct {
-	archiveSource           // from is a backup unless a moment is given
-	moment                  momentFlags
-	indexBump, revisionBump uint64
-	requireHash, skipHash   bool // see offline.Config
+	archiveSource                    // from is a backup unless a moment is given
+	moment                           momentFlags
+	indexBump, revisionBump          uint64
+	exactBump, requireHash, skipHash bool // see offline.Config
 }
 
 // Restore is `witan restore`.
@@ -76,7 +77,7 @@ func defineRestore(flags *flag.FlagSet) command.Run {
 	r.addFlags(flags)
 	r.moment.addFlags(flags)
 	flags.Func("index-bump", "add exactly this number to the backup's index and revision instead of using the clock; new fencing tokens may then be lower than old ones", wholeNumber(&r.indexBump))
-	flags.Func("bump-revision", "etcd's name for --index-bump; with 0, the clock is used", wholeNumber(&r.revisionBump))
+	flags.Func("bump-revision", "like --index-bump, but the clock is used with 0, and if the bump would put numbers that follow the clock ahead of it", wholeNumber(&r.revisionBump))
 	flags.Bool("mark-compacted", false, "has no effect: older revisions always count as compacted")
 	flags.BoolVar(&r.skipHash, "skip-hash-check", false, "accept an etcd snapshot whose SHA-256 checksum is wrong")
 	return func(ctx context.Context, call *command.Call) error {
@@ -88,8 +89,8 @@ func defineRestore(flags *flag.FlagSet) command.Run {
 				"and witanctl restore puts keys back into a running cluster", call.Operands)
 		}
 		flags.Visit(func(f *flag.Flag) {
-			if f.Name == "index-bump" { // it is exact even if it equals the default
-				r.revisionBump = max(r.revisionBump, r.indexBump)
+			if f.Name == "index-bump" {
+				r.exactBump = true
 			}
 		})
 		r.from = call.Source
@@ -99,6 +100,9 @@ func defineRestore(flags *flag.FlagSet) command.Run {
 
 // run creates the data directory of the member that c describes, and writes what it holds to report.
 func (r *restoration) run(ctx context.Context, c *config.Config, version string, report, stderr io.Writer) error {
+	if err := localpath.Check(c.DataDir); err != nil {
+		return fmt.Errorf("--data-dir: %w", err)
+	}
 	if err := c.Validate(); err != nil {
 		return err
 	}
@@ -116,7 +120,8 @@ func (r *restoration) restore(ctx context.Context, c *config.Config, version str
 	if !c.IsSet("groups") {
 		cfg.Groups = 0
 	}
-	cfg.RevisionBump, cfg.RequireHash, cfg.SkipHashCheck = r.revisionBump, r.requireHash, r.skipHash
+	cfg.ExactBump, cfg.RevisionBump = r.exactBump, r.revisionBump
+	cfg.RequireHash, cfg.SkipHashCheck = r.requireHash, r.skipHash
 	in, err := r.open(ctx, &cfg, report, stderr)
 	if err != nil {
 		return err
@@ -130,26 +135,38 @@ func (r *restoration) restore(ctx context.Context, c *config.Config, version str
 	if r.skipHash && restored.Etcd != nil && !restored.Etcd.Checksummed {
 		command.Warn(stderr, "--skip-hash-check: the file's SHA-256 is missing or wrong, so an altered key or value goes unnoticed")
 	}
-	if r.revisionBump > 0 || r.indexBump != offline.DefaultIndexBump {
+	if restored.Bumped {
 		command.Warn(stderr, "with a bump, indexes, revisions and fencing tokens can fall below those that clients have seen; "+
 			"the bump must exceed all that the old cluster has counted since the backup")
 	}
 	printRestored(report, r.from, &cfg, &restored)
+	if r.revisionBump > 0 && !restored.Bumped {
+		fmt.Fprintln(report, "the numbers come from the clock, because --bump-revision could put them ahead of it; witan restore --index-bump is always exact")
+	}
 	if c.ClusterKey != "" && len(cfg.InitialCluster) == 1 {
 		fmt.Fprintln(report, "restore no other member: stop the old cluster, start this member, and then start the others with empty data directories")
 	}
 	if c.ClusterKey != "" && !restored.TreeUsers.Enabled && !restored.FlatUsers.Enabled {
 		fmt.Fprintln(report, "the backup has no auth; the start with --cluster-key enables it, and witanctl --cluster-key FILE user passwd root then sets root's password")
 	}
-	if len(cfg.InitialCluster) > 1 && r.indexBump == offline.DefaultIndexBump && r.revisionBump == 0 && origin.FromClock(restored.FirstIndex) {
+	if len(cfg.InitialCluster) > 1 && !restored.Bumped && origin.FromClock(restored.FirstIndex) {
 		fmt.Fprintln(report, "the numbers rise with the clock until the members first meet, and their logs name the final number; --index-bump fixes it in advance")
 	}
 	return nil
 }
 
+// isLocalDir reports whether a source names a directory on this machine. A URL does not, whatever folders exist.
+func isLocalDir(from string) bool {
+	if from == "-" || localpath.Check(from) != nil {
+		return false
+	}
+	info, err := os.Stat(from)
+	return err == nil && info.IsDir()
+}
+
 // openBackup is backups.Open with advice for a directory.
 func openBackup(ctx context.Context, from string, identityFiles ...string) (io.ReadCloser, error) {
-	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
+	if isLocalDir(from) {
 		return nil, cmp.Or(config.RejectEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from))
 	}
 	return backups.Open(ctx, from, identityFiles...)

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -94,7 +93,7 @@ func formatAge(age time.Duration) string {
 
 func (c *verifyCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	path, identityFiles := c.path, c.identityFiles
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if isLocalDir(path) {
 		if err := config.RejectEtcdData(path); err != nil {
 			return err
 		}

@@ -1,0 +1,69 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+)
+
+// resumeRecovery does steps 3 and 4 of a recovery that was interrupted after step 2, and otherwise nothing.
+func resumeRecovery(ctx context.Context, c *Config, lock *datadir.Lock) error {
+	next, err := datadir.LoadNextIdentity(c.DataDir)
+	if err != nil || next == nil {
+		return err
+	}
+	id, err := datadir.LoadIdentity(c.DataDir)
+	if err != nil {
+		return err
+	}
+	if id != nil && id.Started { // otherwise there is no log
+		if err := resumeTails(ctx, c, id, next, lock); err != nil {
+			return fmt.Errorf("cluster: finish an interrupted recovery: %w", originalError(err, c.DataDir, c.DataDir))
+		}
+	}
+	return new(Recovered).finish(c, next)
+}
+
+// resumeTails repeats step 3 for the member id, which is becoming next.
+func resumeTails(ctx context.Context, c *Config, id, next *datadir.Identity, lock *datadir.Lock) (err error) {
+	space := datadir.NewDiskSpace(lock, id.Groups, noHalt, c.log())
+	if err := space.Check(); err != nil {
+		return err
+	}
+	m, err := openStores(c, id, space.BeforeWrite)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, m.close()) }()
+	// Step 4 resets a store's raft index, so the old log must not be applied to it again.
+	var pending []*group
+	for _, g := range m.groups {
+		if g.store.Lineage() == next.Lineage {
+			err = errors.Join(err, g.store.Close())
+		} else {
+			pending = append(pending, g)
+		}
+	}
+	m.groups = pending
+	if err != nil || len(m.groups) == 0 { // the log may be half removed
+		return err
+	}
+	// There is no way back to the old cluster, so a damaged log must not stop the start.
+	if err := m.salvageMeta(c); err != nil {
+		return err
+	}
+	short, err := m.salvageLogs()
+	if err != nil {
+		return err
+	}
+	if len(short) > 0 {
+		log := c.log()
+		log.Warn().Strs("faults", m.damage.of(c.DataDir, c.DataDir).Faults).Msg("an interrupted recovery is finished with a damaged raft log")
+	}
+	if err := m.keepDamagedLog(); err != nil {
+		return err
+	}
+	return m.applyTails(ctx)
+}
