@@ -109,7 +109,11 @@ func settledLeader(t *testing.T, c *clustertest.Cluster, among ...int) (leader i
 // a change without knowing that it is committed.
 func tailOf(t *testing.T, ch change) (c *clustertest.Cluster, member int, dir string) {
 	t.Helper()
-	c = clustertest.Start(t, clustertest.Options{Members: 3})
+	c = clustertest.Prepare(t, clustertest.Options{Members: 3})
+	for i := range c.Nodes {
+		c.Config(i).StrictReconfig = false // so that a removal is logged at once
+	}
+	c.Restart(0, 1, 2)
 	nodetest.Space(t, c.Nodes[0])
 	time.Sleep(10 * time.Second)
 	member = settledLeader(t, c, 0, 1, 2)
@@ -202,6 +206,22 @@ func TestRecoveryKeepsTheTail(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The member cannot return to its old cluster, so it starts with what it has, and keeps the log.
+func TestInterruptedRecoveryWithDamagedLog(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := lastCopy(t, clustertest.Options{})
+		interruptRecovery(t, c, 0)
+		dir := c.Config(0).DataDir
+		spoil(t, dir, "raft/*/*/logdb-0/*.log")
+		c.Restart(0)
+		users, _ := c.Nodes[0].LocalFlatAuth()
+		if _, err := os.Stat(filepath.Join(dir, "raft.damaged")); err != nil || !hasKey(t, c.Nodes[0], "/k") || len(users.Roles) != 1 {
+			t.Errorf("the key, the role or the log is gone: %s, %v", users.Encode(), err)
+		}
+	})
 }
 
 func TestRecoveryIgnoresTheTailsMembers(t *testing.T) {
