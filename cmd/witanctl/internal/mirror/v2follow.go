@@ -23,7 +23,7 @@ func (m *v2ends) resume(ctx context.Context) error {
 
 func (m *v2ends) watch(ctx context.Context, after uint64, f *feed) error {
 	options := &client.WatchOptions{
-		Since: after + 1, Recursive: true, Stream: m.source.witan, Hidden: m.copiesHidden(), Base64: true,
+		Since: after + 1, Recursive: true, Stream: m.source.witan, Hidden: m.copiesHidden(),
 		Retry: func(error) bool { return false }, // keepFollowing checks the source first
 	}
 	var opened uint64 // the index at which the stream began

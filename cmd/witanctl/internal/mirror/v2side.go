@@ -137,7 +137,7 @@ func (s *v2side) newNode(n *client.Node) *node {
 }
 
 func (s *v2side) lookUp(ctx context.Context, key string) (*node, error) {
-	r, err := s.client.Get(ctx, s.absolute(key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true, AtIndex: s.at})
+	r, err := s.client.Get(ctx, s.absolute(key), &client.GetOptions{Quorum: true, Limit: 1, AtIndex: s.at})
 	if client.IsMissing(err) {
 		return nil, nil
 	}
@@ -149,7 +149,7 @@ func (s *v2side) lookUp(ctx context.Context, key string) (*node, error) {
 
 // walk visits the whole tree. A prefix that does not exist has no nodes.
 func (s *v2side) walk(ctx context.Context, hidden bool, visit func(*node)) (uint64, error) {
-	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: hidden, Base64: true, AtIndex: s.at}
+	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: hidden, AtIndex: s.at}
 	index, err := s.client.Walk(ctx, s.prefix, &opts, func(n *client.Node) error {
 		visit(s.newNode(n))
 		return nil
