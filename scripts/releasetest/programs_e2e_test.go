@@ -129,7 +129,8 @@ func goTest(t *testing.T, dir string, args ...string) map[string]outcome {
 	witantest.Binary(t, "witanctl") // it is built beside witan
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-tags", "e2e", "-vet=off", "-parallel", "4"}, args...)...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(witantest.Binary(t, "witan")))
+	// The guest's permissions are the upgrade step for programs that rely on them.
+	cmd.Env = append(cmd.Environ(), "WITANTEST_BIN="+filepath.Dir(witantest.Binary(t, "witan")), "WITAN_AUTH_GUEST=all")
 	out, err := cmd.CombinedOutput()
 	tests, failed := map[string]outcome{}, []string(nil)
 	for line := range strings.Lines(string(out)) {
