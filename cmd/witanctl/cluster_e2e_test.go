@@ -42,7 +42,7 @@ func TestE2ETLSAndUsers(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	server, root := ca.Issue("server"), ca.Issue("root")
 	secure := "https://" + witantest.FreeAddr(t)
-	m := witantest.Start(t, "--bcrypt-cost", "4")
+	m := witantest.Start(t, "--bcrypt-cost", "4", "--auth-guest", "all")
 	m.Restart("--listen-client-urls", m.URL+","+secure,
 		"--cert-file", server.File, "--key-file", server.KeyFile, "--trusted-ca-file", ca.File, "--client-cert-auth")
 	m.AwaitHealthy()

@@ -25,7 +25,7 @@ type outcome struct {
 // TestE2EEtcdctl runs one script with etcdctl and then with witanctl under that
 // name. The server is emptied in between, so that even the indexes are equal.
 func TestE2EEtcdctl(t *testing.T) {
-	m := witantest.Start(t, "--bcrypt-cost", "4")
+	m := witantest.Start(t, "--bcrypt-cost", "4", "--auth-guest", "all")
 	dead := []string{"DEAD=http://" + witantest.FreeAddr(t), "MOVED=http://" + witantest.FreeAddr(t) + ",http://" + witantest.FreeAddr(t)}
 	want := recordOutcomes(t, m, witantest.Program(t, "etcdctl"), dead)
 	m.Kill()
