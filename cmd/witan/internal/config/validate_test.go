@@ -147,9 +147,9 @@ func TestTLSErrors(t *testing.T) {
 	for args, want := range map[string]string{
 		https:                               "set --cert-file and --key-file, or --auto-tls",
 		"--listen-metrics-urls https://h:1": "needs a certificate",
-		"--peer-cert-file a":       "--peer-cert-file and --peer-key-file belong together",
-		"--tls-min-version TLS1.1": `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
-		"--cipher-suites ROT13":    `"ROT13" is not known`,
+		"--peer-cert-file a":                "--peer-cert-file and --peer-key-file belong together",
+		"--tls-min-version TLS1.1":          `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
+		"--cipher-suites ROT13":             `"ROT13" is not known`,
 	} {
 		c, _ := parse(t, strings.Fields(args), nil)
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
