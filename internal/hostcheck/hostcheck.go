@@ -34,7 +34,7 @@ func (r Rules) CheckClient(header string, onLoopback bool) error {
 	if !onLoopback && len(r.Listed) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the host %.255q is not in --host-whitelist; use a name that is, add this one, or connect with TLS", host)
+	return fmt.Errorf("the host %.255q is not in --host-whitelist; add exactly this name, also on the members behind a gateway, or connect with TLS", host)
 }
 
 // CheckPeer is CheckClient for the peer port, where a list that was written for clients must not lock out the members.

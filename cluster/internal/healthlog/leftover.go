@@ -73,7 +73,7 @@ func (m *Monitor) CheckNotLeftover(ctx context.Context) error {
 		return nil
 	}
 	return fmt.Errorf("cluster: the data directory %s holds a cluster of its own from an earlier start, but --initial-cluster %s; "+
-		"to keep its keys, list only this member in --initial-cluster, and then add the other machines with witanctl member add; "+
+		"to keep its keys, list only this member in --initial-cluster, and then add the other machines with witanctl member add, each with an empty data directory; "+
 		"to join the listed cluster instead, move the data directory aside and start again "+
 		"(docs/troubleshooting.md#a-member-stays-a-cluster-of-its-own)", m.Flags.DataDir, finding)
 }
