@@ -1281,6 +1281,11 @@ paths:
           in: query
           description: If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
           schema: { type: integer, minimum: 1, maximum: 1000000000 }
+        - &recall
+          name: recall
+          in: query
+          description: Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+          schema: { type: boolean }
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'
         - $ref: '#/components/parameters/idempotencyKey'
@@ -1334,7 +1339,7 @@ paths:
       tags: [queues]
       operationId: finishJob
       summary: Finish a job, return it to the queue, or mark it as failed
-      description: If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
+      description: If you set none of `retry`, `fail` and `unused`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
       parameters:
         - name: retry
           in: query
@@ -1344,6 +1349,10 @@ paths:
           in: query
           description: Move the job to the list of failed jobs immediately, and record this text as the reason. The text can be up to 1,024 bytes.
           schema: { type: string }
+        - name: unused
+          in: query
+          description: Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one. Members of 0.11.0 reject this parameter with 400 Bad Request, and leave the claim unchanged.
+          schema: { type: boolean }
         - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '200':
@@ -1394,6 +1403,7 @@ paths:
           schema: { type: integer, minimum: 1, maximum: 100, default: 10 }
         - *also
         - *maxTries
+        - *recall
         - $ref: '#/components/parameters/holdTTL'
         - $ref: '#/components/parameters/waitForTurn'
         - $ref: '#/components/parameters/waitTimeout'

@@ -1182,6 +1182,9 @@ type ClaimJobsParams struct {
 	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
+	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+	Recall *bool `form:"recall,omitempty" json:"recall,omitempty"`
+
 	// TTL How long the lock, leadership or claim lasts without a renewal, as a duration or in seconds. The default is 15 seconds, and the minimum is 1 second.
 	TTL *HoldTTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
@@ -1253,6 +1256,9 @@ type ClaimJobParams struct {
 	// MaxTries If a job is still not finished after this many claims, it moves to the list of failed jobs (the dead-letter queue). By default, a job is retried indefinitely.
 	MaxTries *int `form:"maxTries,omitempty" json:"maxTries,omitempty"`
 
+	// Recall Find out what a request that you have cancelled has claimed. Repeat that request with its `Idempotency-Key`, and add this parameter. The response has its claim, which you can return with `unused`, or is 204 No Content. A recall never waits and claims no other job, and afterwards the cancelled request cannot claim one either. Members of 0.11.0 reject this parameter with 400 Bad Request.
+	Recall *bool `form:"recall,omitempty" json:"recall,omitempty"`
+
 	// Wait Wait instead of responding immediately. Depending on the route, the request waits for the lock, the leadership, a new leader, a job or a message. HEAD requests cannot wait.
 	Wait *WaitForTurn `form:"wait,omitempty" json:"wait,omitempty"`
 
@@ -1275,6 +1281,9 @@ type FinishJobParams struct {
 
 	// Fail Move the job to the list of failed jobs immediately, and record this text as the reason. The text can be up to 1,024 bytes.
 	Fail *string `form:"fail,omitempty" json:"fail,omitempty"`
+
+	// Unused Return a job that you have not started, for example because your worker is stopping. The claim does not count as an attempt, even if it was the last one. Members of 0.11.0 reject this parameter with 400 Bad Request, and leave the claim unchanged.
+	Unused *bool `form:"unused,omitempty" json:"unused,omitempty"`
 
 	// IdempotencyKey A unique text of up to 255 bytes, such as a UUID, that makes retries safe. If you repeat the request with the same text within ten minutes, on any member, it takes effect only once.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -2629,7 +2638,7 @@ func (c *Client) ClaimJob(ctx context.Context, name string, params *ClaimJobPara
 
 // FinishJob Finish a job, return it to the queue, or mark it as failed
 //
-// If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
+// If you set none of `retry`, `fail` and `unused`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
 //
 // Corresponds with DELETE /v2/queues/{name}/claims/{id} (the `FinishJob` operationId).
 func (c *Client) FinishJob(ctx context.Context, name string, id string, params *FinishJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5466,6 +5475,18 @@ func NewClaimJobsRequest(server string, name string, params *ClaimJobsParams) (*
 
 		}
 
+		if params.Recall != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "recall", *params.Recall, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.TTL != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ttl", *params.TTL, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -5899,6 +5920,18 @@ func NewClaimJobRequest(server string, name string, params *ClaimJobParams) (*ht
 
 		}
 
+		if params.Recall != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "recall", *params.Recall, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Wait != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -6020,6 +6053,18 @@ func NewFinishJobRequest(server string, name string, id string, params *FinishJo
 		if params.Fail != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fail", *params.Fail, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Unused != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "unused", *params.Unused, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -13937,7 +13982,7 @@ func (c *ClientWithResponses) ClaimJobWithResponse(ctx context.Context, name str
 
 // FinishJobWithResponse Finish a job, return it to the queue, or mark it as failed
 //
-// If you set neither `retry` nor `fail`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
+// If you set none of `retry`, `fail` and `unused`, the job is finished and removed from the queue. A request that fails with 404 Not Found has not changed the job.
 //
 // Returns a wrapper object for the known response body format(s).
 //
