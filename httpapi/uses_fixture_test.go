@@ -27,6 +27,7 @@ import (
 func TestUses(t *testing.T) {
 	t.Parallel()
 	onUses(t, testLock, testSemaphore, testLeavingWaiters, testElection, testBarrier, testQueue, testFailedJobs, testWaitingWorkers,
+		testUnusedClaims, testRecalledClaims,
 		testTopic, testSubscribers, testCopiedIDs, testTopicStream, testUseLists, testBinaryValues, testBadInput, testOddNames, testRepeatedPosts, testRepeatedWaits)
 }
 

@@ -53,6 +53,49 @@ func testQueue(u *usesCluster) {
 	}
 }
 
+func testUnusedClaims(u *usesCluster) {
+	const claim = "POST /v2/queues/u/claims?maxTries=2"
+	u.m0.expect("POST /v2/queues/u/jobs a", 201)
+	for _, try := range []string{`"try":1`, `"try":2`} {
+		unused := u.m0.expect(claim, 201, try)
+		u.m1.expect("DELETE "+unused.url+"?unused=true&retry=0", 400)
+		u.m1.expect("DELETE "+unused.url+"?unused=true&fail=x", 400)
+		for range 2 {
+			u.m1.keyed(unused.ID).expect("DELETE "+unused.url+"?unused=true", 200, `"state":"ready"`)
+		}
+		used := u.m2.expect(claim, 201, try)
+		u.m1.expect("DELETE "+unused.url+"?unused=true", 404)
+		u.m2.expect("DELETE "+used.url+"?retry=0", 200)
+	}
+	u.m0.expectJobs("u", 0, 0, 0, 1)
+
+	job := u.m0.expect("POST /v2/queues/u/jobs b", 201)
+	uncounted := u.m0.expect(claim, 201)
+	u.m0.expect("DELETE /v2/keys/queues/u/tries/"+job.ID, 200)
+	u.m0.expect("DELETE "+uncounted.url+"?unused=true", 200)
+	u.m0.expectJobs("u", 1, 0, 0, 1)
+}
+
+func testRecalledClaims(u *usesCluster) {
+	const claim = "POST /v2/queues/r/claims?maxTries=1"
+	u.m0.expect("POST /v2/queues/r/jobs a", 201)
+	u.m0.expect(claim+"&recall=true", 400, "Idempotency-Key")
+
+	// The recall overtakes its request.
+	for range 2 {
+		u.m0.keyed("late").expect(claim+"&recall=true", 204)
+	}
+	u.m1.keyed("late").expect(claim, 410)
+	u.m0.expectJobs("r", 1, 0, 0, 0)
+
+	granted := u.m1.keyed("early").expect(claim, 201)
+	recalled := u.m2.keyed("early").expect(claim+"&recall=true", 201)
+	expectSame(u.T, "the claim", recalled.ID, granted.ID)
+	u.m2.expect("DELETE "+recalled.url+"?unused=true", 200)
+	u.m2.keyed("early").expect(claim+"&recall=true", 204)
+	u.m0.expect(claim, 201, `"try":1`)
+}
+
 func testFailedJobs(u *usesCluster) {
 	const claim = "POST /v2/queues/f/claims?maxTries=2"
 	a, b := u.m0.expect("POST /v2/queues/f/jobs a", 201), u.m0.expect("POST /v2/queues/f/jobs b", 201)

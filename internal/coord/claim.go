@@ -167,7 +167,7 @@ func (w *worker) prepare(ctx context.Context, ids []string, taken map[string]boo
 }
 
 // writeClaims applies the batch of prepare, and gives the jobs their leases. Each attempt is awaited even
-// if ctx ends: a try that is counted should reach the caller.
+// if ctx ends, because only claims that are known can be handed back.
 func (w *worker) writeClaims(ctx context.Context, jobs []*Job, ops []Op) (earlier *record, _ error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func (w *worker) writeClaims(ctx context.Context, jobs []*Job, ops []Op) (earlie
 	case err == nil && w.inMember():
 		err = ctx.Err() // nobody would hear of the jobs
 	case err == nil:
-		err = jobs[0].Lease.Err()
+		err = cmp.Or(ctx.Err(), jobs[0].Lease.Err())
 	}
 	if err != nil {
 		abandon(ctx, jobs)
@@ -217,17 +217,4 @@ func (w *worker) adopt(ctx context.Context, jobs []*Job, sent time.Time) error {
 		job.Lease = job.lease(ctx, n.Created, sent)
 	}
 	return nil
-}
-
-// abandon removes claims that one batch has made, even if ctx has ended. If that fails, the TTL does it.
-func abandon(ctx context.Context, jobs []*Job) {
-	var ops []Op
-	for _, job := range jobs {
-		if ops = append(ops, job.removal()); job.Lease != nil {
-			job.Lease.Detach()
-		}
-	}
-	ctx, cancel := jobs[0].cleanupContext(ctx)
-	defer cancel()
-	_ = jobs[0].Write(ctx, ops...)
 }

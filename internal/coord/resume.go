@@ -35,6 +35,9 @@ func (q Queue) recallJobs(ctx context.Context) ([]*Job, error) {
 
 // resumeJobs renews the claims that a record names. It leaves out those that have ended, and returns ErrEnded if all have.
 func (q Queue) resumeJobs(ctx context.Context, r *record) (jobs []*Job, _ error) {
+	if r.note == noteRecalled {
+		return nil, ErrEnded
+	}
 	receipts, dir, _ := strings.Cut(r.note, "//")
 	q.Dir = cmp.Or(dir, q.Dir)
 	for receipt := range strings.SplitSeq(receipts, "/") {

@@ -82,10 +82,14 @@ func (c *call) rejectList(dir string, also []string) error {
 }
 
 // takeJobs reads the options of a request that claims jobs, and claims them. If there is none, it responds and returns nil.
-func (c *call) takeJobs(count int) ([]*coord.Job, error) {
+func (c *call) takeJobs(count int) (jobs []*coord.Job, err error) {
 	q := c.queue()
 	q.TTL, q.MaxTries, q.Once = c.ttl(), c.number("maxTries", 0, maxNumber), c.once()
 	until, also := c.until(), c.also()
+	recalls := c.isSet("recall")
+	if recalls && q.Once.Name == "" {
+		c.fail(`"recall" needs the Idempotency-Key of the request that you have cancelled`)
+	}
 	if err := c.begin(); err != nil {
 		return nil, err
 	}
@@ -99,7 +103,11 @@ func (c *call) takeJobs(count int) ([]*coord.Job, error) {
 			return nil, err
 		}
 	}
-	jobs, err := q.Claim(c.ctx, until, count, also...)
+	if recalls {
+		jobs, err = q.Recall(c.ctx)
+	} else {
+		jobs, err = q.Claim(c.ctx, until, count, also...)
+	}
 	if errors.Is(err, coord.ErrEmpty) {
 		c.setIndex(c.keys.index.Load())
 		c.w.WriteHeader(http.StatusNoContent)
@@ -208,6 +216,10 @@ func endClaim(c *call) (err error) {
 	if fail && retry {
 		c.fail(`give either "retry" or "fail"`)
 	}
+	unused := c.isSet("unused")
+	if unused && (fail || retry) {
+		c.fail(`"unused" cannot be combined with "retry" or "fail"`)
+	}
 	if len(reason) > coord.MaxReasonBytes || !utf8.ValidString(reason) {
 		c.fail(`"fail" must be UTF-8 of at most %d bytes`, coord.MaxReasonBytes)
 	}
@@ -219,6 +231,8 @@ func endClaim(c *call) (err error) {
 	switch {
 	case fail:
 		state, err = coord.Failed, held.SetAside(c.ctx, reason)
+	case unused:
+		state, err = coord.Ready, held.HandBack(c.ctx)
 	case retry:
 		state, err = held.Fail(c.ctx, delay)
 	default:

@@ -212,7 +212,7 @@ func (p *params) checkLength(what, text string) {
 }
 
 // once reads the idempotency key. Keys count for each user and route. A repeat may wait for another
-// time than the first request, but must otherwise ask for the same.
+// time than the first request, or recall it, but must otherwise ask for the same.
 func (c *call) once() coord.Once {
 	values := c.r.Header[route.HeaderIdempotencyKey]
 	if len(values) == 0 {
@@ -224,7 +224,7 @@ func (c *call) once() coord.Once {
 	c.checkLength("Idempotency-Key", values[0])
 	asked := []string{c.id, string(httpserver.ReceivedBody(c.r))}
 	for _, o := range c.given {
-		if o.name != "wait" && o.name != "timeout" {
+		if o.name != "wait" && o.name != "timeout" && o.name != "recall" {
 			asked = append(asked, o.name+"="+o.value)
 		}
 	}
