@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"strings"
@@ -14,6 +15,7 @@ func testTries(t *testing.T, endpoint string) {
 		"set aside": testSetAside, "dying workers": testDyingWorkers, "other workers": testOtherWorkers,
 		"large job": testLargeJob, "same id": testSameID, "lost answers": testTriesLostAnswers,
 		"delays": testDelays, "large delayed job": testLargeDelayedJob,
+		"hand back": testHandBack, "cancelled pop": testCancelledPop,
 		"batch": testJobBatch, "cancel": testCancelEndsLease, "lost answers to batches": testJobBatchLostAnswers,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,6 +56,36 @@ func testSetAside(f fixture) {
 	f.wantError(q.Retry(f.ctx, id), ErrNotFailed)
 	f.wantError(must(q.TryPop(f.ctx)).Ack(f.ctx), nil)
 	f.wantEqual(f.counts()+len(f.leaseKeys())+len(f.failed()), 0)
+}
+
+func testHandBack(f fixture) {
+	q := f.counting(2)
+	must(q.Push(f.ctx, "job"))
+	for try := 1; try <= 2; try++ {
+		unused := must(q.TryPop(f.ctx))
+		f.wantError(unused.HandBack(f.ctx), nil)
+		used := must(q.TryPop(f.ctx))
+		f.wantError(unused.HandBack(f.ctx), ErrLost)
+		f.wantEqual([]any{used.Try, must(used.Fail(f.ctx))}, []any{try, try == 2})
+	}
+}
+
+// The context ends while the response to the claim is on its way.
+func testCancelledPop(f fixture) {
+	q := f.counting(1)
+	must(q.PushBatch(f.ctx, []string{"a", "b"}, 0))
+	for count := 1; count <= 2; count++ {
+		ctx, cancel := context.WithCancel(f.ctx)
+		cancelled := f.through(func(r *http.Request) (*http.Response, error) {
+			if r.URL.Path == "/v2/batch" {
+				defer cancel()
+			}
+			return http.DefaultTransport.RoundTrip(r)
+		}).counting(1)
+		f.wantError(errorOf(cancelled.PopBatch(ctx, count)), context.Canceled)
+		cancel()
+		f.wantEqual(f.counts()+len(f.leaseKeys()), 0)
+	}
 }
 
 // Deleting a claim stands for the death of its worker.

@@ -20,8 +20,8 @@ var ErrEmpty = coord.ErrEmpty
 // A worker that others keep beating to the jobs pauses before it looks again,
 // for 250 ms at most.
 //
-// With MaxTries, each claim is counted in Dir/tries/ID, however it ends, and a
-// job that has used up its tries moves to Dir/failed/ID. Workers without
+// With MaxTries, each claim is counted in Dir/tries/ID, unless it is handed back,
+// and a job that has used up its tries moves to Dir/failed/ID. Workers without
 // MaxTries neither count nor move jobs. It needs witan's batches.
 //
 // A job with a delay waits in Dir/delayed until a worker finds it due by its own
@@ -39,6 +39,7 @@ type Queue struct {
 }
 
 // Job is a claimed job. End it with [Job.Ack] or [Job.Fail], or give it back with Release.
+// If you have not started it, use [Job.HandBack].
 type Job struct {
 	*Lease
 	ID    string
@@ -65,7 +66,7 @@ func (q Queue) PushAfter(ctx context.Context, value string, delay time.Duration)
 	return ids[0], nil
 }
 
-// Pop waits for a job and claims it.
+// Pop waits for a job and claims it. If ctx ends just as a job is claimed, that job is handed back.
 func (q Queue) Pop(ctx context.Context) (*Job, error) { return only(q.PopBatch(ctx, 1)) }
 
 // TryPop is like Pop, but returns [ErrEmpty] instead of waiting.
@@ -86,6 +87,13 @@ func (j *Job) Receipt() string { return j.claim.Receipt() }
 func (j *Job) Ack(ctx context.Context) error {
 	j.Detach()
 	return j.claim.Finish(ctx)
+}
+
+// HandBack returns a job that you have not started, for example because the program is stopping. Unlike Release,
+// it does not use up a try. If the claim is gone it returns [ErrLost].
+func (j *Job) HandBack(ctx context.Context) error {
+	j.Detach()
+	return j.claim.HandBack(ctx)
 }
 
 // Ack removes a job that is done. If the claim is gone it returns [ErrLost]

@@ -168,7 +168,7 @@ number of the current try, from 1 to N, in WITAN_JOB_TRY.`,
 					err = app.Result(claimJSON(job, from), "%s\n%s", job.Receipt(), job.Value)
 				}
 				if err != nil {
-					h.release(cmd.Context(), job.Lease) // nobody has the receipt
+					h.release(cmd.Context(), unusedJob{job}) // nobody has the receipt
 				}
 			}
 			return err
@@ -194,6 +194,10 @@ func claimJSON(job *recipe.Job, queue string) map[string]any {
 }
 
 func (h *holder) work(ctx context.Context, job *recipe.Job, queue string, retryDelay time.Duration) error {
+	if err := ctx.Err(); err != nil {
+		h.release(ctx, unusedJob{job})
+		return err
+	}
 	env := []string{"WITAN_JOB_ID=" + job.ID, "WITAN_JOB_QUEUE=" + queue}
 	if job.Try > 0 {
 		env = append(env, fmt.Sprint("WITAN_JOB_TRY=", job.Try))
@@ -220,6 +224,17 @@ func mentionCancel(err error) error {
 		return fmt.Errorf("%w; or the job was cancelled", err)
 	}
 	return err
+}
+
+// unusedJob is the lease of a job that has reached no command and no reader.
+type unusedJob struct{ *recipe.Job }
+
+// Release gives the job back without using up a try.
+func (j unusedJob) Release(ctx context.Context) error {
+	if err := j.HandBack(ctx); !errors.Is(err, recipe.ErrLost) {
+		return err
+	}
+	return nil // the claim is gone already
 }
 
 // failingJob is the lease of a job whose command has failed.
