@@ -5,12 +5,10 @@ package clienttest
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/internal/testutil/poll"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
@@ -29,21 +27,6 @@ func TestE2ECallsWithFourGroups(t *testing.T) {
 	testCalls(t, newSite(t, procs.Config{Groups: 4}))
 }
 
-// The libraries need nothing that release 0.9.0 lacks.
-func TestE2ECallsOnRelease09(t *testing.T) {
-	t.Parallel()
-	source, err := exec.Command("../release-source.sh", "e5b33601").Output()
-	must(t, err)
-	witan := filepath.Join(t.TempDir(), "witan")
-	build := exec.Command("go", "-C", strings.TrimSpace(string(source)), "build", "-buildvcs=false", "-pgo=off", launch.QuickFlag, launch.QuickStdFlag, "-o", witan, "./cmd/witan")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	s := newSite(t, procs.Config{Binary: witan})
-	testCalls(t, s)
-	testFailover(t, s, func() { must(t, s.Members[0].Kill()) })
-}
-
 func testCalls(t *testing.T, s *site) {
 	eachLanguage(t, func(t *testing.T, l drivers.Language) {
 		front := newProxy(t, s.Members[0].Client)
@@ -51,7 +34,7 @@ func testCalls(t *testing.T, s *site) {
 	})
 }
 
-// The drivers of 0.10.0 run these too, so they must use no later command.
+// The drivers of the last release run these too, so they must use no later command.
 func testAllCalls(t *testing.T, s *site, p *program, front *proxy) {
 	testNames(t, p, front)
 	testKeys(t, s, p)

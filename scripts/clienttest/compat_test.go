@@ -6,17 +6,43 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/testutil/launch"
 	"github.com/witan-kv/witan/scripts/internal/drivers"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
-// The commit of 0.10.0, the first release with the libraries.
-const release010 = "da062e90"
+// lastRelease is the commit of 0.11.0.
+const lastRelease = "c31cfb14"
+
+// The libraries work with the members of the last release, which only count the attempt of a job that is handed back.
+func TestE2ECallsOnLastRelease(t *testing.T) {
+	t.Parallel()
+	source, err := exec.Command("../release-source.sh", lastRelease).Output()
+	must(t, err)
+	witan := filepath.Join(t.TempDir(), "witan")
+	build := exec.Command("go", "-C", strings.TrimSpace(string(source)), "build", "-buildvcs=false", "-pgo=off", launch.QuickFlag, launch.QuickStdFlag, "-o", witan, "./cmd/witan")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s := newSite(t, procs.Config{Binary: witan})
+	testCalls(t, s)
+	eachLanguage(t, func(t *testing.T, l drivers.Language) {
+		front := newProxy(t, s.last().Client)
+		p := connect(t, l, front.URL)
+		queue := "stopped-" + p.name
+		p.do("push", args{"name": queue, "value": "job"}).ok()
+		s.stopDuringGrant(t, p, front, args{"name": queue, "ttl": 600}, "stop", false).want(nil)
+		s.wantJobs(t, queue, 1, 0)
+		wantNoReports(t, p)
+	})
+	testFailover(t, s, func() { must(t, s.Members[0].Kill()) })
+}
 
 // The drivers of a release are programs that were written against it. They run unedited with today's libraries.
-func TestE2EDriversOfRelease010(t *testing.T) {
+func TestE2EDriversOfLastRelease(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, procs.Config{Members: 1})
 	eachLibrary(t, func(t *testing.T, l drivers.Language) {
@@ -34,8 +60,11 @@ func TestE2EDriversOfRelease010(t *testing.T) {
 		own := newSite(t, procs.Config{Members: 1})
 		check := args{"endpoint": own.last().Client, "endpoints": own.urls(), "directory": t.TempDir()}
 		for _, name := range map[string][]string{
-			"node": {"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses"},
-			"java": {"keys", "feeds", "leases", "jobs", "followers", "builder"},
+			"node": {
+				"options", "fields", "jobs", "longTimes", "iterators", "signals", "suspension", "callbacks", "settings", "responses",
+				"withLock", "parsers", "overlappingReads", "stoppedWorker", "idleConnections", "blockedLoop",
+			},
+			"java": {"keys", "feeds", "leases", "jobs", "followers", "exceptions", "parser", "builder"},
 		}[l.Name] {
 			t.Run(name, func(t *testing.T) {
 				open(t, own.last().Client).do("check", merged(check, args{"name": name})).ok()
@@ -70,7 +99,7 @@ func treeWithOldDrivers(t *testing.T, l drivers.Language) string {
 	}
 	cmd := exec.Command("bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "TODAY="+today, "RELEASE="+release010)
+	cmd.Env = append(os.Environ(), "TODAY="+today, "RELEASE="+lastRelease)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

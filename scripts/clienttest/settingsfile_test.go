@@ -75,24 +75,20 @@ func TestE2ESettingsParser(t *testing.T) {
 	})
 }
 
-// A file may have a name with a leading slash, so it cannot be an error. But a default would hide the usual mistake.
+// A file may have a name with a leading slash, but a default must not hide the usual mistake.
 func TestE2ELeadingSlashInASettingsFile(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, procs.Config{Members: 1})
-	s.put(t, "/shop.json", `{"db":{"host":"real","port":1},"/api/":2}`)
+	s.put(t, "/shop.json", `{"db":{"host":"real","port":1},"/api/":2,"api/":3}`)
 	eachLanguage(t, func(t *testing.T, l drivers.Language) {
 		p := connect(t, l, s.urls()...)
 		settings := p.do("settings", args{"key": "/shop.json", "file": true}).ok()
-		for range 2 {
-			settings.setting("int", "/api/", 0).want(2)
-			settings.setting("str", "missing", "default").want("default")
-			settings.setting("str", "/db/host", "default").want("default")
-			settings.setting("int", "/db/port", nil).fails("NotFound")
-		}
-		wantText(t, p.reported("InvalidName"), "the setting /db/host is missing in /shop.json")
-		wantText(t, p.reported("InvalidName"), "the setting /db/port is missing in /shop.json")
-		if more := p.reportsUntilExit(); len(more) > 0 {
-			t.Errorf("there are more reports: %q", more)
-		}
+		settings.setting("int", "/api/", 0).want(2)
+		settings.setting("str", "missing", "default").want("default")
+		settings.setting("str", "/missing", "default").want("default")
+		settings.setting("str", "/missing", nil).fails("NotFound")
+		wantText(t, settings.setting("str", "/db/host", "default").fails("InvalidName"), "without a leading slash")
+		settings.setting("int", "/db/port", nil).fails("InvalidName")
+		wantNoReports(t, p)
 	})
 }

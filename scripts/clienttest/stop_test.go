@@ -58,37 +58,83 @@ func TestE2EStopLetsTheRunningJobFinish(t *testing.T) {
 	})
 }
 
-// The job has one attempt. The stop comes while its grant is on the way, and the confirmation follows the stop.
-func TestE2EStopRunsAJobThatIsGranted(t *testing.T) {
+// stopDuringGrant starts a worker, and stops it with a command while the grant of a job is on its way.
+func (s *site) stopDuringGrant(t *testing.T, p *program, front *proxy, options args, command string, isLost bool) call {
+	t.Helper()
+	granted := make(chan struct{})
+	stopped := make(chan struct{})
+	defer close(stopped)
+	front.catch("POST", "/claims", func(*http.Response) bool {
+		close(granted)
+		<-stopped
+		return !isLost
+	})
+	worker := p.do("work", merged(options, args{"stoppable": true}))
+	await(t, granted)
+	p.do(command, worker.of()).ok()
+	s.outlast(t, 1) // more than 5 % of a short TTL, so that the grant must be confirmed
+	return worker
+}
+
+// The job has only one attempt, and must still have it after each stop.
+func TestE2EStopHandsBackAJobThatIsGranted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, procs.Config{Members: 1})
 	inParallel(t, func(t *testing.T, l drivers.Language) {
 		front := newProxy(t, s.last().Client)
 		p := connect(t, l, front.URL)
-		stopDuringGrant := func(command string, isLost bool) call {
-			p.do("push", args{"name": p.name, "value": "job"}).ok()
-			granted := make(chan struct{})
-			stopped := make(chan struct{})
-			defer close(stopped)
-			front.catch("POST", "/claims", func(*http.Response) bool {
-				close(granted)
-				<-stopped
-				return !isLost
-			})
-			worker := p.do("work", args{"name": p.name, "max_tries": 1, "ttl": 19, "stoppable": true})
-			await(t, granted)
-			p.do(command, worker.of()).ok()
-			s.outlast(t, 1) // more than 5 % of the TTL
-			return worker
-		}
+		p.do("push", args{"name": p.name, "value": "job"}).ok()
+		options := args{"name": p.name, "max_tries": 1, "ttl": 19}
 		for _, isLost := range []bool{false, true} {
-			stopDuringGrant("stop", isLost).want("job 1", nil)
-			s.wantJobs(t, p.name, 0, 0)
+			s.stopDuringGrant(t, p, front, options, "stop", isLost).want(nil)
+			s.wantJobs(t, p.name, 1, 0)
 		}
 		if p.name == "java" {
-			stopDuringGrant("interrupt", false).want("job 1").fails("WaitInterrupted")
-			s.wantJobs(t, p.name, 0, 0)
+			s.stopDuringGrant(t, p, front, options, "interrupt", false).fails("WaitInterrupted")
 		}
+		p.do("work", options).want("job 1")
+	})
+}
+
+// The member has granted the lease, but its response never arrives.
+func TestE2ECancelledWaitHoldsNothing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, procs.Config{Members: 1})
+	inParallel(t, func(t *testing.T, l drivers.Language) {
+		front := newProxy(t, s.last().Client)
+		p := connect(t, l, front.URL)
+		cancel := map[string]struct{ command, kind string }{
+			"python": {"stop", "Stopped"}, "node": {"abort", "Other"}, "java": {"interrupt", "WaitInterrupted"},
+		}[l.Library]
+		waits := []struct{ op, path, free string }{
+			{"lock", "/v2/locks/" + p.name, `"holderCount":0`},
+			{"campaign", "/v2/elections/" + p.name, `"leader":null`},
+			{"claim", "/v2/queues/" + p.name, `"ready":1,"claimed":0`},
+		}
+		start := func(op, path string) call {
+			granted, _ := front.delay("POST", path)
+			wait := p.do(op, args{"name": p.name, "value": "v", "ttl": 600, "max_tries": 1, "stoppable": true})
+			await(t, granted)
+			return wait
+		}
+		p.do("push", args{"name": p.name, "value": "job"}).ok()
+		for _, w := range waits {
+			wait := start(w.op, w.path)
+			p.do(cancel.command, wait.of()).ok()
+			wait.fails(cancel.kind)
+			s.await(t, w.path, w.free)
+		}
+
+		// The program may exit as soon as close has returned.
+		for _, w := range waits {
+			start(w.op, w.path)
+		}
+		p.do("close", nil).ok()
+		for _, w := range waits {
+			wantText(t, s.request(t, "GET", w.path, ""), w.free)
+		}
+		wantText(t, s.request(t, "GET", "/v2/queues/"+p.name+"/jobs", ""), `"tries":0`)
+		wantNoReports(t, p)
 	})
 }
 

@@ -7,9 +7,9 @@ import { isMemberFailure } from "./endpoint.js";
 import { WaitTimeoutError } from "./errors.js";
 import { Waiter } from "./line.js";
 import { DEFAULT_TTL } from "./options.js";
+import { Scope } from "./scope.js";
 import { duration, namePath } from "./wire.js";
 
-/** @typedef {import("./scope.js").Scope} Scope */
 /** @typedef {import("./session.js").Request} Request */
 /** @typedef {import("./session.js").Session} Session */
 
@@ -32,12 +32,12 @@ const PROMPT_GRANT = 0.05; // a later grant is renewed before the holder starts
 const STOP_POLL = 1000;
 
 /**
- * Waits for a lease that is certain to last for most of its TTL.
+ * Waits for a lease that is certain to last for most of its TTL. If the wait fails, it holds nothing.
  * @param {Session} session
  * @param {Scope} scope
  * @param {Request} request
  * @param {import("./options.js").LeaseOptions} options
- * @param {AbortSignal} [stop] Ends the wait with its reason, but unlike the scope, never while a grant may be on its way.
+ * @param {AbortSignal} [stop] Ends the wait with its reason, but unlike the scope, only between two requests.
  * @returns {Promise<Grant>}
  */
 export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TTL, timeout }, stop) {
@@ -47,13 +47,21 @@ export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TT
   let sent = now(); // of the first copy with this key, because any copy may be the one that started the TTL
   /** @type {Grant | undefined} */
   let grant;
+  let isUnanswered = false; // a request was sent, and may have been granted without our knowledge
+  const copy = () => ({ ...request, query, idempotencyKey });
+  /** @param {number} until */
+  const ask = async (until) => {
+    isUnanswered = true;
+    const response = await new Waiter(session, scope, copy(), ttl, until).wait();
+    isUnanswered = false;
+    if (response.status === 204 || response.status === 409) {
+      throw new WaitTimeoutError(`the wait for ${request.path} has timed out`, { status: response.status });
+    }
+    return response;
+  };
   try {
     for (;;) {
-      if (stop?.aborted && !grant) {
-        throw stop.reason;
-      }
-      /** @param {number} until */
-      const ask = (until) => waitInLine(session, scope, { ...request, query, idempotencyKey }, ttl, until);
+      checkStop(stop);
       const response = await (stop ? askUntilStopped(ask, deadline, stop) : ask(deadline));
       if (response.status === 410) { // an earlier copy was granted a lease, which has expired since
         idempotencyKey = randomUUID();
@@ -63,6 +71,7 @@ export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TT
         grant = grantOf(request.path, response.json(), ttl, sent);
         const isFresh = now() - sent <= PROMPT_GRANT * ttl || (await confirm(session, scope, grant));
         scope.check();
+        checkStop(stop);
         if (isFresh) {
           return grant;
         }
@@ -70,32 +79,59 @@ export async function acquire(session, scope, request, { ttlMs: ttl = DEFAULT_TT
       checkDeadline(deadline, request.path);
     }
   } catch (error) {
-    if (grant) { // otherwise it would block the others until it expires
-      session.spawn(session.release(grant.release));
+    const needsRecall = isUnanswered && (scope.cancelled || stop?.aborted);
+    const undo = async () => handBack(session, (needsRecall && (await recall(session, copy(), ttl))) || grant);
+    if (scope.cancelled) { // an abort takes effect at once, and close waits for the rest
+      session.spawn(undo());
+    } else {
+      await undo();
     }
     throw error;
   }
 }
 
-/**
- * Throws WaitTimeoutError if nothing is granted by the deadline.
- * @param {Session} session
- * @param {Scope} scope
- * @param {Request} request
- * @param {number} ttl
- * @param {number} deadline
- */
-async function waitInLine(session, scope, request, ttl, deadline) {
-  const response = await new Waiter(session, scope, request, ttl, deadline).wait();
-  if (response.status === 204 || response.status === 409) {
-    throw new WaitTimeoutError(`the wait for ${request.path} has timed out`, { status: response.status });
+/** @param {AbortSignal | undefined} stop */
+function checkStop(stop) {
+  if (stop?.aborted) {
+    throw stop.reason;
   }
-  return response;
 }
 
 /**
- * Waits in short requests, and stops only between two of them. Cancelling a request would race with its grant, and a
- * job that is granted to nobody has used up an attempt. This suits only workers, which have no place in line to lose.
+ * Asks for the grant of a cancelled request, with a copy that does not wait. Otherwise its TTL would end it.
+ * @param {Session} session
+ * @param {Request} request
+ * @param {number} ttl
+ * @returns {Promise<Grant | undefined>}
+ */
+async function recall(session, request, ttl) {
+  const isClaim = request.path.startsWith("/v2/queues/");
+  const query = { ...request.query, recall: isClaim || undefined };
+  try {
+    const response = await session.send(new Scope(), { ...request, query }, { timeout: session.releaseTimeout });
+    return grantOf(request.path, response.json(), ttl, now());
+  } catch {
+    return undefined; // the usual answer is that nothing was granted
+  }
+}
+
+/**
+ * Releases a grant that the program has never received, which does not use up an attempt of a job.
+ * @param {Session} session
+ * @param {Grant | undefined} grant
+ */
+async function handBack(session, grant) {
+  if (grant?.fields.job !== undefined) {
+    // A member of 0.11.0 rejects this parameter, and can only return the job with its attempt counted.
+    await session.release({ ...grant.release, query: { unused: true } }, grant.release);
+  } else if (grant) {
+    await session.release(grant.release);
+  }
+}
+
+/**
+ * Waits in short requests, and stops only between two of them. Unlike a cancellation, that leaves nothing in doubt. It
+ * suits only workers, which have no place in line to lose.
  * @template T
  * @param {(until: number) => Promise<T>} ask
  * @param {number} deadline
@@ -110,9 +146,7 @@ async function askUntilStopped(ask, deadline, stop) {
         throw error;
       }
     }
-    if (stop.aborted) {
-      throw stop.reason;
-    }
+    checkStop(stop);
   }
   return ask(deadline);
 }

@@ -23,7 +23,7 @@ export class Keeper {
    * @param {Session} session
    * @param {import("./session.js").Request} request
    * @param {import("./options.js").LeaseOptions} options
-   * @param {AbortSignal} [stop] Like the signal of the options, but it lets a grant arrive that is on its way.
+   * @param {AbortSignal} [stop] Like the signal of the options, but it waits for the response that is on its way.
    */
   static acquire(session, request, options, stop) {
     return session.run(options.signal, async (scope) => {

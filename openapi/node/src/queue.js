@@ -149,8 +149,8 @@ export class Queue {
   }
 
   /**
-   * Waits for a job. Call its finish, retry or fail. If the signal aborts just as a job is granted, that job uses up an
-   * attempt without running. work has no such gap.
+   * Waits for a job. Call its finish, retry or fail. If the signal aborts just as a job is granted, that job returns to
+   * the queue, and keeps its attempt.
    * @param {ClaimOptions} [options]
    * @throws {WaitTimeoutError} If the timeout has passed. Its status is 204 if the queue is empty,
    *   and 0 if the cluster has not answered.
@@ -166,7 +166,7 @@ export class Queue {
    * A job is finished when handler resolves. If handler fails, that is reported, and the job returns to the queue with
    * a delay that doubles from one second.
    *
-   * To stop, abort the signal. work then completes the job that is running or already granted, and resolves. That takes
+   * To stop, abort the signal. work then completes the job that is running, starts no other, and resolves. That takes
    * up to a second if it is idle, and several during an outage. It also resolves when the client is closed, but that
    * takes the job away from its handler.
    * @param {(job: Job) => unknown} handler

@@ -52,7 +52,6 @@ export class Roster {
    * @param {Scope} scope
    */
   async read(scope) {
-    // Members up to 0.9.0 need both the index and the view.
     const wait = this.#poller.cluster ? { wait: true, waitIndex: this.#poller.index + 1, view: this.#view, maxStale: MAX_STALE } : {};
     const listing = (await this.#poller.read(scope, this.#path, { tag: this.#tags, quorum: true, ...wait })).json();
     this.#view = listing.view;

@@ -47,6 +47,7 @@ export class Session {
    */
   constructor({ endpoints, authorization }, timeout, onError = log) {
     this.timeout = timeout;
+    this.releaseTimeout = Math.min(timeout, RELEASE_TIMEOUT);
     this.#endpoints = endpoints;
     this.#authorization = authorization;
     this.#onError = onError;
@@ -194,10 +195,15 @@ export class Session {
   /**
    * Sends a DELETE, also while the client closes. It reports a failure, and then returns undefined.
    * @param {Request} request
+   * @param {Request} [fallback] It is sent if the member does not understand the request.
+   * @returns {Promise<import("./response.js").Response | undefined>}
    */
-  async release(request) {
+  async release(request, fallback) {
     try {
-      const response = await this.track(this.send(new Scope(), request, { timeout: Math.min(this.timeout, RELEASE_TIMEOUT) }));
+      const response = await this.track(this.send(new Scope(), request, { timeout: this.releaseTimeout }));
+      if (response.status === 400 && fallback) {
+        return await this.release(fallback);
+      }
       if (response.status !== 404) {
         response.json();
       }

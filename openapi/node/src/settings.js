@@ -19,9 +19,6 @@ import { Follower } from "./follower.js";
  *   It receives the text without a byte order mark, and must return an object or a Map.
  */
 
-// Names may come from requests, so the set of those that were reported needs a limit.
-const MAX_REPORTED_NAMES = 1000;
-
 const INTEGER = /^[-+]?\d+$/;
 const NUMBER = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
 const BOOLEANS = new Map([["true", true], ["false", false]]);
@@ -34,7 +31,7 @@ const BOOLEANS = new Map([["true", true], ["false", false]]);
 export async function followSettings(session, source, { cache, onChange, signal }) {
   const follower = new Follower(session, source, cache);
   await session.run(signal, (scope) => follower.load(scope));
-  const settings = new Settings(session, follower);
+  const settings = new Settings(follower);
   follower.follow(() => onChange?.(settings));
   return settings;
 }
@@ -59,21 +56,19 @@ function lookUp(values, name) {
   return slash < 0 ? undefined : lookUp(lookUp(values, name.slice(0, slash)), name.slice(slash + 1));
 }
 
+/** @param {unknown} value */
+function isMissing(value) {
+  return value === undefined || value === null;
+}
+
 /**
  * The last good version of some settings. The getters send no request. A name is a path such as db/host.
  */
 export class Settings {
-  #session;
   #follower;
-  /** @type {Set<string>} */
-  #reportedNames = new Set();
 
-  /**
-   * @param {import("./session.js").Session} session
-   * @param {Follower} follower
-   */
-  constructor(session, follower) {
-    this.#session = session;
+  /** @param {Follower} follower */
+  constructor(follower) {
     this.#follower = follower;
   }
 
@@ -92,7 +87,7 @@ export class Settings {
    * @returns {string}
    * @throws {NotFoundError} If the setting is missing, and there is no fallback.
    * @throws {InvalidValueError} If it has another type.
-   * @throws {InvalidNameError} If the settings are a directory, and the name begins with a slash.
+   * @throws {InvalidNameError} If the name begins with a slash. In a file, only if just the name without it exists.
    */
   getString(name, fallback) {
     return this.#get(name, fallback, "text", (text) => text, (value) => typeof value === "string");
@@ -146,12 +141,14 @@ export class Settings {
    */
   #get(name, fallback, expected, parse, isValid) {
     const { values, source } = this.#follower;
-    if (!source.hasTypes && name.startsWith("/")) { // the fallback would hide the mistake
-      throw new InvalidNameError(`the name ${name} must be relative to ${source.key}, without a leading slash`);
-    }
     const stored = lookUp(values, name);
-    if (stored === undefined || stored === null) {
-      this.#reportLeadingSlash(name);
+    if (name.startsWith("/")) { // a file may have such a name, but a fallback must not hide the usual mistake
+      const existsWithoutSlash = isMissing(stored) && !isMissing(lookUp(values, name.replace(/^\/+/, "")));
+      if (existsWithoutSlash || !source.hasTypes) {
+        throw new InvalidNameError(`the name ${name} must be relative to ${source.key}, without a leading slash`);
+      }
+    }
+    if (isMissing(stored)) {
       if (fallback === undefined) {
         throw new NotFoundError(`the setting ${name} is missing in ${source.key}`);
       }
@@ -163,18 +160,5 @@ export class Settings {
       throw new InvalidValueError(`the setting ${name} in ${source.key} is not ${expected}`); // the value may be a secret
     }
     return value;
-  }
-
-  /**
-   * In a file, a name may begin with a slash, so that is no error. But if it is missing, the slash is the likely reason.
-   * @param {string} name
-   */
-  #reportLeadingSlash(name) {
-    const isNew = !this.#reportedNames.has(name) && this.#reportedNames.size < MAX_REPORTED_NAMES;
-    if (name.startsWith("/") && isNew) {
-      this.#reportedNames.add(name);
-      const missing = `the setting ${name} is missing in ${this.#follower.source.key}`;
-      this.#session.report(new InvalidNameError(`${missing}; a name is a path such as db/host, without a leading slash`));
-    }
   }
 }

@@ -16,8 +16,10 @@ from ._election import Election
 from ._endpoint import Endpoint
 from ._errors import CertificateError, WaitTimeoutError, WitanError
 from ._feed import Feed
+from ._grant import Acquisition
+from ._keeper import Keeper
 from ._keys import Changes, Event, Listing, Node, check_prev_index, descendants, encode_op, event_of, node_of
-from ._lease import Acquisition, Lease
+from ._lease import Lease
 from ._line import MAX_PLACE_TTL, Waiter
 from ._poll import Poller
 from ._queue import Queue
@@ -263,7 +265,8 @@ class Client:
         StoppedError, InvalidNameError and the errors of a wait (see Client).
         """
         request = Request("POST", "/v2/locks/" + name_path(name), body=to_bytes(value))
-        return Lease(self._session, Acquisition(self._session, request, ttl, timeout).wait(stop))
+        grant = Acquisition(self._session, request, ttl, timeout).wait(stop)
+        return Lease(Keeper(self._session, grant))
 
     def barrier(self, name: str, count: int, *, timeout: float | None = None, stop: Stop | None = None) -> None:
         """Returns when count participants wait at the barrier.
@@ -288,6 +291,11 @@ class Client:
     def topic(self, name: str) -> Topic:
         """Returns a topic, which need not exist yet. It sends no request, and raises InvalidNameError."""
         return Topic(self._session, name)
+
+
+def session_of(client: Client) -> Session:
+    """Is for the asyncio client. A method would be part of the public interface."""
+    return client._session
 
 
 def tags_of(tags: Sequence[str]) -> list[str]:

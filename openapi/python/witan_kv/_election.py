@@ -6,7 +6,9 @@ from dataclasses import dataclass
 
 from ._endpoint import Response
 from ._feed import Feed
-from ._lease import Acquisition, Lease
+from ._grant import Acquisition
+from ._keeper import Keeper
+from ._lease import Lease
 from ._poll import Poller
 from ._session import Request, Session
 from ._stop import Stop
@@ -69,7 +71,8 @@ class Election:
         It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client).
         """
         request = Request("POST", self._path, body=to_bytes(value))
-        return Lease(self._session, Acquisition(self._session, request, ttl, timeout).wait(stop))
+        grant = Acquisition(self._session, request, ttl, timeout).wait(stop)
+        return Lease(Keeper(self._session, grant))
 
     def leader(self) -> Leader | None:
         """Returns the present leader, if there is one. It raises the errors of a read (see Client)."""

@@ -127,9 +127,7 @@ class Endpoint:
                 self._idle.pop().close()
 
     def _classify(self, failure: Exception, sent: bool) -> WitanError:
-        # With TLS 1.3, the server's alert about the client's certificate arrives only after the request.
-        reason = str(getattr(failure, "reason", ""))
-        if isinstance(failure, ssl.SSLError) and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason):
+        if is_about_certificate(failure):
             return CertificateError(f"{self.url}: {failure}")
         return (OutcomeUnknownError if sent else UnavailableError)(f"{self.url}: {failure}")
 
@@ -147,11 +145,15 @@ class Endpoint:
 
     def _connect(self, scope: Scope, timeout: float) -> socket.socket:
         # eventlet's getaddrinfo has another name for the type, so the type is passed by position.
-        *others, last = socket.getaddrinfo(self._host, self._port, socket.AF_UNSPEC, socket.SOCK_STREAM)
-        for family, _, _, _, address in others:
-            with contextlib.suppress(OSError):
+        addresses = socket.getaddrinfo(self._host, self._port, socket.AF_UNSPEC, socket.SOCK_STREAM)
+        failures: list[OSError] = []
+        for family, _, _, _, address in addresses:
+            try:
                 return self._connect_to(scope, family, address, timeout)
-        return self._connect_to(scope, last[0], last[4], timeout)
+            except OSError as failure:
+                failures.append(failure)
+        # An address that refuses the connection must not make a wrong certificate look like an outage.
+        raise next(filter(is_about_certificate, failures), failures[-1])
 
     def _connect_to(self, scope: Scope, family: int, address: Any, timeout: float) -> socket.socket:
         sock = socket.socket(family)
@@ -176,6 +178,12 @@ class Endpoint:
         if self._closed:
             self.close()
         return Response(reply.status, reply.headers, body, self)
+
+
+def is_about_certificate(failure: Exception) -> bool:
+    """With TLS 1.3, the server's alert about the client's certificate arrives only after the request."""
+    reason = str(getattr(failure, "reason", ""))
+    return isinstance(failure, ssl.SSLError) and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason)
 
 
 def read_response(reply: http.client.HTTPResponse) -> bytes:

@@ -93,3 +93,8 @@ class Feed(Iterator[T]):
         except (HistoryClearedError, ClusterReplacedError) as error:
             self._gap = error
             raise
+
+
+def read_item(feed: Feed[T], timeout: float | None, stop: Stop) -> T:
+    """Is next with other limits, for the asyncio client. A method would be part of the public interface."""
+    return feed._read(timeout, stop)

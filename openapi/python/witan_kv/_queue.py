@@ -9,7 +9,9 @@ from typing import Any, Callable, Mapping
 
 from . import _callback
 from ._errors import ClosedError, OutcomeUnknownError, StoppedError, UnavailableError, WitanError
-from ._lease import RENEWAL_TIMEOUT, Acquisition, Grant, Lease
+from ._grant import RENEWAL_TIMEOUT, Acquisition
+from ._keeper import Keeper
+from ._lease import Lease
 from ._scope import Scope, backoff, now
 from ._session import Request, Session
 from ._stop import Stop, is_stopped
@@ -39,14 +41,14 @@ def append(session: Session, request: Request, timeout: float) -> str:
 class Job(Lease):
     """A claimed job. attempt is 1 for its first claim. Releasing it unfinished returns it to the queue.
 
-    So does the end of its with block, which is reported if the block has neither settled the job nor raised.
+    So does the end of its with block, which raises WitanError if the block has neither settled the job nor raised.
     """
 
-    def __init__(self, session: Session, grant: Grant) -> None:
-        self.id: str = grant.fields["job"]
-        self.attempt: int = grant.fields["try"]
-        self.data: bytes = item_data(grant.fields)
-        super().__init__(session, grant)
+    def __init__(self, keeper: Keeper) -> None:
+        super().__init__(keeper)
+        self.id: str = keeper.grant.fields["job"]
+        self.attempt: int = keeper.grant.fields["try"]
+        self.data: bytes = item_data(keeper.grant.fields)
 
     @property
     def value(self) -> str:
@@ -60,47 +62,49 @@ class Job(Lease):
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
     ) -> None:
-        is_unsettled = error is None and not self._has_ended()
+        is_unsettled = error is None and not self._keeper.has_ended()
         super().__exit__(kind, error, traceback)
-        if is_unsettled:
+        if is_unsettled:  # otherwise a worker's loop would repeat the job for ever
             mistake = f"the with block of the job {self.id} has ended without finish, retry or fail"
-            self._session.report(WitanError(f"{mistake}, so the job was returned to its queue"))
+            raise WitanError(f"{mistake}, so the job was returned to its queue")
 
     def finish(self) -> None:
         """Removes the job from the queue. During an outage, it keeps trying for the claim's TTL.
 
         It raises LeaseLostError if the job is lost or already settled, and the errors of a write (see Client).
         """
-        self._settle({})
+        settle(self._keeper, {})
 
     def retry(self, delay: float = 0) -> None:
         """Returns the job to the queue, or moves it to the failed jobs after its last attempt.
 
         delay postpones the next attempt. It raises LeaseLostError and the other errors of finish.
         """
-        self._settle({"retry": duration(delay)})
+        settle(self._keeper, {"retry": duration(delay)})
 
     def fail(self, reason: str) -> None:
         """Moves the job to the failed jobs. It raises LeaseLostError and the other errors of finish."""
-        self._settle({"fail": reason.encode()[:1024].decode(errors="ignore") or "failed"})
+        settle(self._keeper, {"fail": reason.encode()[:1024].decode(errors="ignore") or "failed"})
 
-    def _settle(self, query: Mapping[str, Any]) -> None:
-        self._session.check_process()
-        was_lost = self.lost.is_set()
-        if not self._end() or was_lost:
-            raise self._lost_error()
-        ttl = self._grant.ttl
-        timeout = min(RENEWAL_TIMEOUT * ttl, self._session.timeout)
-        request = Request("DELETE", self._grant.path, query, idempotency_key=name_path(self._grant.fields["id"]))
-        deadline = now() + min(ttl, MAX_REPEAT_TIME)
-        try:
-            # Closing the client must not cancel the first attempt, or a job that is done would run again.
-            response = self._session.send(request, Scope(), timeout, deadline)
-        except (UnavailableError, OutcomeUnknownError) as error:
-            response = self._session.repeat(request, error, deadline, timeout, max_pause=timeout / 2)
-        if response.status == 404:
-            raise self._lost_error(response)
-        response.json()
+
+def settle(keeper: Keeper, query: Mapping[str, Any]) -> None:
+    """Finishes, returns or fails a job, as the query says."""
+    session, grant = keeper.session, keeper.grant
+    session.check_process()
+    was_lost = keeper.lost.is_set()
+    if not keeper.end() or was_lost:
+        raise keeper.lost_error()
+    timeout = min(RENEWAL_TIMEOUT * grant.ttl, session.timeout)
+    request = Request("DELETE", grant.path, query, idempotency_key=name_path(grant.fields["id"]))
+    deadline = now() + min(grant.ttl, MAX_REPEAT_TIME)
+    try:
+        # Closing the client must not cancel the first attempt, or a job that is done would run again.
+        response = session.send(request, Scope(), timeout, deadline)
+    except (UnavailableError, OutcomeUnknownError) as error:
+        response = session.repeat(request, error, deadline, timeout, max_pause=timeout / 2)
+    if response.status == 404:
+        raise keeper.lost_error(response)
+    response.json()
 
 
 class Queue:
@@ -108,7 +112,8 @@ class Queue:
 
     def __init__(self, session: Session, name: str) -> None:
         self._session = session
-        self._path = "/v2/queues/" + name_path(name)
+        self._name = name
+        self._path = queue_path(name)
 
     def push(self, value: str | bytes, *, delay: float = 0, timeout: float = 60) -> str:
         """Adds a job, and returns its ID. If a response is lost, it retries for up to timeout without a duplicate.
@@ -123,10 +128,12 @@ class Queue:
     ) -> Job:
         """Waits for a job. Call its finish, retry or fail. After max_tries attempts, a job counts as failed.
 
-        A stop just as a job is granted returns that job, which costs it an attempt. work avoids that.
+        A job that is granted just at a stop returns to the queue, and keeps its attempt.
         It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client).
         """
-        return Job(self._session, self._acquisition(ttl, max_tries, timeout).wait(stop))
+        keeper = Claimer(self._session, self._name, ttl, max_tries, timeout).claim(stop)
+        keeper.deliver()
+        return Job(keeper)
 
     def work(
         self,
@@ -148,44 +155,68 @@ class Queue:
         """
         self._session.check_process()
         _callback.check(handler)
-        while job := self._next_job(ttl, max_tries, timeout, stop):
+        claimer = Claimer(self._session, self._name, ttl, max_tries, timeout)
+        while keeper := claimer.next_job(stop):
             try:
-                self._conclude(job, failure_of(handler, job))
+                if begin_job(keeper, stop):
+                    conclude(keeper, failure_of(handler, Job(keeper)))
             finally:
-                job._abandon()  # after KeyboardInterrupt and the like
+                keeper.abandon()  # after a stop, KeyboardInterrupt and the like
 
-    def _acquisition(self, ttl: float, max_tries: int | None, timeout: float | None) -> Acquisition:
-        return Acquisition(self._session, Request("POST", self._path + "/claims", {"maxTries": max_tries}), ttl, timeout)
 
-    def _next_job(self, ttl: float, max_tries: int | None, timeout: float | None, stop: Stop | None) -> Job | None:
-        """Returns the job that a worker must run next, or None if the worker must return."""
+def queue_path(name: str) -> str:
+    return "/v2/queues/" + name_path(name)
+
+
+class Claimer:
+    """Claims the jobs of one queue, on the same terms. Each job must be delivered or abandoned."""
+
+    def __init__(self, session: Session, name: str, ttl: float, max_tries: int | None, timeout: float | None) -> None:
+        self._session = session
+        self._request = Request("POST", queue_path(name) + "/claims", {"maxTries": max_tries})
+        self._ttl = ttl
+        self._timeout = timeout
+
+    def claim(self, stop: Stop | None) -> Keeper:
+        return Keeper(self._session, self._acquisition().wait(stop))
+
+    def next_job(self, stop: Stop | None) -> Keeper | None:
+        """Returns the next job of a worker, or None if the worker must return."""
         failures = 0
         while not is_stopped(stop):
-            acquisition = self._acquisition(ttl, max_tries, timeout)
             try:
-                job = Job(self._session, acquisition.wait(None) if stop is None else acquisition.poll(stop))
+                return self.claim(None) if stop is None else Keeper(self._session, self._acquisition().poll(stop))
             except (ClosedError, StoppedError):
                 break
             except UnavailableError as error:  # there is no thread for the renewals
                 self._session.report(error)
                 failures += 1
                 self._session.scope.wait(backoff(failures))
-                continue
-            job._in_use = True
-            return None if job._has_ended() else job  # close may have taken it before it counted as in use
         return None
 
-    def _conclude(self, job: Job, failure: BaseException | None) -> None:
-        """Finishes a job whose handler has ended, or returns it with a delay."""
-        query = {}
-        if failure is not None:
-            self._session.report(_callback.as_exception(failure))
-            query = {"retry": duration(min(2.0 ** min(job.attempt - 1, 10), MAX_RETRY_DELAY))}
-        try:
-            if not job._has_ended():  # otherwise the handler has settled the job, or the client has closed
-                job._settle(query)
-        except WitanError as error:
-            self._session.report(error)
+    def _acquisition(self) -> Acquisition:
+        return Acquisition(self._session, self._request, self._ttl, self._timeout, is_claim=True)
+
+
+def begin_job(keeper: Keeper, stop: Stop | None) -> bool:
+    """Reports whether a worker may call its handler. From then on, the claim counts as an attempt."""
+    if is_stopped(stop) or not keeper.begin_use():
+        return False
+    keeper.deliver()
+    return True
+
+
+def conclude(keeper: Keeper, failure: BaseException | None) -> None:
+    """Finishes a job whose handler has ended, or returns it with a delay."""
+    query = {}
+    if failure is not None:
+        keeper.session.report(_callback.as_exception(failure))
+        query = {"retry": duration(min(2.0 ** min(keeper.grant.fields["try"] - 1, 10), MAX_RETRY_DELAY))}
+    try:
+        if not keeper.has_ended():  # otherwise the handler has settled the job, or the client has closed
+            settle(keeper, query)
+    except WitanError as error:
+        keeper.session.report(error)
 
 
 def failure_of(handler: Callable[[Job], object], job: Job) -> BaseException | None:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, Mapping, Sequence
 
 from ._errors import NotFoundError, WitanError
-from ._lease import RENEW_AFTER, RENEWAL_TIMEOUT
+from ._grant import RENEW_AFTER, RENEWAL_TIMEOUT
 from ._poll import MAX_STALE, Poller
 from ._scope import Scope, backoff
 from ._session import Request, Session
@@ -65,7 +65,7 @@ class Service:
 
     def _read(self) -> None:
         query: dict[str, Any] = dict(self._query)
-        if self._poller.cluster:  # members up to 0.9.0 need both the index and the view
+        if self._poller.cluster:
             query.update(wait=True, waitIndex=self._poller.index + 1, view=self._view, maxStale=MAX_STALE)
         listing = self._poller.read(Request("GET", self._path, query)).json()
         self._view = listing["view"]

@@ -185,10 +185,15 @@ class Session:
             return response
         raise failure
 
-    def release(self, request: Request) -> Response | None:
-        """Sends a DELETE, also while the client closes. It reports a failure, and then returns None."""
+    def release(self, request: Request, fallback: Request | None = None) -> Response | None:
+        """Sends a DELETE, also while the client closes. It reports a failure, and then returns None.
+
+        fallback is sent if the member does not understand the request.
+        """
         try:
             response = self.send(request, Scope(), self.release_timeout)
+            if response.status == 400 and fallback is not None:
+                return self.release(fallback)
             if response.status != 404:
                 response.json()
             return response
@@ -220,7 +225,7 @@ class Session:
         Only the first call of release may have an effect, and that call must cancel scope and call forget.
         """
         try:
-            self._releases.add(release)
+            self.add_release(release)
             self.scope.add(scope.cancel)
             self.spawn(renew)
         except BaseException:
@@ -228,8 +233,15 @@ class Session:
             raise
 
     def forget(self, release: Callable[[], None], scope: Scope) -> None:
-        self._releases.discard(release)
+        self.remove_release(release)
         self.scope.remove(scope.cancel)
+
+    def add_release(self, release: Callable[[], None]) -> None:
+        """Has release called at close. Only its first call may have an effect."""
+        self._releases.add(release)
+
+    def remove_release(self, release: Callable[[], None]) -> None:
+        self._releases.discard(release)
 
     def close(self) -> None:
         if self.forked:  # the leases and the connections belong to the parent

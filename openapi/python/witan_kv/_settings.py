@@ -23,9 +23,6 @@ INTEGER = re.compile(r"[-+]?[0-9]+")
 INTEGER_KEY = re.compile(r"0|-?[1-9][0-9]{0,29}")
 NUMBER = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?")
 
-# Names may come from requests, so only this many mistaken ones are reported and remembered.
-MAX_REPORTED_NAMES = 1000
-
 
 class DirectorySource:
     """One key for each setting. All values are text."""
@@ -96,7 +93,7 @@ class Settings:
 
     A name is a path such as db/host. A getter raises InvalidValueError for a value of another type, and NotFoundError
     for a missing one, unless you give a default. For a directory, a name with a leading slash raises InvalidNameError.
-    For a file, such a name is reported once if it is missing. After a fork, the getters raise ClosedError.
+    For a file, it does so if only the name without the slash exists. After a fork, the getters raise ClosedError.
     """
 
     def __init__(
@@ -121,7 +118,6 @@ class Settings:
         self._source = FileSource(self._poller, key, parser) if is_file else DirectorySource(self._poller, key)
         self._values: dict[str, Any] = {}
         self._body: bytes | None = None  # as last fetched, even if it is broken
-        self._reported_names: dict[str, object] = {}
         try:
             self._start()
             session.spawn(lambda: self._poller.follow(self._step))
@@ -166,12 +162,13 @@ class Settings:
 
     def _get(self, name: str, default: T | None, kind: type[T], expected: str, parse: Callable[[str], T | None]) -> T:
         self._session.check_process()
-        if name.startswith("/") and not self._source.has_types:  # the default would hide the mistake
-            raise InvalidNameError(f"the name {name!r} must be relative to {self._key}, without a leading slash")
-        value = lookup(self._values, name)
+        values = self._values
+        value = lookup(values, name)
+        if name.startswith("/"):  # a file may have such a name, but a default must not hide the usual mistake
+            exists_without_slash = value is None and lookup(values, name.lstrip("/")) is not None
+            if exists_without_slash or not self._source.has_types:
+                raise InvalidNameError(f"the name {name!r} must be relative to {self._key}, without a leading slash")
         if value is None:
-            if name.startswith("/"):
-                self._report_leading_slash(name)
             if default is None:
                 raise NotFoundError(f"the setting {name} is missing in {self._key}")
             return default
@@ -183,15 +180,6 @@ class Settings:
         if isinstance(value, kind) and is_bool == (kind is bool):
             return value
         raise InvalidValueError(f"the setting {name} in {self._key} is not {expected}")  # the value may be a secret
-
-    def _report_leading_slash(self, name: str) -> None:
-        """A file may have such a name, so this is no error. But the default would hide the usual mistake."""
-        if len(self._reported_names) >= MAX_REPORTED_NAMES:
-            return
-        this_call = object()
-        if self._reported_names.setdefault(name, this_call) is this_call:  # one step, so that only one thread reports
-            advice = "a name is a path such as db/host, without a leading slash"
-            self._session.report(InvalidNameError(f"the setting {name} is missing in {self._key}; {advice}"))
 
     def _start(self) -> None:
         try:

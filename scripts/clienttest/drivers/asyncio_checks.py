@@ -4,10 +4,11 @@ import asyncio
 import faulthandler
 import gc
 import inspect
+import sys
 import threading
 import time
 import unittest
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from unittest import mock
 
 import checks
@@ -22,6 +23,13 @@ async def until(condition):
 
 def library_threads():
     return {thread for thread in threading.enumerate() if thread.name == "witan_kv"}
+
+
+async def cancel_repeatedly(task, times=20):
+    """Cancels at every await, as anyio does."""
+    for _ in range(times):
+        task.cancel()
+        await asyncio.sleep(0)
 
 
 class Check(unittest.IsolatedAsyncioTestCase):
@@ -90,6 +98,30 @@ class Interface(Check):
                 self.assertEqual(await seen.get(), (settings, n))
                 self.assertIsInstance((await seen.get()).__cause__, asyncio.CancelledError)
 
+    async def test_callbacks_stay_on_their_loop(self):
+        def on_change(_):
+            loops.put_nowait(asyncio.get_running_loop())
+            raise RuntimeError("the callback fails")
+
+        loops = asyncio.Queue()
+        async with aio.Client(on_error=lambda _: loops.put_nowait(asyncio.get_running_loop())) as c:
+            await self.c.set(self.key + "/n", "0")
+            await c.settings(self.key, on_change=on_change)
+            await asyncio.to_thread(asyncio.run, c.get(self.key + "/n"))
+            await self.c.set(self.key + "/n", "1")
+            for _ in range(2):
+                self.assertIs(await asyncio.wait_for(loops.get(), LIMIT), asyncio.get_running_loop())
+
+    async def test_on_change_stays_with_a_second_loop(self):
+        async def follow():
+            threads = asyncio.Queue()
+            async with self.c.settings(self.key, on_change=lambda _: threads.put_nowait(threading.current_thread())):
+                await self.c.set(self.key + "/n", "1")
+                self.assertIs(await asyncio.wait_for(threads.get(), LIMIT), threading.current_thread())
+
+        await self.c.set(self.key + "/n", "0")
+        await asyncio.to_thread(asyncio.run, follow())
+
     async def test_callback_may_close_the_client(self):
         closed = asyncio.Event()
 
@@ -132,13 +164,17 @@ class Leases(Check):
         await until(lambda: line_of(self.name) == (0, 0))
 
     async def test_result_that_the_task_has_not_received_is_undone(self):
+        def thread_has_result():
+            owners = [release.__self__ for release in self.c._client._session._releases.copy()]
+            return any(not isinstance(owner, witan_kv._grant.Acquisition) for owner in owners)
+
         def is_held():
             return line_of(self.name) != (0, 0) or api(f"/v2/services/{self.name}?quorum=true")["instances"]
 
         for call in (lambda: self.c.lock(self.name, ttl=LONG_TTL), lambda: self.c.register(self.name, "a:1", ttl=LONG_TTL)):
             task = asyncio.create_task(call())
             await asyncio.sleep(0)
-            checks.until(lambda: self.c._client._session._releases)  # the loop is blocked until the thread has it
+            checks.until(thread_has_result)  # the loop is blocked until the thread has it
             if task.done():  # the thread was faster than the task's first step
                 await task.result().__aexit__(None, None, None)
             else:
@@ -268,8 +304,8 @@ class Feeds(Check):
 
 
 class Workers(Check):
-    async def test_cancelled_handler_returns_its_job_after_it_has_ended(self):
-        started, cleaning = asyncio.Event(), asyncio.Event()
+    async def test_handler_is_cancelled_once_and_returns_its_job_after_it_has_ended(self):
+        started, may_end = asyncio.Event(), asyncio.Event()
         states = []
 
         async def handle(job):
@@ -277,32 +313,70 @@ class Workers(Check):
                 started.set()
                 await asyncio.sleep(LONG_TTL)
             finally:
-                try:
-                    cleaning.set()
-                    await asyncio.sleep(LONG_TTL)
-                finally:
-                    states.append(await asyncio.to_thread(jobs_of, self.name))
+                await may_end.wait()
+                states.append(await asyncio.to_thread(jobs_of, self.name))
 
         await self.c.queue(self.name).push("job")
         worker = asyncio.create_task(self.c.queue(self.name).work(handle, ttl=LONG_TTL))
         await started.wait()
-        worker.cancel()
-        await cleaning.wait()
+        await cancel_repeatedly(worker)
+        may_end.set()
         await self.cancel(worker)
         self.assertEqual((states, jobs_of(self.name), self.reports), ([[("claimed", 1)]], [("ready", 1)], []))
 
-    async def test_cancelled_worker_runs_a_granted_job_and_no_other(self):
-        for value in "12":
-            await self.c.queue(self.name).push(value)
+    @unittest.skipIf(sys.version_info < (3, 11), "a task cannot tell that it is being cancelled")
+    async def test_handler_that_is_cancelled_already_is_left_alone(self):
+        tasks, may_end = asyncio.Queue(), asyncio.Event()
+        cleanup = mock.Mock()
+
+        async def handle(job):
+            try:
+                tasks.put_nowait(asyncio.current_task())
+                await asyncio.sleep(LONG_TTL)
+            finally:
+                await may_end.wait()
+                cleanup()
+
+        await self.c.queue(self.name).push("job")
+        worker = asyncio.create_task(self.c.queue(self.name).work(handle, ttl=LONG_TTL))
+        (await tasks.get()).cancel()  # asyncio.run cancels both tasks
+        await cancel_repeatedly(worker)
+        may_end.set()
+        await self.cancel(worker)
+        cleanup.assert_called_once()
+
+    async def test_cancelled_worker_hands_back_a_granted_job(self):
+        await self.c.queue(self.name).push("job")
         proxy = Proxy("POST /v2/queues/")
         handle = mock.AsyncMock()
-        worker = asyncio.create_task(self.connect(proxy.url).queue(self.name).work(handle, ttl=LONG_TTL))
+        worker = asyncio.create_task(self.connect(proxy.url).queue(self.name).work(handle, ttl=LONG_TTL, max_tries=1))
         await until(proxy.caught.is_set)
-        worker.cancel()
-        await asyncio.sleep(0)
+        await cancel_repeatedly(worker)
+        self.assertFalse(worker.done())
         proxy.deliver.set()
-        await asyncio.wait([worker])
-        self.assertEqual((worker.cancelled(), handle.await_count, jobs_of(self.name)), (True, 1, [("ready", 0)]))
+        await self.cancel(worker)
+        self.assertEqual((handle.await_count, jobs_of(self.name)), (0, [("ready", 0)]))
+
+    async def test_job_that_the_task_has_not_received_keeps_its_attempt(self):
+        queue = self.c.queue(self.name)
+        await queue.push("job")
+        for call in (lambda: queue.claim(ttl=LONG_TTL), lambda: queue.work(self.fail, ttl=LONG_TTL)):
+            proxy = Proxy("POST /v2/queues/")
+            queue = self.connect(proxy.url).queue(self.name)
+            with mock.patch("witan_kv.aio._threads.Call.set_result", autospec=True, side_effect=Future.set_result) as returned:
+                task = asyncio.create_task(call())
+                await until(proxy.caught.is_set)
+                proxy.deliver.set()
+                checks.until(lambda: returned.called)  # the loop is blocked until the thread has the job
+            await self.cancel(task)
+            await until(lambda: jobs_of(self.name) == [("ready", 0)])
+
+    async def test_forgotten_job_is_an_error(self):
+        await self.c.queue(self.name).push("job")
+        with self.assertRaisesRegex(witan_kv.WitanError, "without finish"):
+            async with self.c.queue(self.name).claim():
+                pass
+        self.assertEqual(jobs_of(self.name), [("ready", 1)])
 
     async def test_exit_ends_work(self):
         await self.c.queue(self.name).push("job")

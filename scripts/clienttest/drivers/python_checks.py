@@ -5,6 +5,7 @@ import itertools
 import logging
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -80,6 +81,18 @@ class Stops(Check):
         self.stop.value = True
         self.assertRaises(witan_kv.StoppedError, wait.result, LIMIT)
         self.assertEqual(line_of(self.name), (0, 0))
+
+    def test_ctrl_c_hands_back_a_job_on_its_way(self):
+        def interrupt():
+            proxy.caught.wait(LIMIT)
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.c.queue(self.name).push("job")
+        proxy = Proxy("POST /v2/queues/")
+        self.background(interrupt)
+        self.assertRaises(KeyboardInterrupt, self.connect(proxy.url).queue(self.name).work, self.fail, ttl=LONG_TTL)
+        self.assertEqual(jobs_of(self.name), [("ready", 0)])
 
     def test_grant_after_the_stop_is_released(self):
         holder = self.c.lock(self.name)
@@ -201,7 +214,7 @@ class Mistakes(Check):
             self.assertEqual(jobs_of(self.name)[0][0], "ready")
         self.assertEqual(self.reports, [])
 
-    def test_only_a_forgotten_job_is_reported(self):
+    def test_only_a_forgotten_job_is_an_error(self):
         queue = self.c.queue(self.name)
         queue.push("job")
         with self.assertRaises(ZeroDivisionError), queue.claim():
@@ -210,11 +223,9 @@ class Mistakes(Check):
             job.retry()
         with queue.claim() as job:
             job.release()
-        self.assertEqual(self.reports, [])
-        with queue.claim() as job:
+        with self.assertRaisesRegex(witan_kv.WitanError, job.id + ".*without finish"), queue.claim():
             pass
         self.assertEqual(jobs_of(self.name), [("ready", 4)])
-        self.assertRegex(str(self.reports.pop()), job.id + ".*without finish")
         with queue.claim() as job:
             job.finish()
         self.assertEqual(self.reports, [])
@@ -241,12 +252,13 @@ class Mistakes(Check):
         self.assertEqual(settings.get_int("db/0/port"), 5432)
         self.assertEqual(settings.snapshot(), {"db": [{"port": 5432}]})
 
-    def test_reported_names_are_limited(self):
-        self.c.set("/" + self.name, "{}")
-        settings = self.c.settings_file("/" + self.name)
-        for number in range(2000):
-            settings.get_int(f"/{number}", 0)
-        self.assertEqual(len(self.reports), 1000)
+    def test_refusal_does_not_hide_a_certificate_error(self):
+        untrusted = ssl.SSLCertVerificationError("certificate verify failed")
+        untrusted.reason = "CERTIFICATE_VERIFY_FAILED"
+        addresses = socket.getaddrinfo("127.0.0.1", 1, type=socket.SOCK_STREAM) * 2
+        for failures in itertools.permutations([untrusted, ConnectionRefusedError()]):
+            with mock.patch("socket.getaddrinfo", return_value=addresses), mock.patch("ssl.SSLSocket.connect", side_effect=failures):
+                self.assertRaises(witan_kv.CertificateError, self.connect("https://localhost:1").get, "/k")
 
 
 unittest.main()

@@ -66,7 +66,7 @@ class Bridge:
         """Returns the result of call. If the task is cancelled before it has received that result, undo gets it."""
         def undo_result(_: object) -> None:
             if not call.cancelled() and call.exception() is None:
-                self._start_release(lambda: undo(call.result()))
+                self.start_release(lambda: undo(call.result()))
 
         try:
             await call.wait()
@@ -82,7 +82,7 @@ class Bridge:
             if (failure := call.exception()) is not None:
                 self.session.report(_callback.as_exception(failure))
 
-        call = self._start_release(function)
+        call = self.start_release(function)
         try:
             await call.wait()
         except BaseException:
@@ -138,7 +138,7 @@ class Bridge:
         submit(run_after_feed_starts if feed_starts and not self.session.forked else call.run)
         return call
 
-    def _start_release(self, function: Callable[[], T]) -> Call[T]:
+    def start_release(self, function: Callable[[], T]) -> Call[T]:
         self.callbacks.note_loop()
         call = Call(function)
         self._release_pool.submit(call.run)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import inspect
 from typing import Callable, TypeVar
 
@@ -33,23 +32,32 @@ def check(function: object) -> None:
 
 
 class Callbacks:
-    """Lets the library's threads start tasks on the loop that has used the client last."""
+    """Lets the library's threads start tasks on the program's loops."""
 
     def __init__(self) -> None:
-        self._loop: asyncio.AbstractEventLoop | None = None
+        self._loops: list[asyncio.AbstractEventLoop] = []  # those that have used the client, oldest first
         self._tasks: set[asyncio.Task[None]] = set()  # a loop keeps only weak references to its tasks
 
     def note_loop(self) -> None:
-        with contextlib.suppress(RuntimeError):
-            self._loop = asyncio.get_running_loop()
+        try:
+            loop = asyncio.get_running_loop()
+        except RuntimeError:
+            return
+        if loop not in self._loops:  # the list is replaced, because other threads read it
+            self._loops = [*(other for other in self._loops if not other.is_closed()), loop]
 
     def start(
-        self, function: Callable[[T], object], argument: T, then: Callable[[BaseException | None], None]
+        self,
+        function: Callable[[T], object],
+        argument: T,
+        then: Callable[[BaseException | None], None],
+        own_loop: asyncio.AbstractEventLoop | None = None,
     ) -> asyncio.AbstractEventLoop:
-        """Calls function in a task, and passes its failure to then. It raises RuntimeError if there is no open loop."""
-        loop = self._loop
-        if loop is None:
-            raise RuntimeError("the client has no event loop")
+        """Calls function in a task, and passes its failure to then. It raises RuntimeError if there is no open loop.
+
+        The task runs on own_loop for as long as that is open.
+        """
+        loop = self._main_loop() if own_loop is None or own_loop.is_closed() else own_loop
 
         async def run() -> None:
             failure = await failure_of(function, argument)
@@ -76,3 +84,10 @@ class Callbacks:
             self.start(on_error, error, log_failure)
         except RuntimeError:
             log_error(error)
+
+    def _main_loop(self) -> asyncio.AbstractEventLoop:
+        """Returns the oldest loop that runs, so that a thread's short-lived loop does not take the callbacks over."""
+        open_loops = [loop for loop in self._loops if not loop.is_closed()]
+        if not open_loops:
+            raise RuntimeError("the client has no open event loop")
+        return next((loop for loop in open_loops if loop.is_running()), open_loops[-1])

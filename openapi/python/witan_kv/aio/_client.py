@@ -26,8 +26,8 @@ class Client:
     """A client for asyncio, with the arguments, calls and errors of witan_kv.Client, which explains them in full.
 
     Its calls run in threads, so they never block the loop. Only the constructor reads files, namely certificates, and
-    raises ValueError or CertificateError. on_error and on_change run on the loop, and may be async. A stop is a
-    threading.Event or an asyncio.Event.
+    raises ValueError or CertificateError. on_change runs on the loop that has opened its settings, and on_error on the
+    oldest running loop that has used the client. Both may be async. A stop is a threading.Event or an asyncio.Event.
 
     Cancelling a task ends its wait, and releases a lease that is granted just then. A write whose task is cancelled
     may still be applied. Each call names its errors, and refers to these groups:
@@ -51,6 +51,7 @@ class Client:
         on_error: Callable[[Exception], object] | None = None,
     ) -> None:
         callbacks = Callbacks()
+        callbacks.note_loop()
         self._client = _client.Client(
             endpoints,
             username=username,
@@ -61,7 +62,7 @@ class Client:
             timeout=timeout,
             on_error=None if on_error is None else functools.partial(callbacks.report, on_error),
         )
-        self._bridge = Bridge(self._client._session, callbacks)
+        self._bridge = Bridge(_client.session_of(self._client), callbacks)
 
     async def close(self) -> None:
         """Releases all leases and registrations, and ends all waits with ClosedError, even if the task is cancelled.
@@ -197,7 +198,7 @@ class Client:
 
     def queue(self, name: str) -> Queue:
         """Returns a queue, which need not exist yet. It sends no request, and raises InvalidNameError."""
-        return Queue(self._bridge, self._client.queue(name))
+        return Queue(self._bridge, name)
 
     def topic(self, name: str) -> Topic:
         """Returns a topic, which need not exist yet. It sends no request, and raises InvalidNameError."""

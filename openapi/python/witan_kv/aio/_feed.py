@@ -22,9 +22,9 @@ LINGER = 1.0
 class Read(Generic[T]):
     """One read of the synchronous feed. It outlives a task that is cancelled, and keeps its item for the next."""
 
-    def __init__(self, bridge: Bridge, feed: _feed.Feed[T], deadline: float) -> None:
-        trigger = Trigger(feed._stop)
-        self.call = bridge.start_wait(lambda: feed._read(deadline - now(), trigger))
+    def __init__(self, bridge: Bridge, feed: _feed.Feed[T], deadline: float, stop: Stop) -> None:
+        trigger = Trigger(stop)
+        self.call = bridge.start_wait(lambda: _feed.read_item(feed, deadline - now(), trigger))
         self._trigger = trigger
         self._linger: asyncio.TimerHandle | None = None
 
@@ -95,7 +95,7 @@ class Feed(AsyncIterator[T]):
         if self._read is not None:
             with contextlib.suppress(StoppedError, WaitTimeoutError):  # these were meant for the cancelled task
                 return await self._finish(self._read)
-        self._read = Read(self._bridge, feed, deadline)
+        self._read = Read(self._bridge, feed, deadline, self._stop)
         return await self._finish(self._read)
 
     async def _finish(self, read: Read[T]) -> T:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from types import TracebackType
 from typing import Any, Callable, Mapping, TypeVar
 
-from .. import _lease, _queue, _services
+from .. import _keeper, _lease, _queue, _services
 from .._scope import deadline_after, now
 from .._stop import Stop
 from ._bridge import Bridge
@@ -17,7 +17,7 @@ L = TypeVar("L", bound="Lease")
 class Lost:
     """Tells that somebody else may soon hold a lease, or that you have released it. It also serves as a stop."""
 
-    def __init__(self, lost: _lease.Lost) -> None:
+    def __init__(self, lost: _keeper.Lost) -> None:
         self._lost = lost
 
     def is_set(self) -> bool:
@@ -30,7 +30,7 @@ class Lost:
         while not self.is_set():
             if now() >= end:
                 return False
-            await until_cancelled(self._lost._scope, min(end, self._lost._deadline) - now())
+            await until_cancelled(self._lost.scope, min(end, self._lost.deadline) - now())
         return True
 
 
@@ -44,7 +44,8 @@ class Lease:
     def __init__(self, bridge: Bridge, lease: _lease.Lease) -> None:
         self.token: int = lease.token
         self.check: Mapping[str, Any] = lease.check
-        self.lost = Lost(lease._lost)
+        self._keeper = _lease.keeper_of(lease)
+        self.lost = Lost(self._keeper.lost)
         self._bridge = bridge
         self._lease = lease
 
@@ -53,8 +54,8 @@ class Lease:
         await self._bridge.release(self._lease.release)
 
     async def __aenter__(self: L) -> L:
-        if not self._lease._begin_use():
-            await self._bridge.release(self._lease._refuse_use)
+        if not self._keeper.begin_use():
+            await self._bridge.release(self._keeper.refuse_use)
         return self
 
     async def __aexit__(
@@ -64,7 +65,7 @@ class Lease:
 
 
 async def acquire(bridge: Bridge, function: Callable[[Stop], _lease.Lease], stop: Stop | None) -> Lease:
-    return Lease(bridge, await bridge.wait(function, stop, undo=_lease.Lease._abandon))
+    return Lease(bridge, await bridge.wait(function, stop, undo=lambda lease: _lease.keeper_of(lease).abandon()))
 
 
 class Job(Lease):

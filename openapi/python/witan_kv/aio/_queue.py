@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from typing import Awaitable, Callable
 
 from .. import _callback, _queue
-from .._errors import UnavailableError, WitanError
-from .._lease import STOP_POLL
+from .._errors import UnavailableError
+from .._grant import STOP_POLL
+from .._keeper import Keeper
 from .._stop import Stop, Trigger
 from . import _callbacks
 from ._bridge import Bridge
@@ -21,9 +21,10 @@ Handler = Callable[[Job], Awaitable[object]]
 class Queue:
     """A queue, like witan_kv.Queue. It need not be created first."""
 
-    def __init__(self, bridge: Bridge, queue: _queue.Queue) -> None:
+    def __init__(self, bridge: Bridge, name: str) -> None:
         self._bridge = bridge
-        self._queue = queue
+        self._name = name
+        self._queue = _queue.Queue(bridge.session, name)
 
     async def push(self, value: str | bytes, *, delay: float = 0, timeout: float = 60) -> str:
         """Adds a job, and returns its ID. It raises the errors of a write (see Client)."""
@@ -34,14 +35,15 @@ class Queue:
     ) -> Opening[Job]:
         """Waits for a job. Await its finish, retry or fail.
 
-        Cancelling the task just as a job is granted returns that job, which costs it an attempt. work avoids that.
+        A job that is granted just as the task is cancelled returns to the queue, and keeps its attempt.
         It raises WaitTimeoutError, StoppedError and the errors of a wait (see Client).
         """
-        def claim(trigger: Stop) -> _queue.Job:
-            return self._queue.claim(ttl=ttl, max_tries=max_tries, timeout=timeout, stop=trigger)
+        claimer = _queue.Claimer(self._bridge.session, self._name, ttl, max_tries, timeout)
 
         async def open_job() -> Job:
-            return Job(self._bridge, await self._bridge.wait(claim, stop, undo=return_job))
+            keeper = await self._bridge.wait(claimer.claim, stop, undo=Keeper.abandon)
+            keeper.deliver()
+            return Job(self._bridge, _queue.Job(keeper))
 
         return Opening(open_job())
 
@@ -56,17 +58,18 @@ class Queue:
     ) -> None:
         """Awaits handler for one job after another, like witan_kv.Queue.work. Each call of handler is a task.
 
-        A stop lets the running job finish. Cancelling work cancels the handler instead, and the job returns to the
-        queue after the handler has ended. If work is cancelled while it waits, it first runs a job that is already
-        granted. It raises WaitTimeoutError, AuthError and CertificateError.
+        A stop lets the running job finish. Cancelling work cancels the handler instead, only once, and the job returns
+        to the queue after the handler has ended. A job that is granted after a stop or a cancellation does not run,
+        and keeps its attempt. It raises WaitTimeoutError, AuthError and CertificateError.
         """
         _callbacks.check(handler)
         trigger = Trigger(stop)
         session = self._bridge.session
         session.check_process()
+        claimer = _queue.Claimer(session, self._name, ttl, max_tries, timeout)
         while not trigger.is_set() and not session.scope.cancelled:
             try:
-                claim = self._bridge.start_wait(lambda: self._queue._next_job(ttl, max_tries, timeout, trigger))
+                claim = self._bridge.start_wait(lambda: claimer.next_job(trigger))
             except UnavailableError as error:  # there is no thread for the wait
                 session.report(error)
                 await asyncio.sleep(STOP_POLL)
@@ -75,24 +78,25 @@ class Queue:
                 await claim.wait()
             except asyncio.CancelledError:
                 trigger.set()
-                with contextlib.suppress(WitanError):  # it must not replace the cancellation
-                    if job := await self._bridge.adopt(claim, undo=return_job):
-                        await self._run(handler, job)
+                await claim.wait_to_end()
+                if claim.exception() is None and (keeper := claim.result()):
+                    await self._bridge.start_release(keeper.abandon).wait_to_end()
                 raise
-            if (job := claim.result()) is None:
+            if (keeper := claim.result()) is None:
                 return
-            await self._run(handler, job)
+            await self._run(handler, keeper, trigger)
 
-    async def _run(self, handler: Handler, job: _queue.Job) -> None:
+    async def _run(self, handler: Handler, keeper: Keeper, stop: Stop) -> None:
         """Gives the handler a task of its own, to tell a cancellation of work from a CancelledError of the handler."""
-        task = asyncio.create_task(_callbacks.failure_of(handler, Job(self._bridge, job)))
-        interruption: BaseException | None = None
-        while not task.done():
-            try:
-                await asyncio.wait([task])
-            except asyncio.CancelledError as error:
-                interruption = error
-                task.cancel()
+        has_begun = False
+
+        async def handle() -> BaseException | None:
+            nonlocal has_begun
+            has_begun = _queue.begin_job(keeper, stop)
+            return await _callbacks.failure_of(handler, Job(self._bridge, _queue.Job(keeper))) if has_begun else None
+
+        task = asyncio.create_task(handle())
+        interruption: BaseException | None = await outlast(task)
         failure = asyncio.CancelledError() if task.cancelled() else task.result()
         was_cancelled = interruption is not None and isinstance(failure, asyncio.CancelledError)
         wants_exit = failure is not None and _callback.asks_to_exit(failure)
@@ -100,14 +104,32 @@ class Queue:
             interruption = failure
         try:
             if was_cancelled or wants_exit:  # the job is not to blame, so it returns without a delay or a report
-                await self._bridge.release(job._abandon)
+                await self._bridge.start_release(keeper.abandon).wait_to_end()
+            elif has_begun:
+                await self._bridge.release(lambda: _queue.conclude(keeper, failure))
             else:
-                await self._bridge.release(lambda: self._queue._conclude(job, failure))
+                await self._bridge.release(keeper.abandon)
         finally:
             if interruption is not None:
                 raise interruption
 
 
-def return_job(job: _queue.Job | None) -> None:
-    if job is not None:
-        job._abandon()
+async def outlast(task: asyncio.Task[BaseException | None]) -> asyncio.CancelledError | None:
+    """Waits until task has ended, and returns the caller's cancellation, if any.
+
+    Only the first cancellation is passed on. anyio repeats it at every await, which would cut the task's cleanup short.
+    """
+    cancellation = None
+    while not task.done():
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError as error:
+            if cancellation is None and not is_cancelling(task):
+                task.cancel()
+            cancellation = error
+    return cancellation
+
+
+def is_cancelling(task: asyncio.Task[BaseException | None]) -> bool:
+    """At its end, asyncio.run cancels all tasks itself. Only Python 3.11 and later can tell."""
+    return bool(getattr(task, "cancelling", lambda: 0)())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 from typing import Any, Callable, Optional
 
@@ -15,8 +16,9 @@ from ._bridge import Bridge
 class Settings:
     """The last good version of some settings, like witan_kv.Settings. The getters are not awaited."""
 
-    def __init__(self, settings: _settings.Settings) -> None:
+    def __init__(self, settings: _settings.Settings, stop_following: Callable[[], None]) -> None:
         self._settings = settings
+        self._stop_following = stop_following
 
     def snapshot(self) -> dict[str, Any]:
         """Returns a copy of all values of one version. It raises ClosedError after a fork."""
@@ -41,6 +43,7 @@ class Settings:
     async def close(self) -> None:
         """Stops following. The getters keep returning the last values. It raises no error."""
         self._settings.close()
+        self._stop_following()
 
     async def __aenter__(self) -> Settings:
         return self
@@ -55,20 +58,36 @@ ThreadOnChange = Optional[Callable[[_settings.Settings], object]]
 
 async def follow(bridge: Bridge, start: Callable[[ThreadOnChange], _settings.Settings], on_change: OnChange) -> Settings:
     _callbacks.check(on_change)
-    wrap = functools.cache(Settings)  # on_change may run first, and must get the object that the caller gets
-    if on_change is None:
-        notify = None
-    else:
-        callback = on_change
-        notify = functools.partial(call_on_loop, bridge, lambda settings: callback(wrap(settings)))
-    started = await bridge.create(lambda: start(notify), undo=_settings.Settings.close)
+    loop = asyncio.get_running_loop()
+    bridge.session.check_process()
+    following = Scope(bridge.session.scope)
+
+    @functools.cache  # on_change may run first, and must get the object that the caller gets
+    def wrap(settings: _settings.Settings) -> Settings:
+        return Settings(settings, following.cancel)
+
+    def notify(settings: _settings.Settings) -> None:
+        if on_change is not None:
+            call_on_loop(bridge, loop, following, on_change, wrap(settings))
+
+    try:
+        started = await bridge.create(lambda: start(notify), undo=_settings.Settings.close)
+    except BaseException:
+        following.cancel()
+        raise
     return wrap(started)
 
 
-def call_on_loop(bridge: Bridge, on_change: Callable[[_settings.Settings], object], settings: _settings.Settings) -> None:
+def call_on_loop(
+    bridge: Bridge,
+    own_loop: asyncio.AbstractEventLoop,
+    following: Scope,
+    on_change: Callable[[Settings], object],
+    settings: Settings,
+) -> None:
     """Runs in the follower's thread, and holds the next version back until on_change has ended."""
     try:
-        running = Scope(settings._poller.scope)  # close ends the wait, because on_change may be what awaits it
+        running = Scope(following)  # close ends the wait, because on_change may be what awaits it
     except ClosedError:
         return
 
@@ -78,7 +97,7 @@ def call_on_loop(bridge: Bridge, on_change: Callable[[_settings.Settings], objec
         running.cancel()
 
     try:
-        loop = bridge.callbacks.start(on_change, settings, conclude)
+        loop = bridge.callbacks.start(on_change, settings, conclude, own_loop)
         while not running.wait(1) and not loop.is_closed():
             pass
     finally:

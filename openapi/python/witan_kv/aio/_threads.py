@@ -65,6 +65,12 @@ class Call(Future[T]):
     async def wait(self) -> None:
         await until_cancelled(self._running)
 
+    async def wait_to_end(self) -> None:
+        """Is wait for a task that is cancelled already. anyio would cancel it again at every await."""
+        while not self._running.cancelled:
+            with contextlib.suppress(asyncio.CancelledError):
+                await self.wait()
+
     async def outcome(self) -> T:
         await self.wait()
         return self.result()

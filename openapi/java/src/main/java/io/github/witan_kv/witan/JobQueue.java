@@ -78,8 +78,8 @@ public final class JobQueue {
     /**
      * Waits for a job. Call its finish, retry or fail.
      *
-     * <p>An interrupt ends the wait at once. If a job is granted at that moment, it uses up an attempt without running.
-     * {@link #work(Handler)} avoids that.
+     * <p>An interrupt ends the wait. If a job is granted at that moment, it returns to the queue, and keeps its
+     * attempt.
      *
      * @throws UnavailableException if no thread can be started for the renewals
      * @throws WitanException for the {@linkplain Client errors of any request}
@@ -97,8 +97,9 @@ public final class JobQueue {
      * @throws WitanException for the {@linkplain Client errors of any request}
      */
     public Job claim(LeaseOptions options) {
-        Job job = new Job(session, Grant.acquire(session, claimRequest(), options));
+        Job job = new Job(session, new Acquisition(session, claimRequest(), options).await());
         job.start();
+        job.deliver();
         return job;
     }
 
@@ -107,8 +108,7 @@ public final class JobQueue {
      * returns. Whatever handler throws is reported, even an Error, and the job returns with a delay that doubles from
      * one second.
      *
-     * <p>An interrupt ends the worker. If it comes between two jobs, a job that is already granted runs first. If it
-     * reaches handler, the job returns to the queue once handler has ended.
+     * <p>An interrupt ends the worker. If it reaches handler, the job returns to the queue once handler has ended.
      *
      * @throws WaitInterruptedException after an interrupt
      * @throws AuthException if the user may not claim jobs
@@ -131,7 +131,7 @@ public final class JobQueue {
 
     /**
      * Like {@link #work(LeaseOptions, Handler)}, with the same errors, but it also returns once stop is true. The
-     * running job is finished first, and so is a job that the cluster has already granted.
+     * running job is finished first. A job that is granted after the stop returns to the queue, and keeps its attempt.
      *
      * <p>The worker calls stop on this thread, before each job and once a second while it waits. During an outage, it
      * can take several seconds for each endpoint to notice the stop.
@@ -141,7 +141,7 @@ public final class JobQueue {
         BooleanSupplier shouldStop = () -> stop.getAsBoolean() || session.scope.shouldStop();
         try {
             while (!shouldStop.getAsBoolean()) {
-                Grant grant = Grant.acquireUnless(shouldStop, session, claimRequest(), options);
+                Grant grant = new Acquisition(session, claimRequest(), options).poll(shouldStop);
                 if (grant != null) {
                     process(new Job(session, grant), handler);
                 }
@@ -157,11 +157,11 @@ public final class JobQueue {
     }
 
     private void process(Job job, Handler handler) {
-        boolean wasInterrupted = Thread.interrupted(); // during the claim, so it stops the worker, but not this job
         try {
             job.start();
-            job.markInUse();
-            if (!job.hasEnded()) { // otherwise the client has just closed
+            if (!session.scope.shouldStop()) { // otherwise the client has just closed, or the thread was interrupted
+                job.deliver();
+                job.markInUse();
                 run(handler, job);
             }
         } catch (ClosedException e) {
@@ -170,9 +170,6 @@ public final class JobQueue {
             session.report(e);
         } finally {
             job.abandon(); // after an interrupt
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 

@@ -16,6 +16,7 @@ public sealed class Lease implements AutoCloseable permits Job {
     private final AtomicBoolean ended = new AtomicBoolean();
     private final Runnable releaseAtClose = this::releaseAtClose;
     private volatile double renewed; // when the last successful renewal was sent
+    private volatile boolean isDelivered; // until then, ending it does not use up an attempt of a job
     private volatile boolean isInUse;
 
     Lease(Session session, Grant grant) {
@@ -25,7 +26,7 @@ public sealed class Lease implements AutoCloseable permits Job {
     }
 
     static Lease acquire(Session session, Request request, LeaseOptions options) {
-        Lease lease = new Lease(session, Grant.acquire(session, request, options));
+        Lease lease = new Lease(session, new Acquisition(session, request, options).await());
         lease.start();
         return lease;
     }
@@ -94,6 +95,11 @@ public sealed class Lease implements AutoCloseable permits Job {
         }
     }
 
+    /** Says that the program receives the lease. */
+    void deliver() {
+        isDelivered = true;
+    }
+
     /** Says that a handler relies on the lease, so that closing the client is a mistake worth a report. */
     void markInUse() {
         isInUse = true;
@@ -101,7 +107,7 @@ public sealed class Lease implements AutoCloseable permits Job {
 
     void abandon() {
         if (end()) {
-            session.release(grant.releaseRequest());
+            giveUp();
         }
     }
 
@@ -126,10 +132,18 @@ public sealed class Lease implements AutoCloseable permits Job {
         if (!end()) {
             return;
         }
-        session.release(grant.releaseRequest());
+        giveUp();
         if (isInUse && !wasLost) {
             String key = grant.fields().text("key");
             session.report(new LeaseLostException("the client was closed while the lease " + key + " was in use"));
+        }
+    }
+
+    private void giveUp() {
+        if (isDelivered) {
+            session.release(grant.releaseRequest());
+        } else {
+            grant.handBack(session);
         }
     }
 

@@ -58,7 +58,6 @@ public final class Service {
 
     private void read() {
         boolean waits = !poller.cluster.isEmpty();
-        // Members up to 0.9.0 need both the index and the view.
         Request next = waits ? request.with("waitIndex", poller.index + 1).with("view", view).with("maxStale", Poller.MAX_STALE) : request;
         Fields listing = poller.read(next, waits, Time.NEVER).json();
         view = listing.text("view");

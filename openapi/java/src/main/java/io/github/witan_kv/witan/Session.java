@@ -138,10 +138,23 @@ final class Session {
         throw failure;
     }
 
+    /** Sends a request that neither close nor an interrupt may cut short. */
+    Response sendCleanup(Request request) {
+        return send(request, Scope.cleanup(), Math.min(timeout, RELEASE_TIMEOUT), Time.NEVER);
+    }
+
     /** Sends a DELETE, also while the client closes, and reports a failure. It returns true if the subject was gone before. */
     boolean release(Request request) {
+        return release(request, null);
+    }
+
+    /** Like release, but it sends fallback, unless that is null, if the member does not understand the request. */
+    boolean release(Request request, Request fallback) {
         try {
-            Response response = send(request, Scope.cleanup(), Math.min(timeout, RELEASE_TIMEOUT), Time.NEVER);
+            Response response = sendCleanup(request);
+            if (response.status() == 400 && fallback != null) {
+                return release(fallback);
+            }
             if (response.status() == 404) {
                 return !response.repeated();
             }

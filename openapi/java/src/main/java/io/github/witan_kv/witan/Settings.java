@@ -3,21 +3,19 @@ package io.github.witan_kv.witan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
  * The last good version of some settings. The getters send no request.
  *
- * <p>A name is a path such as db/host, without a leading slash. In a file, a missing name with such a slash is reported
- * once.
+ * <p>A name is a path such as db/host, without a leading slash. In a file, such a slash is an error only if just the
+ * name without it exists.
  */
 public final class Settings implements AutoCloseable {
     private static final Pattern INTEGER = Pattern.compile("[-+]?[0-9]+");
@@ -25,16 +23,12 @@ public final class Settings implements AutoCloseable {
     private static final Pattern POSITION = Pattern.compile("0|[1-9][0-9]{0,8}");
     private static final Map<String, Boolean> BOOLEANS = Map.of("true", true, "false", false);
 
-    /** Names can come from requests, so only this many mistakes are remembered and reported. */
-    private static final int MAX_REPORTED_NAMES = 1000;
-
     private final Session session;
     private final String key;
     private final boolean isFile;
     private final SettingsOptions options;
     private final Poller poller;
     private final SettingsSource source;
-    private final Set<String> reportedNames = new HashSet<>(); // guarded by itself
     private volatile Map<String, Object> values = Map.of(); // replaced, never modified
     private byte[] fetched; // the last body, even if it is broken
 
@@ -71,7 +65,7 @@ public final class Settings implements AutoCloseable {
      *
      * @throws NotFoundException if the setting is missing
      * @throws InvalidValueException if the setting is not text
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public String getString(String name) {
         return findString(name).orElseThrow(() -> missing(name));
@@ -81,7 +75,7 @@ public final class Settings implements AutoCloseable {
      * Returns a text, or fallback if the setting is missing.
      *
      * @throws InvalidValueException if the setting is not text
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public String getString(String name, String fallback) {
         return findString(name).orElse(fallback);
@@ -92,7 +86,7 @@ public final class Settings implements AutoCloseable {
      *
      * @throws NotFoundException if the setting is missing
      * @throws InvalidValueException if the setting is not a 64-bit integer
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public long getLong(String name) {
         return findLong(name).orElseThrow(() -> missing(name));
@@ -102,7 +96,7 @@ public final class Settings implements AutoCloseable {
      * Returns an integer, or fallback if the setting is missing.
      *
      * @throws InvalidValueException if the setting is not a 64-bit integer
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public long getLong(String name, long fallback) {
         return findLong(name).orElse(fallback);
@@ -113,7 +107,7 @@ public final class Settings implements AutoCloseable {
      *
      * @throws NotFoundException if the setting is missing
      * @throws InvalidValueException if the setting is not a number
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public double getDouble(String name) {
         return findDouble(name).orElseThrow(() -> missing(name));
@@ -123,7 +117,7 @@ public final class Settings implements AutoCloseable {
      * Returns a number, or fallback if the setting is missing.
      *
      * @throws InvalidValueException if the setting is not a number
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public double getDouble(String name, double fallback) {
         return findDouble(name).orElse(fallback);
@@ -134,7 +128,7 @@ public final class Settings implements AutoCloseable {
      *
      * @throws NotFoundException if the setting is missing
      * @throws InvalidValueException if the setting is not true or false
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public boolean getBoolean(String name) {
         return findBoolean(name).orElseThrow(() -> missing(name));
@@ -144,7 +138,7 @@ public final class Settings implements AutoCloseable {
      * Returns true or false, or fallback if the setting is missing.
      *
      * @throws InvalidValueException if the setting is not true or false
-     * @throws InvalidNameException if a name in a directory begins with a slash
+     * @throws InvalidNameException if the name has a wrong leading slash
      */
     public boolean getBoolean(String name, boolean fallback) {
         return findBoolean(name).orElse(fallback);
@@ -182,12 +176,15 @@ public final class Settings implements AutoCloseable {
     }
 
     private <T> Optional<T> find(String name, Class<T> type, String expected, Function<String, T> parse) {
-        if (!isFile && name.startsWith("/")) { // the fallback would hide the mistake
-            throw new InvalidNameException("the name '" + name + "' must be relative to " + key + ", without a leading slash");
+        Map<String, Object> current = values;
+        Object value = lookUp(current, name);
+        if (name.startsWith("/")) { // a file may have such a name, but a fallback must not hide the usual mistake
+            boolean existsWithoutSlash = value == null && lookUp(current, name.replaceFirst("^/+", "")) != null;
+            if (existsWithoutSlash || !isFile) {
+                throw new InvalidNameException("the name '" + name + "' must be relative to " + key + ", without a leading slash");
+            }
         }
-        Object value = lookUp(values, name);
         if (value == null) {
-            reportLeadingSlash(name);
             return Optional.empty();
         }
         if (!isFile && value instanceof String text) {
@@ -197,20 +194,6 @@ public final class Settings implements AutoCloseable {
             throw new InvalidValueException("the setting " + name + " in " + key + " is not " + expected);
         }
         return Optional.of(type.cast(value));
-    }
-
-    /** A file may have such a name, so it is a likely mistake only if it is missing. */
-    private void reportLeadingSlash(String name) {
-        if (!name.startsWith("/")) {
-            return;
-        }
-        synchronized (reportedNames) {
-            if (reportedNames.size() >= MAX_REPORTED_NAMES || !reportedNames.add(name)) {
-                return;
-            }
-        }
-        String advice = "a name is a path such as db/host, without a leading slash";
-        session.report(new InvalidNameException(missing(name).getMessage() + "; " + advice));
     }
 
     /** Finds a name such as db/hosts/0, or returns null. */
