@@ -38,7 +38,7 @@ func TestE2EFollowersLeaveACutOffMember(t *testing.T) {
 	s := newSite(t, procs.Config{Links: network})
 	newcomers := s.connectAll() // they have sent no request, so their first goes to the member that is cut off
 	testFailover(t, s, s.cutOffFirst)
-	s.request(t, "PUT", "/v2/services/later/a", "10.0.0.2:1000")
+	s.request(t, "PUT", "/v2/services/later/a?ttl=600", "10.0.0.2:1000")
 	for _, p := range newcomers {
 		p.do("pick", args{"name": "later", "count": 1}).want(args{"10.0.0.2:1000": 1})
 	}
